@@ -8,7 +8,7 @@ if (codeDirectory !== undefined) module.enableCompileCache?.(codeDirectory);
 
 setHeapFlags();
 
-// If this process was started by a launcher with an IPC channel, and the launcher is killed, this process must end, too.
+// If a launcher has started this process with an IPC channel, end this process when the launcher is killed.
 if (process.env['KAFKA_LITE_LAUNCHED'] !== undefined) {
   delete process.env['KAFKA_LITE_LAUNCHED'];
   process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));

@@ -39,7 +39,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect([code, table]).toEqual([1, ['b passed', 'a FAILED', 'failed: exit code 3', '1 of 2 steps failed']]);
   });
 
-  test('prints the output of each step, and repeats that of a failed step before the table', async () => {
+  test('prints the output of each step, and repeats the output of a failed step before the summary table', async () => {
     const { stdout } = await runSteps("step a 1m 'echo reason >&2; exit 3'; step b 1m 'echo fine'");
 
     expect(stdout).toMatch(/\nreason\n\n== b: echo fine\nfine\n\n== the last lines of a\nreason\n\nstep /);
@@ -87,7 +87,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b. --full has more.\n' });
   });
 
-  test('uses the seed 1 in the gate and the date in a full run, and prints the command that repeats a failed step', async () => {
+  test('uses seed 1 in the CI gate and the date as the seed in a full run, and prints the command to rerun a failed step', async () => {
     const steps = 'step a 1m "exit $(by_mode 3 4)"';
 
     const [gate, full] = [await runSteps(steps), await runSteps(steps, '--full')];
@@ -96,7 +96,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(full.stdout).toMatch(/exit code 4\n +to repeat it: SEED=\d\d[01]\d[0-3]\d bash \.ci\/run --full a\n/);
   });
 
-  test('names flaky, skipped and failed tests and errors outside tests, and only a flaky test does not fail its step', async () => {
+  test('lists flaky, skipped and failed tests and errors outside tests, and fails the step for all but flaky tests', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
@@ -145,7 +145,7 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     return (await runSuccessfully('bash', ['-c', script, 'run', ...args], { cwd: root })).split('\n').map((line) => line.trim());
   }
 
-  test('a full run and the workflow include every campaign, and all files of every project', async () => {
+  test('a full CI run and the CI workflow include every campaign, and all test files of every Vitest project', async () => {
     const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> };
     // The workflow itself runs the campaign that needs a Docker engine.
     const inWorkflow = readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8').match(/npm run campaign .*/g) ?? [];
@@ -164,14 +164,14 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     expect(Object.values(campaignsInTests).filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
 
-  test('the gate starts with the command of the README, and runs all integration tests', async () => {
+  test('the CI gate starts with the command from the README, and runs all integration tests', async () => {
     const commands = await listCommands();
 
     expect(commands[0]).toBe('npm ci && npm test');
     expect(commands).toContain('npm run test:integration');
   });
 
-  test('every path in the gate exists, because Vitest would ignore a file that was renamed', async () => {
+  test('every test path in the CI gate exists, because Vitest would silently ignore the path of a renamed file', async () => {
     const paths = (await listCommands()).flatMap((command) => command.split(' ').filter((word) => word.includes('/')));
 
     expect(paths.length).toBeGreaterThan(10);

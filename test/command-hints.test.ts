@@ -58,14 +58,14 @@ test.each([
   ['topic truncate t -p 0', 'topic empty --help'],
   ['acls --remove --topic t --allow-host 1.2.3.4', 'acl remove --help'],
   ['topic ls -b admin:secret@a:1', 'topic list --bootstrap-server=USER:PASSWORD@a:1'],
-])('the hint for "%s" repeats the values and the connection, but no secret', async (typed, command) => {
+])('the hint for "%s" repeats the values and connection flags that the user typed, but no secret', async (typed, command) => {
   const { errors } = await runInProcess(typed.split(' '));
 
   expect(errors).toContain(`kafka-lite-cluster ${command}\n`);
   expect(errors).not.toContain('secret');
 });
 
-test('no hint is hidden by a command or flag that exists', () => {
+test('every hint is for a command or flag that does not exist, because the hint would otherwise never be shown', () => {
   const typed = Object.keys(hints).map((key) => key.replaceAll(/\|\S+/g, '').replace(/^-/, 'topic list -'));
 
   expect(typed.filter((command) => commandParseError(`${command} x`) === undefined)).toEqual([]);

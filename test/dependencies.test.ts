@@ -19,7 +19,7 @@ test('docs/dependencies.md lists each package of package.json once', () => {
   expect([...shipped, ...development].sort()).toEqual(installed);
 });
 
-test('docs/dependencies.md lists a package as part of the program exactly if the sources load it', () => {
+test('docs/dependencies.md lists a package as part of the program if and only if the source code imports it', () => {
   const sources = globSync('src/**/*.{ts,tsx}', { cwd: root }).filter((path) => !/\.test\.tsx?$|\btesting\.ts$/.test(path));
   const imports = /(?:\bfrom |\bimport[ (]|\(import\.meta\.url\)(?:\.resolve)?\()'((?:@[\w-]+\/)?[\w.-]+)['/]/g;
   // The console shows example programs, whose imports are in template literals.

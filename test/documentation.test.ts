@@ -38,7 +38,7 @@ test('every relative link in every Markdown file has an existing target and anch
   expect(links.filter(isBroken)).toEqual([]);
 });
 
-test('every page and heading that the sources or the deployment files name exists', () => {
+test('every documentation page and heading that is mentioned in source code or deployment files exists', () => {
   const patterns = [
     '{src,simulator,benchmarks,packaging}/**/*.{ts,tsx}',
     'python/src/**/*.py',
@@ -93,7 +93,7 @@ test('every code block in the documentation starts with ``` at the beginning of 
 const read = (page: string) => readFileSync(join(root, page), 'utf8');
 const documentationPages = ['README.md', 'CONTRIBUTING.md', ...listMarkdownFiles('docs')];
 
-test('every source file, class and class member that docs/internals/ names exists', () => {
+test('every source file, class and class member that is mentioned in docs/internals/ exists', () => {
   const files = globSync('{src,simulator,test,benchmarks,packaging}/**/*.{ts,tsx}', { cwd: root });
   const existing = new Set(files.map((path) => basename(path)));
   for (const path of files) for (const name of read(path).match(/#?\w+/g) ?? []) existing.add(name);

@@ -46,7 +46,7 @@ function findLines(pattern: RegExp, textOf: (path: string) => string = read): st
   );
 }
 
-test('users are sent to npm only after the first release, and to their own build only before it', () => {
+test('the instructions install from a local build before the first release, and from npm after it', () => {
   expect(findLines(isReleased ? fromClone : fromRegistry), 'see "Release a version" in docs/internals/releasing.md').toEqual([]);
 });
 
@@ -62,7 +62,7 @@ const instructions = listInstructions();
 const announced = (path: string, release = { version: '1.2.3', repository: 'Some-Owner/fork' }) =>
   instructions.includes(path) ? announceRelease(path, read(path), release) : read(path);
 
-test('announcing a release names the published image in the pages and the chart', () => {
+test('updating the documentation for a release puts the published image into the pages and the Helm chart', () => {
   const image = 'ghcr.io/some-owner/kafka-lite-cluster';
 
   expect(announced('docs/operating/deployment.md')).toContain(`:9092 ${image}:1.2.3\n`);
@@ -72,13 +72,13 @@ test('announcing a release names the published image in the pages and the chart'
   expect(announced('deploy/kubernetes/values.yaml')).toContain(`  repository: ${image}\n`);
 });
 
-test('announcing a later release leaves no trace of the earlier version or owner', () => {
+test('updating the documentation for a later release removes every mention of the earlier version or owner', () => {
   const later = { version: '1.3.0', repository: 'other/kafka-lite-cluster' };
 
   expect(instructions.filter((path) => announceRelease(path, announced(path), later) !== announced(path, later))).toEqual([]);
 });
 
-test('announcing a release replaces every build in a clone with the published package or image', () => {
+test('updating the documentation for a release replaces every local build with the published package or image', () => {
   expect(findLines(fromClone, announced)).toEqual([]);
   expect(announced('README.md')).toContain('`npx kafka-lite-cluster up`');
   expect(announced('README.md')).toContain('`npm i -D kafka-lite-cluster vitest kafkajs`');

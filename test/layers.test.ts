@@ -91,7 +91,7 @@ test.each([
   expect(programImports.filter(({ from, text }) => files.test(from) && statement.test(text)).map(({ from }) => from)).toEqual([user]);
 });
 
-test('only checkFormatAndLock locks a data directory, so that no command changes one of a newer format', () => {
+test('only checkFormatAndLock locks a data directory, so that no command changes a directory that has a newer format', () => {
   const programFiles = paths.filter((path) => !/^platform\/|(\.test|\/testing[\w-]*)\.tsx?$/.test(path));
 
   expect(programFiles.filter((path) => /disk\.lock\(/i.test(readFileSync(join(root, addTier(path)), 'utf8')))).toEqual([

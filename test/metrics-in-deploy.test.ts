@@ -45,13 +45,13 @@ test.each([
   expect([...usedMetrics].filter((name) => !series.has(name) && !fromProcess.includes(name))).toEqual([]);
 });
 
-test.each(problemKinds)('the problem %s has one alert, with the severity of its level', (kind) => {
+test.each(problemKinds)('the problem %s has exactly one alert, whose severity matches the level of the problem', (kind) => {
   const found = rules.filter(({ expr }) => expr.startsWith(`kafkalite:problem{kind="${kind}"}`));
 
   expect(found.map(({ labels }) => labels?.severity)).toEqual([{ fail: 'critical', warn: 'warning' }[describeKind(kind).level]]);
 });
 
-test('every other alert fires in a recorded scenario or in a handwritten test case', () => {
+test('every alert that is not tied to a kind of problem fires in a recorded scenario or in a handwritten test case', () => {
   const recorded = Object.values(stories).flatMap((story) => story.alerts.map((alert) => `KafkaLite${alert.split(' ')[0]}`));
   const written = text('test/compatibility/clients/prometheus/alert-cases.yml').match(/KafkaLite\w+/g)!;
 
@@ -60,7 +60,7 @@ test('every other alert fires in a recorded scenario or in a handwritten test ca
   expect([...recorded, ...written]).toEqual(expect.arrayContaining(others));
 });
 
-test('the recordings have the metrics of the rules, as brokers export them; else run npm run campaign alerts -- --write', () => {
+test('the recorded scenarios have the current metrics of the alert rules; if not, run npm run campaign alerts -- --write', () => {
   const recorded = new Set(Object.keys(stories).flatMap((story) => [...readRecording(story).keys()]));
 
   expect(new Set([...recorded].map((each) => each.split('{')[0]))).toEqual(recordedMetrics);
@@ -73,7 +73,7 @@ test('the recordings have the metrics of the rules, as brokers export them; else
   }
 });
 
-test("the dashboard's tiles show the present, and Unknown without data", () => {
+test("the dashboard's tiles show current values, and show Unknown if there is no data", () => {
   const tiles = panels.filter(({ type }) => type === 'stat');
   expect(tiles.length).toBeGreaterThan(5);
 

@@ -7,7 +7,7 @@ import { startCluster } from '#embed';
 import { listRemovedNames, surfaceDirectory } from '../packaging/removed-names.ts';
 import { runSuccessfully } from './support/processes.ts';
 
-test('public names of a release that are missing from the working tree are listed, even if their file is gone', async () => {
+test('the check lists public names that a release had but the working tree lacks, even if their file was deleted', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'public-names-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const path = (name: string) => join(cwd, surfaceDirectory, name);
@@ -23,7 +23,7 @@ test('public names of a release that are missing from the working tree are liste
   expect(listRemovedNames(cwd, 'v1.0.0')).toEqual(['up --count', 'Fault.times?: number']);
 });
 
-test('the former names still work in requests, and the errors of the library have a code', async () => {
+test('renamed fields still work under their former names in requests, and the errors of the library have a code', async () => {
   await using cluster = await startCluster();
   const send = (method: string, path: string, body?: object) =>
     fetch(`${cluster.httpUrl}/v1/topics${path}`, { method, ...(body && { body: JSON.stringify(body) }) });

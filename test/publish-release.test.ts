@@ -95,7 +95,7 @@ test('the first release publishes nothing until the owner has published the tarb
   expect(registries.log.join()).not.toContain('::warning::');
 });
 
-test('a run fails if any registry command gets no answer, and a second run with a new build finishes the release', () => {
+test('publishing fails if any registry command gets no response, and a second run with a new build finishes the release', () => {
   const complete = new Registries();
   complete.publish('0.2.0', 'a');
 
@@ -113,7 +113,7 @@ test('a run fails if any registry command gets no answer, and a second run with 
   }
 });
 
-test('a second run for an old tag replaces nothing, and warns that its tarball differs', () => {
+test('publishing an old tag again replaces nothing, and warns that the new tarball differs from the published one', () => {
   const registries = new Registries();
   registries.publish('0.9.0', 'a');
   registries.publish('0.9.1', 'b');
@@ -126,7 +126,7 @@ test('a second run for an old tag replaces nothing, and warns that its tarball d
   expect(registries.log.join()).toContain('::warning::Version 0.9.0 on npm');
 });
 
-test('a patch of an older minor version does not become the latest', () => {
+test('a patch release of an older minor version is not tagged as latest', () => {
   const registries = new Registries();
   registries.publish('0.10.0', 'new');
 

@@ -17,7 +17,7 @@ test('the release notes are the newest section of the changelog', () => {
   expect(releaseNotes('v1.1.0', files)).toBe('- New.');
 });
 
-test('without a tag, the changelog needs no date, but the right version', () => {
+test('without a tag, the release check requires the right version in the changelog, but no date', () => {
   expect(releaseNotes(undefined, { ...files, changelog: undated })).toBe('- New.');
   expect(() => releaseNotes(undefined, { ...files, changelog: undated.replace('1.1.0', '1.2.0') })).toThrow('starts with "1.2.0');
 });

@@ -65,7 +65,7 @@ test("in hints, the value of a flag or setting is either the user's own value or
   expect(hints.filter(({ words }) => /=[^A-Z]/.test(words.replaceAll(value, 'VALUE')))).toEqual([]);
 });
 
-test('a broker never suggests a change to the cluster at the default address', () => {
+test('commands that a broker suggests never change a cluster at the default address', () => {
   const ofBrokers = commands.filter(({ path }) => !/^(admin|cli|client|migrate)\//.test(path));
   const changesNoCluster = /^(backup status|topic recover|cluster certificates.*|graduate|.* --help)$/;
 

@@ -15,7 +15,7 @@ const cluster = useCluster({
   },
 });
 
-test('billing reads what the shop wrote', async () => {
+test('the billing service reads the records that the shop service has written', async () => {
   const producer = new Producer({ clientId: 'shop', ...cluster.clientSettings('shop').platformatic, serializers: stringSerializers });
   await producer.send({ messages: [{ topic: 'orders', key: 'a', value: 'paid' }] });
   await producer.close();

@@ -26,7 +26,7 @@ function startMember(name: string, instanceId: string | null = null): MemberInca
 
 const partitionKeysOf = (...partitions: number[]) => new Set(partitions.map((partition) => `topic/${partition}`));
 
-test('a partition may move to another member after its owner has revoked it, or after the session of its owner has expired', () => {
+test("a partition may move to another member after its owner has revoked it, or the owner's session has expired", () => {
   history.recordAssignment(ann, 1, partitionKeysOf(0, 1));
   history.recordRevocation(ann, ['topic/1']);
   history.recordAssignment(bob, 2, partitionKeysOf(1));

@@ -33,7 +33,7 @@ test('each counterexample names a mutant and a test that exist', () => {
   expect(Object.values(testCounterexamples).filter(({ file, name }) => !read(join('..', file)).includes(name))).toEqual([]);
 });
 
-test('each file that reports violations catches a mutant', () => {
+test('each checker file that reports violations detects at least one mutant', () => {
   const unproven = findSources('**/*.ts', 'new Violation(').filter((path) => !catches.some(({ by }) => by.endsWith(` in ${path}`)));
 
   expect(unproven.sort(), `write a mutant that the checker catches, then ${adviseToFindCounterexample('NAME')}`).toEqual(

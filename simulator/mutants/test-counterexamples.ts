@@ -32,7 +32,11 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
   'damage-is-not-reported': { file: 'simulator/scenarios/handovers.test.ts', name: 'a damaged leader', failsWith: 'AssertionError' },
   'reads-take-all-threads': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'replaying consumers', failsWith: 'AssertionError' },
   'load-counts-as-slow-disk': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'a hot partition', failsWith: 'AssertionError' },
-  'other-slow-disks-ignored': { file: 'simulator/scenarios/slow-disks.test.ts', name: 'moves once, moves back', failsWith: 'AssertionError' },
+  'other-slow-disks-ignored': {
+    file: 'simulator/scenarios/slow-disks.test.ts',
+    name: 'moves once, moves back',
+    failsWith: 'AssertionError',
+  },
   // In a cluster, the leader steps down for a longer log, which hides this bug.
   'loss-per-broker': {
     file: 'src/engine/storage/recovery/missing-files.test.ts',

@@ -13,7 +13,7 @@ test('a seed always gives the same plan', () => {
   expect(drawPlan(42)).toEqual(drawPlan(42));
 });
 
-test('consecutive seeds have all disk personalities, and choosing one changes nothing else in the plan', () => {
+test('consecutive seeds cover all kinds of disk behavior, and choosing a kind changes nothing else in the plan', () => {
   expect(plans.slice(0, 3).map(({ disk }) => disk)).toEqual(['linux', 'windows', 'macos']);
   expect(drawPlan(42, 'storage', 'windows')).toEqual({ ...drawPlan(42, 'storage'), disk: 'windows' });
 });
@@ -50,7 +50,7 @@ test('a plan damages the disk of at most one broker, and only if every acknowled
   }
 });
 
-test('the storage plans cover every operator fault, and a plan that restores data changes no hints', () => {
+test('storage plans cover every operator fault, and a plan that restores or replaces disks has no other operator fault', () => {
   const kindsOfPlans = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, 'storage').faults.map(({ kind }) => kind));
   const restoring = ['restore-broker', 'restore-cluster', 'replace-disk'];
   const changingHints = ['lose-hints', 'kafka-crash'];
@@ -60,7 +60,7 @@ test('the storage plans cover every operator fault, and a plan that restores dat
     expect(kinds.filter((kind) => [...restoring, ...changingHints].includes(kind))).toHaveLength(1);
 });
 
-test('the operations plans cover every operation, and every size of a new cluster up to five', () => {
+test('the plans of the operations workload cover every operation, and every initial cluster size up to five', () => {
   const drawn = Array.from({ length: 100 }, (_, seed) => drawPlan(seed, 'operations'));
   const initialBrokers = drawn.map(({ topology }) => topology.brokers.filter(({ startMs }) => startMs !== null).length);
 

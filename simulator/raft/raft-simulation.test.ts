@@ -36,7 +36,9 @@ test('all Raft invariants hold in 60 simulated clusters with corrupt logs and re
   expect(options.filter(({ changes, damage }) => changes && damage).length).toBeGreaterThan(10);
 });
 
-test.each([1, 3, 5])('a hostile non-voter neither deposes a live leader nor uses up the epochs of %i brokers (R15)', (nodes) => {
+test.each([
+  1, 3, 5,
+])('a hostile non-voter can neither depose a live leader nor exhaust the leader epochs, with %i brokers (R15)', (nodes) => {
   for (let seed = 1; seed <= 8; seed++)
     expect(simulateWithOptionsInError({ seed, nodes, changes: true, hostile: true }).leader).toBeDefined();
 });
@@ -97,7 +99,7 @@ test('a minority of --peers never forms a cluster', () => {
   expect(cluster.runningNodes.map(({ core }) => core.epoch)).toEqual([0, 0]);
 });
 
-test('a restarted new voter is elected within 10 s by a voter that has missed the voter change (KIP-853)', () => {
+test('a newly added voter that restarts is elected within 10 s by a voter that missed the voter change (KIP-853)', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = new SimulatedCluster({ seed, nodes: 3 });
     cluster.heal();

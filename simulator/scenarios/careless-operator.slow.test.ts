@@ -95,7 +95,10 @@ test.each<{ story: string; brokers: number; steps: Untimed<Step>[] }>([
     steps: [work(...[0.1, 0.2, 0.3].map((which): Change => ({ kind: 'damage', which, inHeader: false })))],
   },
   { story: 'a voter is removed', brokers: 3, steps: [{ kind: 'remove-voter', host: 'broker-2' }] },
-])('the cluster serves every acknowledged record after this: $story', { timeout: 120_000 }, async ({ brokers, steps }) => {
+])('the cluster serves every acknowledged record after these operator actions: $story', { timeout: 120_000 }, async ({
+  brokers,
+  steps,
+}) => {
   const result = await runSteps(brokers, steps);
 
   expectNoFailure(result);
@@ -119,7 +122,9 @@ test.each([2, 3, 4])('%i brokers that start together from disk copies of differe
   expect(result.counts).not.toHaveProperty('runs with an operator error');
 });
 
-test('a broker stops instead of following restored voters that lack its committed metadata', { timeout: 120_000 }, async () => {
+test('a broker stops rather than follow voters that were restored from backups and lack metadata it has committed', {
+  timeout: 120_000,
+}, async () => {
   const restored = hosts.map((host, index) =>
     index < 2 ? { host, change: restore, downMs: 0 } : { host, change: nothing, downMs: 13_000 },
   );
@@ -145,7 +150,7 @@ test('two runs of the same seed have the same events', { timeout: 120_000 }, asy
   expect(again.digest).toBe(once.digest);
 });
 
-test('a restored voter recommends quorum recover if one other voter has a new disk and the third is retired (C7)', {
+test('a voter restored from a backup recommends `quorum recover` if voter two has a new disk and voter three is retired (C7)', {
   timeout: 120_000,
 }, async () => {
   const changes = [
@@ -163,7 +168,7 @@ test('a restored voter recommends quorum recover if one other voter has a new di
   expect(result.counts['times that the operator ran quorum recover']).toBe(1);
 });
 
-test('a broker restored from a copy whose only voter was later retired recovers when that voter starts again (C7)', {
+test('a restored broker whose backup lists only a voter that is now retired recovers once that voter is started (C7)', {
   timeout: 120_000,
 }, async () => {
   const result = await runSteps(2, [

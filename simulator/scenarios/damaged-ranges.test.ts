@@ -47,7 +47,7 @@ async function readValues(cluster: ScenarioCluster): Promise<string> {
   return (await cluster.readAll('orders')).records.map(({ value }) => value).join('');
 }
 
-scenario('replicas that all start with overlapping damage repair each other (S14)', three, async (cluster) => {
+scenario('replicas repair each other if they all start with damaged logs and the damaged ranges overlap (S14)', three, async (cluster) => {
   await cluster.createTopic('orders');
   await write(cluster, 'abcdefgh');
 
@@ -144,7 +144,7 @@ scenario(
   },
 );
 
-scenario('a corrupt log that was quarantined still repairs the damage of its leader', three, async (cluster) => {
+scenario("a follower's corrupt log that was quarantined is still used to repair the leader's damaged log", three, async (cluster) => {
   await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
   await write(cluster, 'abcd');
   const follower = cluster.followersOf('orders')[0]!;
@@ -160,24 +160,29 @@ scenario('a corrupt log that was quarantined still repairs the damage of its lea
   expect(await readValues(cluster)).toBe('abcde');
 });
 
-scenario('a single broker repairs damage from the bucket, and gives up nothing while the bucket is down', withBucket, async (cluster) => {
-  await cluster.createTopic('orders');
-  await write(cluster, 'abc');
-  const { store } = cluster;
-  const get = store.get.bind(store);
-  store.get = (name, range) => (name.startsWith('packs/') ? Promise.reject(new ObjectStoreError('unavailable', 'down')) : get(name, range));
-  await damage(cluster, { 'broker-1': [1] });
-  const damagedAt = cluster.cluster.broker('broker-1')!.cluster.clock.now();
-  await write(cluster, 'd');
+scenario(
+  'a single broker repairs a damaged log from the bucket, and accepts no data loss while the bucket is down',
+  withBucket,
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    await write(cluster, 'abc');
+    const { store } = cluster;
+    const get = store.get.bind(store);
+    store.get = (name, range) =>
+      name.startsWith('packs/') ? Promise.reject(new ObjectStoreError('unavailable', 'down')) : get(name, range);
+    await damage(cluster, { 'broker-1': [1] });
+    const damagedAt = cluster.cluster.broker('broker-1')!.cluster.clock.now();
+    await write(cluster, 'd');
 
-  expect((await recover(cluster)).failures).toMatchObject([
-    { errorMessage: expect.stringContaining('the bucket may have offsets 1 to 1') },
-  ]);
-  expect(cluster.cluster.broker('broker-1')!.backup.status!.latestPointMs).toBeGreaterThan(damagedAt);
-  store.get = get;
+    expect((await recover(cluster)).failures).toMatchObject([
+      { errorMessage: expect.stringContaining('the bucket may have offsets 1 to 1') },
+    ]);
+    expect(cluster.cluster.broker('broker-1')!.backup.status!.latestPointMs).toBeGreaterThan(damagedAt);
+    store.get = get;
 
-  expect(await readValues(cluster)).toBe('abcd');
-});
+    expect(await readValues(cluster)).toBe('abcd');
+  },
+);
 
 scenario(
   'damage that was never uploaded prevents restore points until it is given up',
@@ -283,17 +288,21 @@ scenario('a follower that lacks a large segment copies the log from its intact l
 
 const single = { brokers: 1, seeds: 1, cannotRecover: true };
 
-scenario('a single broker reports its missing first segment, and topic recover accepts the loss', single, async (cluster) => {
-  await createCompactedTopic(cluster);
-  loseSegment(cluster, 'broker-1', 0, 'removed');
-  cluster.start('broker-1');
-  await cluster.waitUntilReady();
+scenario(
+  'a single broker reports that its first segment is missing, and the command `topic recover` accepts the loss',
+  single,
+  async (cluster) => {
+    await createCompactedTopic(cluster);
+    loseSegment(cluster, 'broker-1', 0, 'removed');
+    cluster.start('broker-1');
+    await cluster.waitUntilReady();
 
-  await cluster.waitUntil(() => /no replica or bucket has offsets 0 to 1.*"topic recover"/.test(troubleOf(cluster, 'broker-1')));
-  expect(await recover(cluster)).toMatchObject({ plans: [{ canGiveUp: true }], failures: [] });
+    await cluster.waitUntil(() => /no replica or bucket has offsets 0 to 1.*"topic recover"/.test(troubleOf(cluster, 'broker-1')));
+    expect(await recover(cluster)).toMatchObject({ plans: [{ canGiveUp: true }], failures: [] });
 
-  expect(await cluster.waitFor(contentOf(logOn(cluster, 'broker-1')))).toHaveLength(6);
-});
+    expect(await cluster.waitFor(contentOf(logOn(cluster, 'broker-1')))).toHaveLength(6);
+  },
+);
 
 for (const [index, loss] of (['removed', 'emptied'] as const).entries()) {
   const properties = { ...withBucket.properties, 'offsets.topic.num.partitions': '1' };
@@ -352,16 +361,20 @@ scenario(
   },
 );
 
-scenario("a broker says why it cannot use the bucket's copy", { ...withBucket, cannotRecover: true }, async (cluster) => {
-  await createCompactedTopic(cluster);
-  await cluster.waitFor(logOn(cluster, 'broker-1').compaction.saveTombstonePurge(6n));
+scenario(
+  'a broker reports why it cannot repair a damaged log with the copy in the bucket',
+  { ...withBucket, cannotRecover: true },
+  async (cluster) => {
+    await createCompactedTopic(cluster);
+    await cluster.waitFor(logOn(cluster, 'broker-1').compaction.saveTombstonePurge(6n));
 
-  loseSegment(cluster, 'broker-1', 1, 'emptied');
-  cluster.start('broker-1');
-  await cluster.waitUntilReady();
+    loseSegment(cluster, 'broker-1', 1, 'emptied');
+    cluster.start('broker-1');
+    await cluster.waitUntilReady();
 
-  await expectObstacle(cluster, 'broker-1', 'the bucket has a copy of offsets 2 to 3, but tombstones or transaction markers were purged');
-});
+    await expectObstacle(cluster, 'broker-1', 'the bucket has a copy of offsets 2 to 3, but tombstones or transaction markers were purged');
+  },
+);
 
 for (const { limit, cause, attempts } of [
   { limit: 'free space', cause: 'MB of free space to rewrite', attempts: 0 },

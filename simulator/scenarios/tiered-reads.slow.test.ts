@@ -109,22 +109,26 @@ scenario(
 
 const limits = { ...defaultBucketLimits, mergedExtents: 3, mergeIntervalMs: 6000, sweepIntervalMs: 1000 };
 
-scenario('a reader finds records that merging has moved to another pack', { ...single, bucket: { limits } }, async (cluster) => {
-  const bench = await TieringBench.create(cluster);
-  for (const value of 'abcde') {
-    await cluster.runForMs(400);
-    await bench.produce(value);
-  }
-  await bench.waitForLocalStart(4n);
-  const [original] = bench.packsWith('c');
-  expect((await bench.fetch([3n])).values).toEqual(['d']);
+scenario(
+  'a reader finds tiered records after a merge of packs has moved them to another pack',
+  { ...single, bucket: { limits } },
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster);
+    for (const value of 'abcde') {
+      await cluster.runForMs(400);
+      await bench.produce(value);
+    }
+    await bench.waitForLocalStart(4n);
+    const [original] = bench.packsWith('c');
+    expect((await bench.fetch([3n])).values).toEqual(['d']);
 
-  await cluster.waitUntil(() => !cluster.store.objects.has(original!));
+    await cluster.waitUntil(() => !cluster.store.objects.has(original!));
 
-  expect(await bench.fetch([2n])).toMatchObject({ errorCode: 'NONE', values: ['cd'] });
-});
+    expect(await bench.fetch([2n])).toMatchObject({ errorCode: 'NONE', values: ['cd'] });
+  },
+);
 
-scenario('the leader epochs of tiered records never look like a truncation', single, async (cluster) => {
+scenario('the leader epochs of tiered records never make a consumer detect a log truncation', single, async (cluster) => {
   const bench = await TieringBench.create(cluster);
   await bench.produce('ab');
   const { leaderEpoch } = cluster.partitionImage('orders');

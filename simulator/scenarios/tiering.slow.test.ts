@@ -35,24 +35,28 @@ scenario(
   },
 );
 
-scenario('a new replica copies only the local log, and gets the states of the earlier producers', three, async (cluster) => {
-  const bench = await TieringBench.create(cluster, { replicationFactor: 1 });
-  await bench.produce('abc');
-  const [producer] = bench.leader().log.producers.all;
-  await cluster.produceOnce(cluster.leaderOf('orders'), 'orders', 'd');
-  await bench.waitForLocalStart(3n);
-  const other = cluster.names.find((name) => name !== cluster.leaderOf('orders'))!;
+scenario(
+  "a new replica copies only the leader's local log, and also gets the producer state of the tiered records",
+  three,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster, { replicationFactor: 1 });
+    await bench.produce('abc');
+    const [producer] = bench.leader().log.producers.all;
+    await cluster.produceOnce(cluster.leaderOf('orders'), 'orders', 'd');
+    await bench.waitForLocalStart(3n);
+    const other = cluster.names.find((name) => name !== cluster.leaderOf('orders'))!;
 
-  await cluster.reassign('orders', [cluster.cluster.nodeIdOf(other)]);
-  cluster.cutPower(other);
-  cluster.start(other);
+    await cluster.reassign('orders', [cluster.cluster.nodeIdOf(other)]);
+    cluster.cutPower(other);
+    cluster.start(other);
 
-  expect(await bench.logStartOffset()).toBe(0n);
-  expect(bench.downloads).toBe(0);
-  expect(bench.leader().log.logStartOffset).toBe(3n);
-  expect(bench.leader().log.producers.get(producer!.producerId)?.batches.at(-1)).toMatchObject({ lastSequence: 2, lastOffset: 2n });
-  expect(await bench.readAll()).toBe('abcd');
-});
+    expect(await bench.logStartOffset()).toBe(0n);
+    expect(bench.downloads).toBe(0);
+    expect(bench.leader().log.logStartOffset).toBe(3n);
+    expect(bench.leader().log.producers.get(producer!.producerId)?.batches.at(-1)).toMatchObject({ lastSequence: 2, lastOffset: 2n });
+    expect(await bench.readAll()).toBe('abcd');
+  },
+);
 
 scenario(
   'retention.bytes counts each record once, whatever the leaders and their segments are (KAFKA-20732, KAFKA-16890)',
@@ -79,21 +83,25 @@ scenario(
   },
 );
 
-scenario('failed uploads neither count for retention.bytes nor allow local deletions (KAFKA-17062)', single, async (cluster) => {
-  const bench = await TieringBench.create(cluster, { configs: { 'retention.bytes': '800' } });
-  await bench.produceAndTier('abc');
-  bench.faults.put = true;
-  await bench.produce('def');
-  await cluster.runForMs(5000);
-  expect(bench.packsWith('d').length).toBeGreaterThan(5);
-  expect(bench.leader().log.logStartOffset).toBe(3n);
+scenario(
+  'records whose upload failed do not count towards retention.bytes and are not deleted locally (KAFKA-17062)',
+  single,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster, { configs: { 'retention.bytes': '800' } });
+    await bench.produceAndTier('abc');
+    bench.faults.put = true;
+    await bench.produce('def');
+    await cluster.runForMs(5000);
+    expect(bench.packsWith('d').length).toBeGreaterThan(5);
+    expect(bench.leader().log.logStartOffset).toBe(3n);
 
-  bench.faults.put = false;
-  await bench.waitForLocalStart(5n);
-  await cluster.runForMs(1000);
+    bench.faults.put = false;
+    await bench.waitForLocalStart(5n);
+    await cluster.runForMs(1000);
 
-  expect(await bench.readAll()).toBe('abcdef');
-});
+    expect(await bench.readAll()).toBe('abcdef');
+  },
+);
 
 const shortBackupProperties = { 'bucket.retention.ms': '1000', 'bucket.idle.interval.ms': '400' };
 const shortBackup = tieringOptions({ brokers: 1, properties: shortBackupProperties });
@@ -112,7 +120,7 @@ scenario('retention.ms deletes packs, but only after the log start offset has mo
   expect(await bench.readAll()).toBe('cd');
 });
 
-scenario('DeleteRecords between a cut and the start of tiering stays in effect', single, async (cluster) => {
+scenario('records that DeleteRecords removes after a backup cut, but before tiering starts, stay deleted', single, async (cluster) => {
   const bench = new TieringBench(cluster, await cluster.createTopic('orders'));
   const { store } = cluster;
   const put = store.put.bind(store);
@@ -171,24 +179,28 @@ scenario('nothing is deleted if an empty bucket replaces the correct bucket', si
   for (const [key, bytes] of objects) cluster.store.objects.set(key, bytes);
 });
 
-scenario('a broker without a bucket says so, and never reports tiered records as deleted', single, async (cluster) => {
-  const bench = await TieringBench.create(cluster);
-  await bench.produceAndTier('abc');
-  const [name] = cluster.names;
-  cluster.withoutBucket.add(name!);
-  cluster.crash(name!);
-  cluster.start(name!);
-  await bench.produce('de');
-  await cluster.waitFor(cluster.cluster.broker(name!)!.runMaintenance());
+scenario(
+  'a broker with no bucket configured reports this problem, and never reports tiered records as deleted',
+  single,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster);
+    await bench.produceAndTier('abc');
+    const [name] = cluster.names;
+    cluster.withoutBucket.add(name!);
+    cluster.crash(name!);
+    cluster.start(name!);
+    await bench.produce('de');
+    await cluster.waitFor(cluster.cluster.broker(name!)!.runMaintenance());
 
-  expect(await bench.logStartOffset()).toBe(0n);
-  expect(bench.leader().log.logStartOffset).toBe(2n);
-  expect((await bench.fetch([0n])).errorCode).toBe('KAFKA_STORAGE_ERROR');
-  expect(cluster.timeline.lines.join('\n')).toContain('started without --bucket: it can neither read the tiered records');
+    expect(await bench.logStartOffset()).toBe(0n);
+    expect(bench.leader().log.logStartOffset).toBe(2n);
+    expect((await bench.fetch([0n])).errorCode).toBe('KAFKA_STORAGE_ERROR');
+    expect(cluster.timeline.lines.join('\n')).toContain('started without --bucket: it can neither read the tiered records');
 
-  cluster.withoutBucket.clear();
-  cluster.crash(name!);
-});
+    cluster.withoutBucket.clear();
+    cluster.crash(name!);
+  },
+);
 
 scenario('a missing pack is uploaded again while its records are still local', single, async (cluster) => {
   const bench = await TieringBench.create(cluster, { configs: { 'local.retention.bytes': '-2' } });
@@ -235,7 +247,7 @@ async function diverge(cluster: ScenarioCluster, bench: TieringBench): Promise<{
   return { old, elected };
 }
 
-scenario('after an unclean election, all replicas read only the new history (KAFKA-15241)', lossy, async (cluster) => {
+scenario("after an unclean election, all replicas serve only the records of the new leader's log (KAFKA-15241)", lossy, async (cluster) => {
   const bench = await TieringBench.create(cluster, unclean);
   const { old, elected } = await diverge(cluster, bench);
   expect(await bench.readAll()).toBe('ab12345');
@@ -248,7 +260,7 @@ scenario('after an unclean election, all replicas read only the new history (KAF
   expect(await bench.readAll()).toBe('ab12345');
 });
 
-scenario('a second unclean election brings back the tiered records of the first history', lossy, async (cluster) => {
+scenario('a second unclean election makes the tiered records of the original log readable again', lossy, async (cluster) => {
   const bench = await TieringBench.create(cluster, unclean);
   const { old, elected } = await diverge(cluster, bench);
 
@@ -259,43 +271,51 @@ scenario('a second unclean election brings back the tiered records of the first 
   expect(await bench.readAll()).toBe('abxyz');
 });
 
-scenario('a follower rejoins the ISR if its log diverges from the leader below its own local start', lossy, async (cluster) => {
-  const bench = await TieringBench.create(cluster, unclean);
-  const [old, elected] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
-  await bench.produceAndTier('ab');
-  cluster.crash(elected);
-  bench.faults.put = true;
-  await bench.produce('vwxyz');
-  await electUncleanly(cluster, bench, elected);
-  bench.faults.put = false;
-  await produceDirectly(cluster, '123');
-  await bench.waitForLocalStart(4n);
-  // The first leader keeps its records local, so it cannot respond with OFFSET_MOVED_TO_TIERED_STORAGE.
-  bench.faults.put = true;
-  await electUncleanly(cluster, bench, old);
+scenario(
+  "a follower rejoins the ISR if its log diverges from the leader's log below the follower's local log start offset",
+  lossy,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster, unclean);
+    const [old, elected] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
+    await bench.produceAndTier('ab');
+    cluster.crash(elected);
+    bench.faults.put = true;
+    await bench.produce('vwxyz');
+    await electUncleanly(cluster, bench, elected);
+    bench.faults.put = false;
+    await produceDirectly(cluster, '123');
+    await bench.waitForLocalStart(4n);
+    // The first leader keeps its records local, so it cannot respond with OFFSET_MOVED_TO_TIERED_STORAGE.
+    bench.faults.put = true;
+    await electUncleanly(cluster, bench, old);
 
-  cluster.start(elected);
-  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
-  cluster.crash(old);
+    cluster.start(elected);
+    await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 2);
+    cluster.crash(old);
 
-  expect(await bench.readAll()).toBe('abvwxyz');
-});
+    expect(await bench.readAll()).toBe('abvwxyz');
+  },
+);
 
 const lossyShortBackup = tieringOptions({ brokers: 5, mayLose: true, properties: shortBackupProperties });
 
-scenario('a second unclean election never joins the tiered records with a log of another history', lossyShortBackup, async (cluster) => {
-  const bench = await TieringBench.create(cluster, unclean);
-  cluster.history.allowRetention(bench.topicId);
-  const { old, elected } = await diverge(cluster, bench);
-  await cluster.runForMs(3000);
+scenario(
+  'after a second unclean election, the leader never combines its log with tiered records of a diverged log',
+  lossyShortBackup,
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster, unclean);
+    cluster.history.allowRetention(bench.topicId);
+    const { old, elected } = await diverge(cluster, bench);
+    await cluster.runForMs(3000);
 
-  cluster.crash(elected);
-  cluster.start(old);
-  await cluster.waitUntil(() => cluster.leaderOf('orders') === old);
+    cluster.crash(elected);
+    cluster.start(old);
+    await cluster.waitUntil(() => cluster.leaderOf('orders') === old);
 
-  expect(await bench.readAll()).toBe('z');
-  expect(cluster.timeline.lines.join('\n')).toContain('an unclean election has lost the tiered records');
-});
+    expect(await bench.readAll()).toBe('z');
+    expect(cluster.timeline.lines.join('\n')).toContain('an unclean election has lost the tiered records');
+  },
+);
 
 scenario('the only replica continues at the log start offset after it has lost its disk', { ...three, mayLose: true }, async (cluster) => {
   const bench = await TieringBench.create(cluster, { ...unclean, replicationFactor: 1 });

@@ -224,7 +224,7 @@ scenario(
   },
 );
 
-scenario('an idle transaction coordinator that other brokers cannot connect to steps down', threeBrokers, async (cluster) => {
+scenario('an idle transaction coordinator steps down if other brokers cannot connect to it', threeBrokers, async (cluster) => {
   const bench = await TransactionTestBench.createWithOrdersTopic(cluster, { partitions: 3 });
   const producer = await bench.startProducer('payer');
   const { replicas } = cluster.partitionImage('__transaction_state');

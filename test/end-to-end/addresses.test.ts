@@ -59,23 +59,26 @@ const ownAddress = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
 
-test.runIf(hasOwnNetwork)("a client that connects to a machine's address gets the addresses of all its brokers there", async () => {
-  const [port] = (await freePorts(2)) as [number];
-  const up = start(['up', '--count=2', '--memory', '--listen=0.0.0.0', '--insecure', `--port=${port}`]);
-  await up.until('2 brokers are ready.');
-  const host = ownAddress!;
-  const byAddress = await advertisedAddresses({ host, port });
+test.runIf(hasOwnNetwork)(
+  "a client that connects to a machine's IP address gets that same IP address for all brokers on the machine",
+  async () => {
+    const [port] = (await freePorts(2)) as [number];
+    const up = start(['up', '--count=2', '--memory', '--listen=0.0.0.0', '--insecure', `--port=${port}`]);
+    await up.until('2 brokers are ready.');
+    const host = ownAddress!;
+    const byAddress = await advertisedAddresses({ host, port });
 
-  expect(byAddress['metadata']).toEqual([`${host}:${port}`, `${host}:${port + 1}`]);
-  expect(byAddress['describeCluster']).toEqual(byAddress['metadata']);
-  expect(byAddress['metadata']).toContain(byAddress['findCoordinator']![0]);
-  expect((await advertisedAddresses({ host: '127.0.0.1', port }))['metadata']).toEqual([`localhost:${port}`, `localhost:${port + 1}`]);
+    expect(byAddress['metadata']).toEqual([`${host}:${port}`, `${host}:${port + 1}`]);
+    expect(byAddress['describeCluster']).toEqual(byAddress['metadata']);
+    expect(byAddress['metadata']).toContain(byAddress['findCoordinator']![0]);
+    expect((await advertisedAddresses({ host: '127.0.0.1', port }))['metadata']).toEqual([`localhost:${port}`, `localhost:${port + 1}`]);
 
-  await http('POST', `http://${host}:${port}/create-topic`, '{"topic":"test","partitions":1}');
-  const shown = async (name: string) => (await http('GET', `http://${name}:${port}/metadata`)).body;
-  expect(await shown(host)).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"${host}:${port}"}]}}`);
-  expect(await shown('localhost')).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"localhost:${port}"}]}}`);
-});
+    await http('POST', `http://${host}:${port}/create-topic`, '{"topic":"test","partitions":1}');
+    const shown = async (name: string) => (await http('GET', `http://${name}:${port}/metadata`)).body;
+    expect(await shown(host)).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"${host}:${port}"}]}}`);
+    expect(await shown('localhost')).toBe(`{"topic_partitions":{"test":[{"partition":0,"broker":"localhost:${port}"}]}}`);
+  },
+);
 
 describe.runIf(hasOwnNetwork)('startCluster with host 0.0.0.0', () => {
   const advertisedTo = async (address: string) => {

@@ -27,7 +27,7 @@ async function start(command: 'broker' | 'up', args: readonly string[], env: Nod
   return Object.assign(program, { stop });
 }
 
-test('an encrypted backup needs its key, belongs to one cluster, and is not replaced while its disk is unavailable', async () => {
+test('an encrypted backup needs its key, belongs to one cluster, and is not recreated while its disk is unmounted', async () => {
   const [createKey] = codeBlocksOf('docs/operating/bucket-providers.md').filter(hasShellCommands);
   await runSuccessfully('sh', ['-c', `${createKey!.code}\n${createKey!.code.replace('bucket.key', 'other.key')}`], { cwd });
   const root = join(cwd, 'nas');
@@ -52,7 +52,7 @@ test('an encrypted backup needs its key, belongs to one cluster, and is not repl
   await forgotten.untilError('cannot notice a successor');
 }, 90_000);
 
-test('a server that ignores conditional writes stops the start', async () => {
+test('a broker does not start if the object store ignores conditional writes', async () => {
   const server = await startObjectServer('rclone');
   onTestFinished(server.stop);
 
@@ -61,7 +61,7 @@ test('a server that ignores conditional writes stops the start', async () => {
   expect([await broker.ended, broker.errors]).toEqual([2, expect.stringContaining('ignores conditional writes')]);
 });
 
-test('a missing permission stops the start, and the error names it', async () => {
+test('a broker does not start if it lacks a permission for the bucket, and the error names the permission', async () => {
   const { url } = await fakeEndpoint((response) => response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>'));
 
   const up = await start('up', ['--memory', `--bucket=s3://name/prefix?endpoint=${url}`], keys);

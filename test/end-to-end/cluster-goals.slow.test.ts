@@ -14,7 +14,7 @@ const argsOf = (command: string, broker = 1) => [...command.split(' '), `--meta=
 const run = (command: string) => runInProcess(argsOf(command));
 const status = async () => JSON.parse((await run('cluster status --json')).output);
 
-test('a retirement survives Ctrl-C, can be cancelled, and can still be watched after its broker has stopped', {
+test('a broker retirement continues after Ctrl-C, can be cancelled, and can be watched after the broker has stopped', {
   timeout: 120_000,
 }, async () => {
   for (const partition of [0, 1, 2, 3])
@@ -47,7 +47,9 @@ test('a retirement survives Ctrl-C, can be cancelled, and can still be watched a
   expect(await status()).toMatchObject({ brokers: [{ id: 1 }, { id: 2 }, { id: 3 }], retired: [4] });
 });
 
-test('a retirement that lowers replication factors needs consent, and reset() takes the brokers back', { timeout: 120_000 }, async () => {
+test('a retirement that lowers replication factors needs confirmation, and reset() brings the retired brokers back', {
+  timeout: 120_000,
+}, async () => {
   const question = 'Continue with fewer replicas? [y/N]';
   const refused = await run('cluster retire 3 4');
   expect(refused.code).toBe(2);

@@ -12,7 +12,7 @@ async function doctor(...args: string[]): Promise<{ code: unknown; problems: str
   return { code, problems: problems.map(({ level, seen }) => `${level} ${seen}`) };
 }
 
-test('doctor verifies a stopped data directory, and lists what a running broker has set aside', async () => {
+test('doctor verifies the data directory of a stopped broker, and lists the quarantined data of a running broker', async () => {
   await using brokers = await BrokerProcesses.start(1);
   const post = (path: string, body: object) => fetch(brokers.url(1, path), { method: 'POST', body: JSON.stringify(body) });
   await post('/create-topic', { topic: 'orders', partitions: 1 });
@@ -36,7 +36,7 @@ test('doctor verifies a stopped data directory, and lists what a running broker 
   expect(await (await fetch(brokers.url(1, '/metrics'))).text()).toMatch(/^kafkalite_set_aside_bytes_total\S* 12$/m);
 });
 
-test('doctor and cluster status warn about a first broker without --peers, until it restarts with them', async () => {
+test('doctor and cluster status warn that the first broker was started without --peers, until it restarts with the flag', async () => {
   const args = ['--peers='];
   await using brokers = await BrokerProcesses.prepare(2, { args });
   const run = async (...command: string[]) => {

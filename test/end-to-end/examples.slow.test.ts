@@ -98,13 +98,15 @@ async function runTests(runner: 'vitest' | 'node', files: Readonly<Record<string
 const blocksOf = (page: string, wanted: string) => codeBlocksOf(page).flatMap(({ language, code }) => (language === wanted ? code : []));
 const [wallet, walletTest, walletFix] = blocksOf('docs/explore.md', 'ts') as [string, string, string];
 
-test("the README's test prints the story that the README shows", { timeout: 120_000 }, async () => {
+test('the example test in the README prints the failure report that the README shows', { timeout: 120_000 }, async () => {
   const { code, output } = await runTests('vitest', { 'wallet.test.ts': blocksOf('README.md', 'ts')[0]! });
 
   expect([code, output]).toEqual([1, expect.stringContaining(blocksOf('README.md', 'text')[0]!.trim())]);
 });
 
-test('the guide to explore shows the real story, whose last line repeats the run, and its fix passes', { timeout: 120_000 }, async () => {
+test('the example in docs/explore.md prints the documented report, whose last line reproduces the run, and passes once fixed', {
+  timeout: 120_000,
+}, async () => {
   const story = blocksOf('docs/explore.md', 'text')[0]!;
   const files = { 'wallet.ts': wallet, 'wallet.test.ts': walletTest };
 
@@ -116,7 +118,7 @@ test('the guide to explore shows the real story, whose last line repeats the run
   expect(await runTests('vitest', { ...files, 'wallet.ts': wallet.replace('database.set', `${walletFix}$&`) })).toMatchObject({ code: 0 });
 });
 
-test('node:test shows the story too', { timeout: 120_000 }, async () => {
+test('explore prints its failure report under node:test too', { timeout: 120_000 }, async () => {
   const converted = walletTest
     .replace('cluster/vitest', 'cluster/node-test')
     .replace("import { expect, test } from 'vitest';", "import assert from 'node:assert'; import { test } from 'node:test';")
@@ -127,7 +129,9 @@ test('node:test shows the story too', { timeout: 120_000 }, async () => {
   expect(result).toEqual({ code: 1, output: expect.stringContaining("KAFKA_FAULT='redelivery:payments-0@0'") });
 });
 
-test("Vitest's timeout hides neither a story nor the advice to raise it", { timeout: 120_000 }, async () => {
+test("when a test hits Vitest's timeout, explore still prints its failure report or the advice to raise the timeout", {
+  timeout: 120_000,
+}, async () => {
   const withTimeout = (ms: number, test: string) => test.replace(/\}\)\);\s*$/, `}), ${ms});`);
   // After the fault, this test waits in vain.
   const waiting = walletTest.replace(

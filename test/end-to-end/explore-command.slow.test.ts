@@ -6,7 +6,7 @@ vi.setConfig({ testTimeout: 180_000 });
 const passed = { code: 0, stdout: expect.stringMatching(/^The service survives /), leftovers: [] };
 
 describe('a correct service', () => {
-  test('passes, with a line for each fault and a summary', async () => {
+  test('a correct service passes, and explore prints a line for each fault and a summary', async () => {
     const result = await explore(relay(), { flags: ['--skip=duplicate,restart:orders#2'] });
 
     expect(result).toMatchObject(passed);
@@ -18,43 +18,46 @@ describe('a correct service', () => {
     expect(result.stdout).toContain('Not tried: restart:orders#2, duplicate (skipped).\n');
   });
 
-  test('is started again if it exits after a failed write', async () => {
+  test('explore restarts a service that exits after a failed write', async () => {
     expect(await explore(relay('exits-on-error'), { flags: ['--fault=failed-write:invoices#2'] })).toMatchObject(passed);
   });
 
-  test.each(['"$@"; true', '"$@" > /dev/null 2>&1; true'])('is stopped and started behind sh -c %s', async (script) => {
+  test.each([
+    '"$@"; true',
+    '"$@" > /dev/null 2>&1; true',
+  ])('explore stops and restarts a service that runs inside sh -c %s', async (script) => {
     expect(await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
   });
 
-  test('may write a status at each start', async () => {
+  test('a service passes even if it writes a status record at each start', async () => {
     expect(await explore(relay('greets'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
   });
 
-  test('may end while it joins its group', async () => {
+  test('a service passes even if it exits while it is joining its consumer group', async () => {
     expect(await explore(relay('leaves-pending-member'), { flags: ['--fault=restart:orders#1'] })).toMatchObject(passed);
   });
 
-  test('is killed if it ignores SIGTERM', async () => {
+  test('explore kills a service that ignores SIGTERM', async () => {
     const result = await explore(relay('ignores-sigterm'), { flags: ['--fault=restart:orders#1'] });
 
     expect(result).toMatchObject(passed);
     expect(result.stderr).toContain('The service has not ended 10 s after SIGTERM, so each stop kills it.\n');
   });
 
-  test('passes on three brokers, with --json', async () => {
+  test('a correct service passes on three brokers, with --json', async () => {
     const { code, stdout } = await explore(relay(), { flags: ['--count=3', '--fault=redelivery:orders-0@0', '--json'] });
 
     expect({ code, ...JSON.parse(stdout) }).toEqual({ code: 0, passed: true, survived: ['redelivery:orders-0@0'], notTried: [] });
   });
 
-  test('has not passed if its only fault does not happen', async () => {
+  test('a service does not pass if the only selected fault never occurs', async () => {
     const { code, stdout } = await explore(relay(), { flags: ['--fault=failed-write:typo#1'] });
 
     expect(code).toBe(1);
     expect(stdout).toBe('No fault was tried.\nNot tried: failed-write:typo#1 (it did not happen in this run).\n');
   });
 
-  test('gets its input encoded with the schema of the init file', async () => {
+  test('explore encodes the input of a service with the schema from the init file', async () => {
     const schemas = { 'orders-value': { schema: { type: 'record', name: 'Order', fields: [{ name: 'item', type: 'string' }] } } };
     const topics = { orders: { records: [{ key: 'ann', value: { item: 'tea' } }] }, invoices: 1 };
 
@@ -63,7 +66,7 @@ describe('a correct service', () => {
     expect(stdout).toContain(String.raw`invoices lacks: "ann: invoice for \u0000\u0000\u0000\u0000\u0001\u0006tea"`);
   });
 
-  test('may change the order of a key whose input comes from several partitions', async () => {
+  test('a service may reorder the records of a key if their input comes from several partitions', async () => {
     const records = [0, 1].map((partition) => ({ partition, key: `customer-${partition}`, value: `order-${partition}` }));
     const init = { topics: { orders: { partitions: 2, records }, invoices: 1 } };
 
@@ -82,7 +85,7 @@ describe.each([
     expect(result.stderr).toContain(`Ignoring what differs between these runs in invoices: ${ignored}.\n`);
   });
 
-  test('still shows which record is lost', async () => {
+  test('explore shows which record is lost, although the output has random ids and times', async () => {
     const { stdout } = await explore(relay(habit, 'swallows-errors'), { flags: ['--fault=failed-write:invoices#2'] });
 
     expect(stdout).toMatch(/^ {2}invoices lacks: "bob: /m);
@@ -90,7 +93,7 @@ describe.each([
 });
 
 describe('a faulty service', () => {
-  test('is reported once, and the line of the report repeats the failure', async () => {
+  test('a faulty service is reported once, and the KAFKA_FAULT line of the report reproduces the failure', async () => {
     const { code, stdout } = await explore(relay('swallows-errors'), { flags: ['--json', '--skip=restart,duplicate,redelivery'] });
 
     const report = JSON.parse(stdout);
@@ -100,14 +103,14 @@ describe('a faulty service', () => {
     expect(repeated.stdout).toContain('invoices lacks: "ann: invoice for tea"');
   });
 
-  test('is blamed if a retry changes the order of a key', async () => {
+  test('a service fails if one of its retries reorders the records of a key', async () => {
     const { code, stdout } = await explore(relay('overtakes'), { flags: ['--fault=retriable-error:invoices#1'] });
 
     expect(stdout).toContain('invoices has another order: "ann: invoice for rice", "ann: invoice for tea"\nThe retry of a write');
     expect(code).toBe(1);
   });
 
-  test('is not explored if it never connects', async () => {
+  test('explore injects no faults if the service never connects', async () => {
     const { code, stdout } = await explore(['sh', '-c', 'echo connecting to kafka:9092; sleep 600']);
 
     expect(code).toBe(1);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { explore, relay, startExploring } from '../support/explore-command.ts';
 import { until } from '../support/until.ts';
 
-test('explore repeats the run in KAFKA_FAULT, and tells the story of a lost record', async () => {
+test('explore replays the run that KAFKA_FAULT specifies, and reports how a record was lost', async () => {
   const result = await explore(relay('swallows-errors'), { env: { KAFKA_FAULT: 'failed-write:invoices#2' } });
 
   expect(result).toMatchObject({ code: 1, leftovers: [] });

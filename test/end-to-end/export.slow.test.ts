@@ -114,7 +114,7 @@ describe.runIf(thirdParty.python !== undefined)('topic export', { timeout: 60_00
     expect(ndjson).toEqual(parquet);
   });
 
-  test('Protobuf has the columns of the written message, and JSON Schema keeps undeclared properties', async () => {
+  test('a Protobuf export has the columns of the written message type, and a JSON Schema export keeps undeclared properties', async () => {
     await Promise.all(['proto', 'open'].map(createTopic));
     const imports = 'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message First { string unused = 1; }';
     await register('proto-value', 'PROTOBUF', `${imports} message Node { uint64 n = 1; google.protobuf.Timestamp t = 2; Node next = 3; }`);
@@ -142,7 +142,7 @@ describe.runIf(thirdParty.python !== undefined)('topic export', { timeout: 60_00
     ]);
   });
 
-  test('a topic without a schema has text and bytes in several row groups, and an existing file needs --overwrite', async () => {
+  test('a topic without a schema is exported as text and bytes in several row groups, and an existing file needs --overwrite', async () => {
     await createTopic('plain');
     const headers = [
       ['h', 'text'],

@@ -4,7 +4,7 @@ import { freePorts } from '../support/ports.ts';
 
 const reporter = new URL('../support/report-loaded-code.ts', import.meta.url).href;
 
-test('the first HTTP request loads less than 40% of its code in any turn of the event loop', async () => {
+test('the first HTTP request loads its code in steps, and no event loop iteration compiles 40% of that code or more', async () => {
   const [port] = await freePorts(1);
   const broker = new Program(process.execPath, ['--import', reporter, mainFile, 'broker', '--id=1', `--port=${port}`, '--memory']);
   onTestFinished(() => broker.signal('SIGKILL'));

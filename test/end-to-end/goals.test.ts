@@ -3,7 +3,7 @@ import { alterGoals, readGoalProgress } from '#admin';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { BrokersInProcess } from '../support/brokers-in-process.ts';
 
-test('three brokers shrink to one, which has all partitions and the only vote', async () => {
+test('a cluster shrinks from three brokers to one broker, which has all partitions and is the only voter', async () => {
   await using brokers = await BrokersInProcess.start(3);
   const [retiring, , staying] = brokers.brokers;
   const { cluster } = staying!;

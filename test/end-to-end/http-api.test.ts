@@ -38,7 +38,7 @@ async function readWhile(write: () => Promise<unknown>, command: string): Promis
   return reader.output;
 }
 
-test('the five curl lines create a topic, write, read and follow records, and show the lag of groups', async () => {
+test('the five documented curl commands create a topic, write, read and follow records, and show the lag of groups', async () => {
   const [create, write, read, follow, lag, ...others] = overview!.code.trim().split('\n').map(here);
   expect(others).toEqual([]);
   const curl = async (line: string) => JSON.parse(await runSuccessfully('bash', ['-c', line]));
@@ -75,7 +75,7 @@ test('each documented command for groups and administration succeeds', async () 
   }
 });
 
-test('the documented worker gets each record once, acknowledges records beside a long job, and exits after SIGTERM', async () => {
+test('the documented worker gets each record once, acknowledges records while a long job runs, and exits after SIGTERM', async () => {
   await runSuccessfully('bash', ['-c', here(queueStart!.code).replace('curl ', 'curl --fail --silent ')]);
   const items = Array.from({ length: 25 }, (_, n) => `item-${n}`);
   const api = createClient(`http://${cluster.address(1)}`);

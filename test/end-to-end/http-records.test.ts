@@ -74,7 +74,7 @@ describe('POST /v1/topics/{topic}/records in a cluster of three brokers', { time
     expect(await readMessage(1, 'ledger', 3)).toBeUndefined();
   });
 
-  test('of many clients with the same If-Match, exactly one writes its record', async () => {
+  test('if many clients send the same If-Match header, exactly one client writes its record', async () => {
     await createTopic('lock');
 
     const results = await Promise.all(

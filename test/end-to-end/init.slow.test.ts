@@ -64,7 +64,7 @@ test('the documented schemas encode the seed records, and a second start writes 
   expect(await start()).toBe(first);
 });
 
-test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all mistakes of the file, and creates nothing', async (...args) => {
+test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all errors in the init file, and creates nothing', async (...args) => {
   writeFileSync(join(cwd, 'kafka.yaml'), example!.replace('partitions', 'partitons').replace('compact', 'compacted'));
 
   const program = run(args, { KAFKA_LITE_INIT: 'kafka.yaml', ALICE_PASSWORD: 'secret' });
@@ -74,7 +74,7 @@ test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all mistakes of
   expect(readdirSync(cwd)).toEqual(['kafka.yaml']);
 });
 
-test('a broker that is killed while it seeds continues at its next start', { timeout: 120_000 }, async () => {
+test('a broker that is killed while it writes seed records writes the rest at its next start', { timeout: 120_000 }, async () => {
   const [port] = await freePorts(1);
   const values = Array.from({ length: 1500 }, (_, index) => `record ${index}`);
   // Small batches keep the broker busy until it is killed.
@@ -95,7 +95,9 @@ test('a broker that is killed while it seeds continues at its next start', { tim
   expect(consume.output.trim().split('\n')).toEqual(values);
 });
 
-test('brokers hold back clients and readiness until a topic has all its replicas and records', { timeout: 120_000 }, async () => {
+test('brokers serve no clients and are not ready until a declared topic has all its replicas and seed records', {
+  timeout: 120_000,
+}, async () => {
   const ports = await freePorts(3);
   writeFileSync(join(cwd, 'init.yaml'), 'topics: { orders: { partitions: 2, replicationFactor: 3, records: [a, b, c] } }');
   const start = (index: number) => {
@@ -118,7 +120,9 @@ test('brokers hold back clients and readiness until a topic has all its replicas
   expect(early[0]!.errors).not.toContain('KAFKA_CREATE_TOPICS');
 });
 
-test('a node that is only a controller does not wait for the file, and its brokers wait for each other', { timeout: 120_000 }, async () => {
+test('a controller-only node does not wait until the init file is applied, but the brokers wait for each other', {
+  timeout: 120_000,
+}, async () => {
   const ports = await freePorts(3);
   writeFileSync(join(cwd, 'init.yaml'), 'topics: { orders: { replicationFactor: 2, records: [a] } }');
   const start = (id: number, role: string, peers: string) =>

@@ -120,7 +120,7 @@ test('seed records do not return after they were deleted, or after the topic got
   expect(await endsOf('expired')).toEqual([30n, 30n, 0n]);
 });
 
-test('a topic with other records gets a warning instead of seed records', async () => {
+test('a topic that already has other records gets no seed records, and causes a warning', async () => {
   await apply({ topics: { used: { records: ['other'] } } });
 
   expect(await apply({ topics: { used: { records } } })).toEqual([expect.stringContaining('topics.used.records: not written')]);
@@ -169,7 +169,7 @@ test('a removed user or mechanism stays removed, and a user who is declared late
   expect(['gone', 'half', 'later'].map((name) => cluster.metadata.scramCredentials.of(name)?.size)).toEqual([undefined, 1, 2]);
 });
 
-test('a crash between the two mechanisms of a user does not look like a removal', async () => {
+test("if a broker crashes after storing one of a user's two SCRAM credentials, the next start adds the other credential", async () => {
   let left = 1;
   const crashing = observed((api) => {
     if (api === 'AlterUserScramCredentials' && left-- <= 0) throw new Error('crash');
@@ -196,7 +196,7 @@ test('a removed ACL stays removed until the user follows the printed advice, and
   expect(topics().sort()).toEqual(['later', 'revoked']);
 });
 
-test('more ACLs than the cluster can record are added with a warning', async () => {
+test('declared ACLs that do not fit into cluster.init.acls are still added, with a warning', async () => {
   const topic = Array.from({ length: 4000 }, (_, index) => `many-${index}`);
 
   expect(await apply({ acls: [{ user: 'User:gina', topic, allow: 'read' }] })).toEqual([
@@ -205,7 +205,7 @@ test('more ACLs than the cluster can record are added with a warning', async () 
   expect(cluster.metadata.acls.size).toBeGreaterThanOrEqual(4000);
 });
 
-test('the reset of an embedded cluster keeps min.insync.replicas of its options', async () => {
+test("the reset of an embedded cluster keeps the min.insync.replicas that was set in the cluster's options", async () => {
   await using embedded = await startCluster({ config: { 'min.insync.replicas': 3 } });
 
   await embedded.reset();
@@ -213,7 +213,7 @@ test('the reset of an embedded cluster keeps min.insync.replicas of its options'
   expect(await (await fetch(`${embedded.httpUrl}/v1/cluster/config`)).text()).toMatch(/"min.insync.replicas","value":"3"/);
 });
 
-test('a login before the first users exist is told to retry, and not that its password is wrong', async () => {
+test('a client that logs in before the initial users exist is told to retry, and not that its password is wrong', async () => {
   const [port] = (await freePorts(1)) as [number];
   const platform = { ...nodePlatform(), disk: memoryDisk() };
   const properties = new Map([['listener.security.protocol.map', 'CLIENTS:SASL_PLAINTEXT']]);
@@ -233,7 +233,7 @@ test('a login before the first users exist is told to retry, and not that its pa
   expect(await logIn()).toBe(401);
 });
 
-test('no topic is created if the cluster rejects one of them', async () => {
+test('no declared topic is created if the cluster rejects any of the declared topics', async () => {
   await expect(apply({ topics: { fine: 1, wide: { replicationFactor: 4 } } })).rejects.toThrow('topics.wide: cannot create the topic: ');
 
   expect(cluster.metadata.topics.byName('fine')).toBeUndefined();

@@ -58,7 +58,7 @@ describe.each([1, 3])('with %i brokers', { timeout: 60_000 }, (brokers) => {
     expect(await listErrors()).toEqual([]);
   });
 
-  test('commands and routes that describe groups with lag cause no client errors and no reads', async () => {
+  test('CLI commands and HTTP routes that describe lagging groups are not counted as client errors or as reads', async () => {
     await cluster.createTopics({ orders: 1 });
     await cluster.produce('orders', [{ value: 'a' }, { value: 'b' }, { value: 'c' }]);
     const admin = createAdmin('setup');
@@ -93,7 +93,7 @@ describe.each([1, 3])('with %i brokers', { timeout: 60_000 }, (brokers) => {
     expect(await readBytesOut()).toBeGreaterThan(afterCommand);
   });
 
-  test('failed commands are listed, and do not displace connected clients', async () => {
+  test('failed CLI commands appear in the list of clients, and do not push connected clients out of the list', async () => {
     const admin = createAdmin('shop');
     await admin.connect();
 

@@ -83,7 +83,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     await brokers?.stop();
   });
 
-  test('elects an outdated replica while the last in-sync replica is down, which truncates its log when it returns', async () => {
+  test('topic recover elects an outdated replica while the last in-sync replica is down, and the old epoch ends at its log end', async () => {
     const { leaderEpoch } = await describePartition('outdated');
     await brokers.kill(1, 'SIGTERM');
     await start(2);
@@ -104,7 +104,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     expect(epochs.topics[0]!.partitions[0]).toMatchObject({ endOffset: 40n });
   });
 
-  test('refuses a plan after the situation has changed, and keeps the records around a flipped bit and a missing segment', async () => {
+  test('topic recover rejects an outdated plan, and keeps the intact records around a flipped bit and a missing segment', async () => {
     const stale = await dryRun('topic recover damaged');
     const segment = (topic: string, offset: number) =>
       join(brokers.dataDirectoryOf(1), `${topic}-0`, `${String(offset).padStart(20, '0')}.log`);
@@ -146,7 +146,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     ).toBe(true);
   });
 
-  test('the old leader has the records of the new leader after its return', async () => {
+  test('after the old leader returns, its log has the same records as the log of the new leader', async () => {
     await untilPartition('outdated', { isr: [2, 1] });
     await untilPartition('wiped', { isr: [1, 2] });
 

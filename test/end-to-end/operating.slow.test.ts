@@ -71,7 +71,9 @@ test('grow: a fourth broker gets its share of the replicas', { timeout: 90_000 }
   expect(Object.values(await describeCluster()).reduce((sum, count) => sum + count)).toBe(24);
 });
 
-test('upgrade: both probes let a rolling restart continue', { timeout: 120_000 }, async () => {
+test('upgrade: the documented checks before and after each broker restart pass during a rolling restart', {
+  timeout: 120_000,
+}, async () => {
   const [safeToStop, caughtUp, ...others] = commandsOf('docs/operating/upgrade.md');
   expect(others).toEqual([]);
 

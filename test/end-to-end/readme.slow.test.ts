@@ -60,7 +60,7 @@ test('every code block of both pages is run by CI, by another test or by this fi
   );
 });
 
-test('the page starts each broker with the addresses of the other two', () => {
+test('the documentation starts each of the three brokers with the addresses of the other two', () => {
   for (const [index, line] of findBlock('brokers').entries())
     expect(line).toMatch(
       new RegExp(`^\\./kafka-lite-cluster broker --id=${index + 1} --port=808${index} --peers=localhost:808\\d,localhost:808\\d `),

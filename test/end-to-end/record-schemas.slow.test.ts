@@ -69,7 +69,9 @@ test('a gateway encodes, decodes and searches each format with an external regis
   }
 });
 
-test('a filtered stream and a claim decode new records, and the original routes do not', { timeout: 60_000 }, async () => {
+test('a filtered stream and an HTTP queue claim decode new records with their schema, but /produce and /consume use no schema', {
+  timeout: 60_000,
+}, async () => {
   await createTopic('live');
   await send('/v1/groups/workers/config', { 'share.auto.offset.reset': 'earliest' }, { method: 'PATCH' });
   const stream = await fetch(cluster.url(1, '/v1/topics/live/records?where=$.state=paid&limit=1'), {
@@ -85,7 +87,9 @@ test('a filtered stream and a claim decode new records, and the original routes 
   expect(await send('/consume?topic=live&partition=0&offset=1')).not.toContain('state');
 });
 
-test('produce stops at a mismatch, and an export restores the same bytes with and without decoding', { timeout: 60_000 }, async () => {
+test('produce stops at a record that violates the schema, and an export restores the same bytes with and without decoding', {
+  timeout: 60_000,
+}, async () => {
   await createTopic('bills', 'PROTOBUF');
   await createTopic('restored');
   await send('/subjects/bills-key/versions', { schema: '"string"' });

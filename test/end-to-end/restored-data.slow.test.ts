@@ -62,7 +62,7 @@ test.each([
   { repair: 'restored', values: ['paid', 'sent'] },
   { repair: 'restored from a snapshot', values: ['paid'] },
   { repair: 'removed, and the topic accepts data loss', values: [] },
-])('the only replica returns if its corrupt log is $repair', {
+])("a partition's only replica comes back online if its corrupt log is $repair", {
   timeout: 120_000,
 }, async ({ values }) => {
   await using brokers = await BrokerProcesses.start(1);

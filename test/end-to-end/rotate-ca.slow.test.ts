@@ -72,7 +72,9 @@ function isAccepted(id: number, ca: string): Promise<boolean> {
   });
 }
 
-test('a rotation shuts out a broker that it omits, and clients keep working until it is finished', { timeout: 240_000 }, async () => {
+test('a CA rotation locks out a broker named in --without, and clients keep working until the rotation is finished', {
+  timeout: 240_000,
+}, async () => {
   const first = await startBroker(1, ['--secure']);
   await joinBroker(2);
   const third = await joinBroker(3);
@@ -107,7 +109,7 @@ test('a rotation shuts out a broker that it omits, and clients keep working unti
   expect(first.errors.match(/"api":"AlterCertificates"/g)).toHaveLength(4);
 });
 
-test('if the key of the CA is lost, the brokers change only after the clients have the new CA', { timeout: 120_000 }, async () => {
+test("if the CA's key is lost, the brokers switch to the new CA only after the clients have it", { timeout: 120_000 }, async () => {
   await startBroker(1, ['--secure']);
   await joinBroker(2);
   const old = read('kafka-lite-data/1/security/ca.pem');
@@ -125,7 +127,9 @@ test('if the key of the CA is lost, the brokers change only after the clients ha
   await joinBroker(3);
 });
 
-test('a cluster from `cluster certificates` is rotated with that directory, and no broker gets the key', { timeout: 180_000 }, async () => {
+test('the CA of a cluster set up with `cluster certificates` is rotated with that directory, and no broker gets the CA key', {
+  timeout: 180_000,
+}, async () => {
   const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', 'removed', '--out=files');
   const peers = `--peers=${ports.map((port) => `localhost:${port}`).join()}`;
   const startContainer = (id: number) => startBroker(id, [peers, '--secure'], { KAFKA_LITE_CA: `files/broker-${id}` });
@@ -162,7 +166,9 @@ test('a cluster from `cluster certificates` is rotated with that directory, and 
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
 });
 
-test('an omitted broker with the key of the old CA returns with a token from the same machine', { timeout: 180_000 }, async () => {
+test("a broker that has the old CA's key and was left out of the rotation rejoins with a join token on the same machine", {
+  timeout: 180_000,
+}, async () => {
   const first = await startBroker(1, ['--secure']);
   await joinBroker(2);
   await joinBroker(3);

@@ -57,7 +57,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     await expect(readLog()).rejects.toThrow('does not exist');
   });
 
-  test('tell incompatible, invalid and missing schemas apart, and change nothing for them', async () => {
+  test('the commands distinguish incompatible, invalid and missing schemas, and change nothing in these cases', async () => {
     await schema('register --topic=orders order.avsc');
     write('new.avsc', readFileSync('order.avsc', 'utf8').replace('"id"', '"number"'));
     write('bad.avsc', '{\n  "type": "strng"\n}');
@@ -86,7 +86,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(await readLog()).toBe(before);
   });
 
-  test('accept a new property of an open JSON object after the command that the error names', async () => {
+  test('a new property in an open JSON Schema object is accepted after running the command that the error suggests', async () => {
     write('first.json', '{"type":"object"}');
     write('second.json', '{"type":"object","properties":{"age":{"type":"integer"}}}');
     await schema('register users first.json');
@@ -100,7 +100,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(await schema('register users second.json')).toMatchObject({ code: 0 });
   });
 
-  test('check a schema whose import has changed, and register no import of an incompatible schema', async () => {
+  test('the commands check a schema whose import has changed, and do not register the imports of an incompatible schema', async () => {
     const [money, payment] = ['proto/shop/money.proto', 'proto/shop/payment.proto'];
     await schema(`register payments ${payment}`);
     const before = await readLog();
@@ -133,7 +133,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     await expect.poll(async () => (await runInProcess(['complete', '--', 'schema', 'get', 'o'])).output).toBe('orders-value\n');
   });
 
-  test('--topic means the subject in the context of the topic', async () => {
+  test("--topic selects the topic's subject in the schema context of that topic", async () => {
     await schema('register orders-value order.avsc');
     await cluster.createTopics({ orders: { config: { 'confluent.schema.validation.context.name': '.prod' } } });
 
@@ -188,7 +188,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect((await schema(`import ${other.schemaRegistryUrl}`)).output).toMatch(/Copied 1 version,.* 1 version already existed/);
   });
 
-  test('register in the topic of another registry only after takeover', async () => {
+  test('register writes to the _schemas topic of another registry only after `schema takeover`', async () => {
     const key = JSON.stringify({ keytype: 'SCHEMA', subject: 'old', version: 1, magic: 1 });
     const value = { subject: 'old', version: 1, id: 7, schema: '"int"', deleted: false };
     await cluster.createTopics({ _schemas: { config: { 'cleanup.policy': 'compact' }, records: [{ key, value }] } });
@@ -199,7 +199,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect((await schema('register new order.avsc')).output).toContain('with id 8');
   });
 
-  test('use the login and the CA of --command-config for brokers, and those of --registry-config for --registry', async () => {
+  test('the commands use the login and CA of --command-config for brokers, and those of --registry-config for --registry', async () => {
     await using secure = await startCluster({ security: { users: { alice: 'secret' } }, schemas: { a: '"int"' } });
     const { properties, http } = secure.clientSettings('alice');
     write('kafka.properties', properties);

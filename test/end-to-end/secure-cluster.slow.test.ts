@@ -144,7 +144,9 @@ test('up --secure starts brokers that trust each other, and prints the path of t
   await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', `--command-config=${clientSettings}`);
 });
 
-test('up --secure prints no audit lines before its banner, but prints those of users', { timeout: 120_000 }, async () => {
+test('up --secure prints no audit lines before its banner, but prints audit lines for the actions of users', {
+  timeout: 120_000,
+}, async () => {
   const machine = newMachine();
   const [port] = (await freePorts(2)) as [number];
 

@@ -68,7 +68,7 @@ test('an open transaction is listed first, names the group that it blocks, and i
   await expect(transaction.commit()).rejects.toThrow(/old epoch/);
 });
 
-test('an abort neither creates a mistyped id nor fences an idle producer', async () => {
+test('an abort does not create a mistyped transactional id, and does not fence a producer without an open transaction', async () => {
   await createTopic('idle');
   await (await openTransaction(brokers, 'idle', 'idle')).commit();
   const { producerEpoch } = await api.getTransaction({ transactionalId: 'idle' });
@@ -128,7 +128,11 @@ test('a transaction gets no marker while a coordinator is offline', async () => 
 test.each([
   { topic: 'denied', resourceName: 'denied', error: 'a DENY ACL hides' },
   { topic: 'unlisted', resourceName: '*', error: 'needs DESCRIBE on all transactional ids' },
-])('a running transaction gets no marker if an ACL for $resourceName hides its id', async ({ topic, resourceName, error }) => {
+])('a running transaction gets no abort marker if an ACL for $resourceName hides its transactional id', async ({
+  topic,
+  resourceName,
+  error,
+}) => {
   await createTopic(topic);
   const transaction = await openTransaction(brokers, topic, topic);
   const acl = { resourceType: 'transactionalId', resourceName, principal: 'User:ANONYMOUS', operation: 'all', permission: 'deny' } as const;
@@ -140,7 +144,7 @@ test.each([
   await transaction.commit();
 });
 
-test('`doctor` and `find-hanging` find the transaction of an unknown producer, and their command aborts it', async () => {
+test('`doctor` and `find-hanging` find the transaction of an unknown producer, and the command they suggest aborts it', async () => {
   await createTopic('orphan');
   await writeUnverified(brokers, 'orphan', { producerId: 4242n, producerEpoch: 0 });
   const abort = 'transaction abort --topic=orphan --partition=0 --start-offset=0';

@@ -33,7 +33,7 @@ const consume = (cluster: Cluster, id: number, offset: number) =>
     (response) => response?.status === 200,
   );
 
-test('a broker that has started a second cluster, and has no records, joins the first one by itself (C2)', {
+test('a broker that has formed a second cluster, but has no records, joins the first cluster automatically (C2)', {
   timeout: 180_000,
 }, async () => {
   const { cluster, alone } = await startSecondCluster();
@@ -45,7 +45,7 @@ test('a broker that has started a second cluster, and has no records, joins the 
   expect(await alone.ended).toBe(0);
 });
 
-test('a broker with records of a second cluster stops, and the documented steps bring them over (C2, C3)', {
+test('a broker with records of a second cluster stops, and the documented steps move them to the first cluster (C2, C3)', {
   timeout: 180_000,
 }, async () => {
   const { cluster, directory, startAlone, alone } = await startSecondCluster();

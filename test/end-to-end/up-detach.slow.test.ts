@@ -123,7 +123,7 @@ test('after kill -9 of `up`, `down` waits for the broker, and does not kill an u
   expect(await isFree(port)).toBe(false);
 });
 
-test('a detached cluster limits its private log, and stops if its directory is deleted', async () => {
+test('a detached cluster limits the size of its private log file, and stops if its directory is deleted', async () => {
   const { logFile } = JSON.parse((await detach('--memory', `--data=${data}`, '--json')).output);
 
   appendFileSync(logFile, Buffer.alloc(10 * 1024 * 1024, '\n'));

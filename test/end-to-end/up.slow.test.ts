@@ -80,7 +80,7 @@ test('`up` with existing data keeps all records, even with more brokers and othe
   expect(await stopped(second)).toBe(0);
 });
 
-test('`up` starts a cluster whose first broker is retired, and the cluster shrinks to that broker after a cancel', async () => {
+test('`up` starts a cluster whose first broker is retired, and can shrink to that broker once the retirement is cancelled', async () => {
   const directory = newDirectory();
   const [port] = (await freePorts(2)) as [number];
   const start = async (count: number) => {

@@ -26,6 +26,6 @@ test.each(
   expect(rethrowRejection).toThrow(fix);
 });
 
-test.fails('a test fails although it catches the rejection', async () => {
+test.fails('a unit test that opens a connection fails, even if it catches the error of the guard', async () => {
   await fetch('http://127.0.0.1:2').catch(() => {});
 });

@@ -22,7 +22,7 @@ export class ByteParts {
     this.#latest = [];
   }
 
-  /** Returns all bytes, and forgets them. */
+  /** Returns all collected bytes, and empties the collection. */
   take(): Buffer {
     const parts = this.#joined.length === 0 ? this.#latest : [...this.#joined, ...this.#latest];
     const bytes = parts.length === 1 ? parts[0]! : Buffer.concat(parts, this.#size);

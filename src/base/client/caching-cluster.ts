@@ -13,7 +13,7 @@ export abstract class CachingCluster implements Cluster {
   readonly decompression: DecompressionAccount | undefined;
   readonly metadata: MetadataCache;
   readonly hasLiveMetadata = false;
-  /** Running refreshes, by their topics. */
+  /** The metadata refreshes that are in progress, keyed by the topics that they request. */
   readonly #refreshes = new Map<string, { readonly flight: SingleFlight; callers: number }>();
 
   constructor(clock: Clock, retryTimeoutMs: number, decompression?: DecompressionAccount) {

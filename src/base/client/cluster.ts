@@ -29,11 +29,11 @@ export interface Cluster {
   readonly clock: Clock;
   /** How long requests are retried after temporary errors, for example during a leader election. */
   readonly retryTimeoutMs: number;
-  /** Memory for decoding records. Set in a server, which must limit what its clients can make it decode. */
+  /** Memory budget for decoding records. Set only in a server, which must limit how much decoding its clients can cause. */
   readonly decompression: DecompressionAccount | undefined;
   /** The known topics and brokers. In a broker, it also contains topics that the client may not describe. */
   readonly metadata: ClusterMetadata;
-  /** True in a broker, which gets all changes of {@link metadata} without a {@link refresh}. */
+  /** True inside a broker. There, {@link metadata} is updated automatically, without a call of {@link refresh}. */
   readonly hasLiveMetadata: boolean;
   /**
    * Updates the brokers and these topics in {@link metadata}. Concurrent calls for the same topics share a request. A broker sends no
@@ -51,7 +51,7 @@ export interface Cluster {
   send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options?: SendOptions): Promise<ResponseOf<A>>;
 }
 
-/** The same cluster with other timeouts. */
+/** Wraps a `Cluster` and overrides its timeouts. */
 export class ClusterWithTimeouts implements Cluster {
   readonly clock: Clock;
   readonly retryTimeoutMs: number;

@@ -89,7 +89,7 @@ test.each([
   { what: 'a value of 17 MiB', record: { value: Buffer.alloc(17 * 1024 * 1024) } },
   { what: 'an uncompressed value of 5 MiB', record: { value: Buffer.alloc(5 * 1024 * 1024) }, compression: 'none' as const },
   { what: '200,000 empty headers', record: { value: null, headers: Array(200_000).fill({ key: '', value: null }) } },
-])('a batch with $what is too large for a small server, but not for the command line', async ({
+])('a batch with $what is too large to decode in a server with little memory, but not in the CLI', async ({
   record,
   compression = 'zstd' as const,
 }) => {
@@ -104,7 +104,7 @@ test.each([
   { accountMiB: 40, records: 1, isTooLarge: undefined },
   { accountMiB: 40, records: 2, isTooLarge: true },
   { accountMiB: 80, records: 3, isTooLarge: undefined },
-])('with $accountMiB MiB for decompression, a batch with $records of the largest records is too large: $isTooLarge', async (row) => {
+])('with $accountMiB MiB for decompression, a batch of $records records of 4 MiB is too large: $isTooLarge', async (row) => {
   const { decompression } = new MemoryBudget(0, undefined, row.accountMiB * 1024 * 1024);
   const records = Array(row.records).fill({ value: Buffer.alloc(4 * 1024 * 1024) });
   const fetched = { records: buildRecordBatch({ records, compression: 'gzip' }) };

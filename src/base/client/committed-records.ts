@@ -25,7 +25,7 @@ export interface ReadBatch {
   readonly leaderEpoch: number;
   /** Highest timestamp of the records; -1 for none. */
   readonly maxTimestamp: bigint;
-  /** Set if a server cannot decode the rest of the batch within its limits. The batch then has no records here. */
+  /** Set if a server cannot decode the rest of the batch within its size limits. In that case, `records` is empty. */
   readonly isTooLarge?: boolean;
 }
 
@@ -56,16 +56,18 @@ const MiB = 1024 * 1024;
 const defaultMaxBytes = 16 * MiB;
 
 /**
- * Maximum bytes of one batch that a server decompresses for a client. The limit exists because each request starts at the beginning of the
- * batch. A small server has no room for 16 MiB in two threads, so it reads 6 MiB: enough for its largest record.
+ * Maximum number of bytes of one batch that a server decompresses for a client. A limit is needed because each request decompresses the
+ * batch from its beginning. A server with little memory has no room for 16 MiB in each of two threads. Its limit is 6 MiB, which is enough
+ * for the largest record that it reads.
  */
 export function maxDecompressedBytesOf(account: DecompressionAccount | undefined): number {
   return Math.max(6 * MiB, Math.min((account?.limitBytes ?? Number.POSITIVE_INFINITY) / 4 - 4 * MiB, 16 * MiB));
 }
 
 /**
- * Maximum size of the key and the value of a record in a server. Formatting them cannot pause, takes up to 15 ms per MiB, and leaves ten
- * times their size as garbage. Even a small server can read the 4 MiB that it accepts over HTTP.
+ * Maximum size of a record's key and value that a server decodes. Formatting a record blocks the thread for up to 15 ms per MiB, and
+ * creates garbage of ten times the record's size. The limit is at least 4 MiB, so that even a small server can read the records that it
+ * accepts over HTTP.
  */
 function maxRecordBytesOf({ limitBytes }: DecompressionAccount): number {
   return (limitBytes >= 192 * MiB ? 8 : 4) * MiB;
@@ -77,9 +79,9 @@ function positionAfter(batch: RecordBatch): Omit<ReadBatch, 'records' | 'bytes'>
 }
 
 /**
- * Decodes the records that a read_committed consumer may read. Skips transaction markers, records of aborted transactions, and records before
- * `offset`. A few KiB can contain millions of records, so the result may end before the fetched batches, even within a batch. Continue at its
- * last `nextOffset`.
+ * Decodes the records that a read_committed consumer may read. Skips transaction markers, records of aborted transactions, and records
+ * before `offset`. The result may cover only part of the fetched batches, and may end inside a batch, because a few KiB can contain
+ * millions of records. The caller continues at the `nextOffset` of the last returned batch.
  * @throws KafkaError INVALID_RECORD for malformed records
  */
 export async function decodeBatches(
@@ -153,7 +155,7 @@ class Decoding {
       this.#memory.add(reader.decodedBytes - decodedBytes);
     }
     reader.content.close();
-    // The records of an uncompressed batch are views of it.
+    // The records of an uncompressed batch share the batch's buffer, so they keep the whole batch in memory.
     const bytes = reader.decodedBytes + (batch.compression === 'none' && records.length > 0 ? batch.sizeInBytes : 0);
     return { ...positionAfter(batch), records, bytes, nextOffset };
   }

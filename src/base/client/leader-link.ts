@@ -57,7 +57,10 @@ export interface ProduceSettings {
   readonly channel?: string;
 }
 
-/** Creates the link to the leader of a partition. The link never writes to a new topic with the same name. */
+/**
+ * Creates the link to the leader of a partition. If the topic is deleted and recreated with the same name, the link never writes to the new
+ * topic.
+ */
 export function createLeaderLink(
   cluster: Cluster,
   { name, id }: Pick<KnownTopic, 'name' | 'id'>,

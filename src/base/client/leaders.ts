@@ -33,7 +33,8 @@ export function findLeader(
   const topic = topics.byId(id);
   if (topic === undefined && topics.byName(name) !== undefined)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted and recreated while it was in use`);
-  // Only live metadata proves a deletion. A Metadata response may lack the topic, because some brokers learn of new topics late.
+  // Conclude that the topic was deleted only inside a broker, where the metadata is updated automatically. A Metadata response may lack an
+  // existing topic, because some brokers learn of new topics late.
   if (topic === undefined && cluster.hasLiveMetadata)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted while it was in use`);
   return leaderIn(topic, { topic: name, partition });
@@ -54,7 +55,9 @@ export function lookUpTopic(cluster: Cluster, name: string): Promise<KnownTopic 
   });
 }
 
-/** Refreshes the leaders of topics. After a failure, the known leaders stay. If they are outdated, the next request to them fails. */
+/**
+ * Refreshes the partition leaders of topics. If the refresh fails, the cached leaders are kept. A request to an outdated leader then fails.
+ */
 export async function refreshLeaders(cluster: Cluster, topics: readonly string[]): Promise<void> {
   if (!cluster.hasLiveMetadata) await cluster.refresh(topics).catch(ignoreError);
 }

@@ -5,7 +5,7 @@ import type { Cluster } from './cluster.ts';
 import { findOffsetsOrThrow, latestTimestamp } from './list-offsets.ts';
 import { FakeCluster } from './testing.ts';
 
-test('a lookup of offsets asks the new leader soon after its election if the old leader hangs', async () => {
+test('if the old leader hangs, ListOffsets is sent to the new leader soon after the election', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fake = new FakeCluster(world.node('client').platform.clock);
   const [partition] = fake.addTopic('orders', 1);

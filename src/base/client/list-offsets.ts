@@ -66,7 +66,7 @@ export function findOffsets(
 }
 
 /**
- * Finds the start or end of partitions, or the first records from a timestamp on.
+ * Finds the start offset or end offset of each partition, or its first offset at or after a timestamp.
  * @returns the offsets in the order of `partitions`
  * @throws KafkaError the first error of a partition
  */
@@ -84,7 +84,7 @@ export async function findOffsetsOrThrow(
 }
 
 /**
- * Finds the first records from a time on. If all records of a partition are older, returns its end.
+ * Finds the first offset at or after a timestamp in each partition. If all records of a partition are older, returns its end offset.
  * @throws KafkaError the first error of a partition
  */
 export async function findOffsetsAtTime(
@@ -93,7 +93,7 @@ export async function findOffsetsAtTime(
   timestampMs: bigint,
   isolation?: Isolation,
 ): Promise<FoundOffset[]> {
-  // Read the ends first. Otherwise, a record that arrives between the two requests would be skipped.
+  // Read the end offsets before looking up the timestamp. Otherwise, a record that arrives between the two requests would be skipped.
   const ends = await findOffsetsOrThrow(cluster, partitions, latestTimestamp, isolation);
   // Use 0 for times before 1970, because negative timestamps have special meanings in ListOffsets.
   const found = await findOffsetsOrThrow(cluster, partitions, timestampMs < 0n ? 0n : timestampMs, isolation);

@@ -49,7 +49,7 @@ test('a name is looked up again after 5 s, because its topic may have been recre
   expect(cache.topics.byId(id('a'))?.name).toBe('orders');
 });
 
-test('topics of a cluster without topic ids are not confused', () => {
+test('the cache keeps topics apart even if the cluster has no topic ids', () => {
   const cache = new MetadataCache({ monotonic: () => 0 });
 
   cache.apply(responseWith(topic('orders', zeroUuid, 1, 0), topic('payments', zeroUuid, 1, 0)), true);

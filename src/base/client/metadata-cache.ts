@@ -11,7 +11,7 @@ interface CachedTopic {
   readonly topic: KnownTopic;
   /** Monotonic time of the latest response with this topic. */
   readonly readAt: number;
-  /** Monotonic time of the latest response whose leaders were all accepted. */
+  /** Monotonic time of the latest response in which no partition leader was rejected for an outdated leader epoch. */
   readonly acceptedAt: number;
 }
 
@@ -22,7 +22,7 @@ export class MetadataCache implements ClusterMetadata {
   readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #byName = new Map<string, CachedTopic>();
   readonly #byId = new Map<string, KnownTopic>();
-  /** All topics, sorted by name. Each change clears this list. */
+  /** Cached list of all topics, sorted by name. Reset to undefined whenever the topics change. */
   #sorted: readonly KnownTopic[] | undefined;
   #brokers: ReadonlyMap<number, KnownBroker> = new Map();
 

@@ -15,20 +15,20 @@ export interface KnownPartition {
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  /** The new replicas of a running move. Metadata responses omit them, so only brokers know them. */
+  /** The replicas that a running reassignment is adding. Known only inside a broker, because Metadata responses omit them. */
   readonly addingReplicas?: readonly number[];
 }
 
 export interface KnownTopic {
   readonly name: string;
   readonly id: string;
-  /** The index is the number of the partition. */
+  /** The partitions, indexed by partition number. */
   readonly partitions: readonly KnownPartition[];
 }
 
 export interface KnownBroker {
   readonly id: number;
-  /** Metadata responses omit fenced brokers, so only brokers know them. */
+  /** Whether the broker is fenced. Fenced brokers are known only inside a broker, because Metadata responses omit them. */
   readonly fenced: boolean;
   readonly endpoints: readonly Address[];
 }
@@ -36,7 +36,10 @@ export interface KnownBroker {
 /** The topics and brokers that a client knows. The metadata image of a broker has this shape. */
 export interface ClusterMetadata {
   readonly topics: {
-    /** Outside a broker, finds only topics that were refreshed in the last 5 s. So long operations use {@link byId}. */
+    /**
+     * Finds a topic by name. Outside a broker, finds only topics that were refreshed in the last 5 s, so long operations must use {@link
+     * byId}.
+     */
     byName(name: string): KnownTopic | undefined;
     byId(id: string): KnownTopic | undefined;
     /** Sorted by name. */
@@ -67,8 +70,8 @@ export function toKnownTopic(row: TopicRow): KnownTopic {
 }
 
 /**
- * Returns the id of a topic. Derives it from the name if the cluster has no topic ids, such as Apache Kafka before version 2.8. The client
- * identifies topics by id, so it would confuse topics with the same id.
+ * Returns the id of a topic. If the cluster has no topic ids, like Apache Kafka before version 2.8, derives an id from the name. Each topic
+ * needs a distinct id, because the client identifies topics by id.
  */
 export function topicIdOf({ name, topicId, partitions }: TopicRow): string {
   if (topicId !== zeroUuid || name === null || partitions.length === 0) return topicId;

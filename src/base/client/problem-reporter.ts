@@ -30,7 +30,7 @@ export class ProblemReporter {
     this.#note(`${problem.replace(/\.?$/, '.')} Retrying until the problem is resolved.`);
   }
 
-  /** Reports the first failure of a response, or else that the problem is resolved. */
+  /** Reports the first failure among the outcomes of a response. If there is no failure, marks the problem as resolved. */
   observe(outcomes: Iterable<ReadOutcome>): void {
     const failure = [...outcomes].find((outcome) => outcome.type === 'failure');
     if (failure === undefined) this.resolve();

@@ -83,7 +83,7 @@ test.each([
   ]);
 });
 
-test('a long array of records is parsed in groups', () => {
+test('a long JSON array of records is parsed in several chunks', () => {
   const values = Array.from({ length: 20_000 }, (_, index) => (index % 2 === 0 ? `text ${index}` : [index, '],[']));
 
   const groups = [...recordJson.parseRecords(JSON.stringify(values.map((value) => ({ value }))))];
@@ -139,6 +139,6 @@ test.each([
   expect(() => recordJson.parseRecord(JSON.stringify(json))).toThrow(error);
 });
 
-test('JSON with millions of line breaks is not embedded, because replacing them would take a second', () => {
+test('a JSON value with millions of line breaks is not embedded as JSON, because replacing them would take a second', () => {
   expect(recordJson.valueAsJson(Buffer.from(`[${'\n'.repeat(2_000_000)}]`), 'json').slice(0, 10)).toBe('{"base64":');
 });

@@ -29,11 +29,11 @@ test('if a write gets no response, an error in a later attempt is reported as an
   expect(await errorAfter('write', [reset, notFound])).toBeInstanceOf(UnknownOutcomeError);
 });
 
-test('after a refused connection, or after a read, the caller gets the error of the last attempt', async () => {
+test('if the connection was refused, or the request is read-only, the caller gets the error of the last attempt', async () => {
   expect(await errorAfter('write', [refused, notFound])).toBe(notFound);
   expect(await errorAfter('read', [reset, notFound])).toBe(notFound);
 });
 
-test('a read that loses its connection until the timeout fails with NETWORK_EXCEPTION', async () => {
+test('a read fails with NETWORK_EXCEPTION if it keeps losing its connection until the timeout', async () => {
   expect(await errorAfter('read', [reset], 0)).toMatchObject({ errorName: 'NETWORK_EXCEPTION' });
 });

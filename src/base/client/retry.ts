@@ -11,8 +11,8 @@ export class TopicDeletedError extends KafkaError {
 }
 
 /**
- * The retry rule of the client: true if a request that failed with this error may succeed when it is sent again. These are all network
- * errors, and the errors that Kafka marks as retriable.
+ * Whether a request that failed with this error may succeed when it is sent again. True for all network errors, and for the errors that
+ * Kafka marks as retriable. The whole client uses this rule.
  */
 export function isRetriableFailure(error: unknown): error is NetworkError | KafkaError {
   if (!(error instanceof KafkaError)) return error instanceof NetworkError;
@@ -22,7 +22,7 @@ export function isRetriableFailure(error: unknown): error is NetworkError | Kafk
   return isRetriable(error.errorName) || error.errorName === 'BROKER_NOT_AVAILABLE';
 }
 
-/** For `catch`: gives an empty result after a temporary failure, and throws all other errors. */
+/** A `catch` handler that returns an empty array for a retriable error, and rethrows all other errors. */
 export function emptyIfRetriable(error: unknown): never[] {
   if (isRetriableFailure(error)) return [];
   throw error;

@@ -2,8 +2,8 @@ import { AssertionError } from 'node:assert/strict';
 import type { Logger } from './log.ts';
 
 /**
- * Runs work in the background, without anyone awaiting it. Logs its error, unless it was aborted. A failed assertion stays unhandled, which
- * stops the broker.
+ * Runs work in the background, without anyone awaiting it. If the work fails, logs the error, unless the work was aborted. A failed
+ * assertion is left unhandled, which stops the broker.
  * @param what completes "could not ...", such as "delete the segment"
  */
 export function background(work: unknown, log: Logger, what: string, level: 'debug' | 'warn' = 'warn'): void {
@@ -14,7 +14,7 @@ export function background(work: unknown, log: Logger, what: string, level: 'deb
   });
 }
 
-/** For `.catch(ignoreError)`, where an error is expected, or reported elsewhere. A failed assertion is never ignored. */
+/** Ignores an error that is expected or is reported elsewhere. Use it as `.catch(ignoreError)`. A failed assertion is never ignored. */
 export function ignoreError(error: unknown): undefined {
   if (error instanceof AssertionError) throw error;
 }

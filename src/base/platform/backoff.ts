@@ -7,27 +7,41 @@ export interface BackoffPolicy {
   readonly maxMs: number;
 }
 
-/** The backoff policies, by what has failed. Use another timing only if a Kafka config or a measured failover time requires it. */
+/**
+ * The backoff policies, one for each kind of failure. Use other delays only if a Kafka config or a measured failover time requires them.
+ */
 export const backoffs = {
-  /** A client's request waits for something that takes milliseconds, such as an election. The next attempt costs almost nothing. */
+  /**
+   * For a client request that waits for a fast event, such as a leader election. The event takes milliseconds, and a retry costs almost
+   * nothing.
+   */
   failover: { initialMs: 10, maxMs: 20 },
-  /** A request to another broker. Clients may wait for its effect. */
+  /** For a request to another broker. The delays are short, because clients may be waiting for the request to take effect. */
   request: { initialMs: 50, maxMs: 200 },
-  /** A connection to a broker, which may be down for long. These are Kafka's defaults of `reconnect.backoff.ms` and its maximum. */
+  /**
+   * For connecting to a broker, which may be down for a long time. The delays are Kafka's defaults for `reconnect.backoff.ms` and
+   * `reconnect.backoff.max.ms`.
+   */
   connection: { initialMs: 50, maxMs: 1_000 },
   /** A file that another program has open, such as a virus scanner on Windows. */
   busyFile: { initialMs: 1, maxMs: 50 },
-  /** A write or read of a log, usually on a full disk. */
+  /** For a failed write or read of a log. The usual cause is a full disk. */
   storage: { initialMs: 500, maxMs: 500 },
-  /** Something that takes seconds to change, such as an identity provider or the voters of the quorum. */
+  /** For a dependency that takes seconds to change its state, such as an identity provider or the voters of the quorum. */
   external: { initialMs: 1_000, maxMs: 5_000 },
-  /** A large write that has filled the disk, although it seemed to have room. Each attempt stops the producers for a while. */
+  /**
+   * For a large write that has filled the disk, although the disk seemed to have enough space. The delays are long, because each attempt
+   * blocks producers for a while.
+   */
   filledDisk: { initialMs: 30_000, maxMs: 1_800_000 },
 } as const satisfies Record<string, BackoffPolicy>;
 
-/** The delay before the next attempt. @param earlierFailures failures in a row before this one. Omit it to retry at a fixed interval */
+/**
+ * Returns the delay before the next attempt. @param earlierFailures number of consecutive failures before the current failure. Omit it to
+ * retry at a fixed interval
+ */
 export function backoffMs({ initialMs, maxMs }: BackoffPolicy, earlierFailures = 0): number {
-  // The power must stay finite, because 0 times infinity is NaN.
+  // Cap the exponent so that the power of 2 stays finite. If `initialMs` is 0, multiplying it by infinity would give NaN.
   return Math.min(maxMs, initialMs * 2 ** Math.min(earlierFailures, 64));
 }
 
@@ -54,7 +68,7 @@ export class Backoff {
     return this.#random === undefined ? delayMs : delayMs * (0.8 + 0.4 * this.#random.fraction());
   }
 
-  /** Call it after a success. */
+  /** Resets the backoff. Call this after a successful attempt. */
   reset(): void {
     this.#failures = 0;
   }

@@ -3,7 +3,10 @@ import { DiskError } from './disk.ts';
 import type { FileSystem } from './file-system.ts';
 import { directoryOf, isSeparator } from './paths.ts';
 
-/** How long a synchronous call waits for a busy file. Heartbeats wait too, so this must be shorter than a broker session. */
+/**
+ * How long a synchronous call waits for a file that another program has open. The wait also blocks heartbeats, so it must be shorter than
+ * the broker session timeout.
+ */
 const maxBlockMs = 2000;
 /** How long a rename or deletion waits for a file that another program has open. */
 const maxWaitMs = 60_000;
@@ -31,13 +34,19 @@ export function retryWhileBusy<Result>(block: FileSystem['block'], operation: ()
 interface BackgroundRetry {
   readonly sleep: FileSystem['sleep'];
   readonly timeoutMs: number;
-  /** Only the time during which this returns true counts towards the timeout. Default: all the time */
+  /**
+   * Whether the operation is waiting for another program. Time counts towards the timeout only while this returns true. By default, all
+   * time counts.
+   */
   readonly isWaitingForOthers?: () => boolean;
   /** Default: {@link isBusyError} */
   readonly isRetriable?: (error: unknown) => boolean;
 }
 
-/** Like {@link retryWhileBusy}, but does not block. It needs no clock, because the disk has none. */
+/**
+ * Like {@link retryWhileBusy}, but does not block the event loop. Takes a `sleep` function instead of a clock, because the disk has no
+ * clock.
+ */
 export async function retryInBackground<Result>(options: BackgroundRetry, operation: () => Result | Promise<Result>): Promise<Result> {
   const { sleep, timeoutMs, isWaitingForOthers = () => true, isRetriable = isBusyError } = options;
   const backoff = new Backoff(backoffs.busyFile);
@@ -68,10 +77,10 @@ interface PendingChange extends NameChange {
 }
 
 /**
- * Renames and deletions that the file system has refused because a file is busy. They are retried in the background. Callers already see
- * the result, so {@link locate} translates their paths until a change succeeds.
- * Invariant: a change runs only after all earlier changes of the same path, of its parents and of its content. Other changes cannot affect
- * it, so their order does not matter.
+ * Renames and deletions that the file system has rejected because a file is open. They are retried in the background. To callers, a pending
+ * change looks as if it were already done, so {@link locate} translates their paths until the change succeeds. Invariant: a change runs
+ * only after all earlier changes to the same path, to its parent directories and to the paths below it. Changes to unrelated paths may run
+ * in any order.
  */
 export class PendingChanges {
   readonly system: FileSystem;
@@ -103,14 +112,14 @@ export class PendingChanges {
     return location;
   }
 
-  /** Whether a change of this path must wait for a pending one. */
+  /** Whether a rename or deletion of this path must wait for a pending change. */
   affects(path: string): boolean {
     return this.#changes.some((change) => overlaps(change, path));
   }
 
   /**
-   * The path of the oldest pending change in a directory, if that change waits for another program. Later changes are not checked, because
-   * they may just be waiting for the oldest one.
+   * Returns the path of the oldest pending change in a directory, if that change is waiting for another program to close a file. Later
+   * changes are not checked, because they may just be waiting for the oldest change.
    */
   findBusyPath(directory: string): string | undefined {
     const oldest = this.#changes.find(({ from }) => isWithin(from, directory));
@@ -145,9 +154,9 @@ export class PendingChanges {
   }
 
   /**
-   * Waits for the pending changes of a path and of its parents, and of its content.
+   * Waits for the pending changes to a path, to its parent directories and to the paths below it.
    * @param depth 'entries' ignores the content of subdirectories
-   * @throws DiskError if one of them has failed. Callers then see the old names again
+   * @throws DiskError if one of the changes has failed. Callers then see the old names again
    */
   async waitFor(path: string, depth: 'entries' | 'all'): Promise<void> {
     const isAwaited = (other: string) => isWithin(path, other) || (depth === 'all' ? isWithin(other, path) : directoryOf(other) === path);
@@ -159,7 +168,10 @@ export class PendingChanges {
     throw failure;
   }
 
-  /** Repeats an operation while its files are busy. Waits up to 60 s for other programs, and without a limit for this process. */
+  /**
+   * Retries an operation while its files are busy. If another program is using the files, waits up to 60 s. If this process is using them,
+   * waits without a time limit.
+   */
   retry(paths: readonly string[], operation: () => void | Promise<void>): Promise<void> {
     const isWaitingForOthers = () => !paths.some((path) => this.system.isInUse(path));
     return retryInBackground({ sleep: (delayMs) => this.system.sleep(delayMs), timeoutMs: maxWaitMs, isWaitingForOthers }, operation);

@@ -12,15 +12,18 @@ export interface Clock {
   now(): number;
   /** Monotonic time in milliseconds since an arbitrary start, with fractions. For deadlines and durations. */
   monotonic(): number;
-  /** Monotonic time in milliseconds that also advances while the machine is suspended. Accurate to about 10 ms. */
+  /** Monotonic time in milliseconds that keeps advancing while the machine is suspended. Accurate to about 10 ms. */
   elapsed(): number;
   /** Calls `callback` once, after at least `delayMs`. A pending timer does not keep the process alive. */
   after(delayMs: number, callback: () => void): Timer;
   /** Calls `callback` about every `intervalMs`, first after one interval. The timer does not keep the process alive. */
   every(intervalMs: number, callback: () => void): Timer;
-  /** Resolves after the event loop has processed all pending events. Keeps the process alive until then. Long work uses {@link scheduler} instead. */
+  /**
+   * Resolves after the event loop has processed all pending events. Keeps the process alive until then. For long-running work, use {@link
+   * scheduler} instead.
+   */
   nextTurn(): Promise<void>;
-  /** The one scheduler of the process that has this clock. */
+  /** The scheduler of the process that this clock belongs to. Each process has exactly one scheduler. */
   readonly scheduler: Scheduler;
 }
 
@@ -44,7 +47,9 @@ export function waitUpTo(clock: Clock, timeoutMs: number, event: Promise<unknown
   });
 }
 
-/** Returns the result of `work`, or undefined after `timeoutMs`. The work then continues. @throws the error of `work` */
+/**
+ * Returns the result of `work`, or undefined if `timeoutMs` passes first. A timeout does not cancel the work. @throws the error of `work`
+ */
 export function resultWithin<Result>(clock: Clock, timeoutMs: number, work: Promise<Result>): Promise<Result | undefined> {
   return Promise.race([work, waitUpTo(clock, timeoutMs, work) as Promise<undefined>]);
 }

@@ -1,6 +1,6 @@
 import type { NetworkError } from './network-errors.ts';
 
-/** Stores the event handlers of a `Connection`, except for the data handler, because setting that handler starts reading. */
+/** Stores the event handlers of a `Connection`. The data handler is not stored here, because setting it also starts reading. */
 export abstract class ConnectionEvents {
   protected connectHandler: (() => void) | undefined;
   protected endHandler: (() => void) | undefined;

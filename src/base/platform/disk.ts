@@ -13,7 +13,7 @@ export type OpenMode = 'read' | 'write' | 'create' | 'create-private' | 'append-
  * methods see the result immediately, and {@link Disk.syncDirectory} waits for it and throws its error.
  */
 export interface Disk {
-  /** Whether written data can survive the end of the process. False for the memory of this process. */
+  /** Whether written data can survive the end of the process. False for an in-memory disk. */
   readonly isPersistent: boolean;
   /**
    * Opens a file. 'read' and 'write' require an existing file. 'create' creates or truncates the file. 'create-private' does the same,
@@ -67,14 +67,17 @@ export interface Disk {
   freeBytes(path: string): number | undefined;
   /** Size in bytes of the volume that contains the path; undefined if unknown. */
   totalBytes(path: string): number | undefined;
-  /** A path in the directory whose rename or deletion waits for another program; undefined if there is none. */
+  /**
+   * Returns a path in the directory that cannot be renamed or deleted yet, because another program has it open. Undefined if there is no
+   * such path.
+   */
   findBusyPath?(directory: string): string | undefined;
 }
 
 export interface DiskLock {
   /**
-   * Whether the directory is a copy of a directory that was locked. If the process that had locked it was running during the copy, the files
-   * may be from different times.
+   * Whether this directory was copied from a locked directory. If the lock holder was still running during the copy, the files may be from
+   * different points in time.
    */
   readonly isCopyOfLocked: boolean;
   release(): void;
@@ -109,15 +112,18 @@ export interface PlatformFile extends DiskFile, Partial<SendableFile> {
   /**
    * Writes all buffers at `position`, which must not exceed `size`, without blocking the event loop. The buffers must not change until the
    * promise settles. After an error, the bytes from `position` on are undefined.
-   * @param options.isWriteThrough also make these bytes durable, but no earlier ones (O_DSYNC). Requires {@link canWriteThrough}
+   * @param options.isWriteThrough makes this write durable (O_DSYNC), but does not sync earlier writes. Requires {@link canWriteThrough}
    */
   writeInBackground(buffers: readonly Uint8Array[], position: number, options?: { isWriteThrough: boolean }): Promise<void>;
   readonly canWriteThrough: boolean;
 }
 
-/** A file that the operating system can copy to a socket without a copy in this process, which takes a quarter of the CPU time. */
+/**
+ * A file that supports zero-copy sending: the operating system copies it directly to a socket. This takes a quarter of the CPU time of a
+ * copy through this process.
+ */
 export interface SendableFile {
-  /** False if the platform cannot do this. No part of the file then counts as being in the page cache. */
+  /** Whether the platform supports zero-copy sending. If not, `isInPageCache` always returns false. */
   readonly isSendable: boolean;
   /** Whether this part of the file is in the page cache, so that {@link sendTo} does not wait for the disk. */
   isInPageCache(position: number, length: number): boolean;
@@ -135,8 +141,9 @@ export interface FileRange {
   /** Opens the file, which stays open until {@link close}. @throws DiskError ENOENT if the file was deleted in the meantime */
   open(): void;
   /**
-   * Whether {@link sendTo} can send this part without waiting for the disk. `start` is relative to the start of the range. If not, for example
-   * because the operating system needed the memory while a slow client received the previous bytes, use {@link read}.
+   * Whether {@link sendTo} can send this part without waiting for the disk. `start` is relative to the start of the range. If the result is
+   * false, use {@link read} instead. For example, the operating system may have evicted the pages while a slow client was receiving the
+   * previous bytes.
    */
   isInPageCache(start: number, length: number): boolean;
   /** Like {@link SendableFile.sendTo}. Only for a part that is in the page cache. */
@@ -173,7 +180,10 @@ export class DiskError extends Error {
     return this.code === 'EPERM' || this.code === 'EBUSY';
   }
 
-  /** Whether the file was busy, or too many files were open. The disk is healthy. A retry succeeds after some files were closed. */
+  /**
+   * Whether the operation failed because the file was busy, or because too many files were open. In both cases the disk is healthy, and a
+   * retry succeeds after some files were closed.
+   */
   get isTransient(): boolean {
     return this.isBusy || this.code === 'EMFILE' || this.code === 'ENFILE';
   }

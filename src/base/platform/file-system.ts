@@ -1,8 +1,8 @@
 import type { Disk } from './disk.ts';
 
 /**
- * The calls of a real or simulated operating system, on which RetryingDisk builds a {@link Disk}. Each call tries once, and may fail because
- * a file is busy. `rename` first closes the idle descriptors of the files that it moves.
+ * The system calls of a real or simulated operating system. RetryingDisk implements a {@link Disk} on top of them. The calls do not retry,
+ * and may fail because a file is busy. `rename` first closes the idle descriptors of the files that it moves.
  */
 export interface FileSystem
   extends Pick<
@@ -19,7 +19,10 @@ export interface FileSystem
     | 'removeInBackground'
     | 'syncDirectory'
   > {
-  /** Closes the idle descriptors of the open files at or below a path, which is about to be deleted. These files lose their content. */
+  /**
+   * Prepares the deletion of a path by closing the idle descriptors of the open files at or below it. The content of these files can no
+   * longer be read afterwards.
+   */
   abandonFiles(path: string): void;
   /** Whether this process is reading, writing or syncing a file at or below a path right now. */
   isInUse(path: string): boolean;

@@ -12,7 +12,7 @@ function createLookups() {
   return { lookups, queries, pass: (forMs: number) => world.run({ forMs }) };
 }
 
-test('lookups of the same name share one query, and other names do not wait for it', () => {
+test('concurrent lookups of the same name share one DNS query, and lookups of other names do not wait for that query', () => {
   const { lookups, queries } = createLookups();
   const started = ['kafka-1', 'kafka-1', 'kafka-2'].map((host) => lookups.start(host));
 
@@ -22,7 +22,7 @@ test('lookups of the same name share one query, and other names do not wait for 
   expect(started.map(({ answer }) => answer)).toEqual([first, first, undefined]);
 });
 
-test('a fast answer replaces the previous one immediately', () => {
+test('a DNS answer that arrives quickly is used instead of the previous answer', () => {
   const { lookups, queries } = createLookups();
   lookups.start('kafka-1');
   queries[0]!(first);
@@ -37,7 +37,11 @@ test.each([
   { previous: [first], ageMs: 29_000, expected: first, because: 'it is recent' },
   { previous: [first], ageMs: 31_000, expected: undefined, because: 'it is too old' },
   { previous: [first, { errorCode: 'ENOTFOUND' }], ageMs: 0, expected: undefined, because: 'the name was removed since' },
-])('a slow lookup uses the previous answer only if it is valid: $because', async ({ previous, ageMs, expected }) => {
+])('a slow DNS lookup falls back to the previous answer only if that answer is still valid: $because', async ({
+  previous,
+  ageMs,
+  expected,
+}) => {
   const { lookups, queries, pass } = createLookups();
   for (const answer of previous) {
     lookups.start('kafka-1');
@@ -51,7 +55,7 @@ test.each([
   expect(lookup.answer).toEqual(expected);
 });
 
-test('a query without an answer fails after 30 s, and its late answer helps the next lookup', async () => {
+test('a DNS query without an answer fails after 30 s, and an answer that arrives later is cached for the next lookup', async () => {
   const { lookups, queries, pass } = createLookups();
   const lookup = lookups.start('kafka-1');
 

@@ -17,7 +17,7 @@ export type Resolver = (host: string, onAnswer: (answer: DnsAnswer) => void) => 
 /** The DNS lookup for one outgoing connection. */
 export class HostLookup {
   readonly host: string;
-  /** Makes later lookups of this host start with its next address. Call it if the wrong server has accepted the connection. */
+  /** Makes later lookups of this host return the host's next IP address first. Call this if the connection has reached the wrong server. */
   readonly preferNextAddress: () => void;
   readonly #clock: Clock;
   readonly #startedAt: number;
@@ -32,7 +32,7 @@ export class HostLookup {
     this.#startedAt = clock.monotonic();
   }
 
-  /** Undefined while the lookup is running. */
+  /** The result of the lookup. Undefined while the lookup is running. */
   get answer(): DnsAnswer | undefined {
     return this.#answer;
   }
@@ -42,7 +42,7 @@ export class HostLookup {
     return (this.#endedAt ?? this.#clock.monotonic()) - this.#startedAt;
   }
 
-  /** Calls `handler` once, immediately if the lookup has already ended. */
+  /** Calls `handler` once with the answer. If the lookup has already ended, calls it immediately. */
   onAnswer(handler: (answer: DnsAnswer) => void): void {
     if (this.#answer === undefined) this.#handlers.push(handler);
     else handler(this.#answer);
@@ -80,7 +80,8 @@ export class HostLookups {
   /** Starts a lookup. It ends with the error code EAI_AGAIN if the resolver does not answer within 30 s. */
   start(host: string): HostLookup {
     const rotation = this.#rotations.get(host) ?? 0;
-    // Use the rotation from the start of this lookup, so that connections that fail together skip only one address.
+    // Advance from the address rotation that applied when this lookup started. If several connections fail at the same time, they then skip
+    // only one address in total.
     const lookup = new HostLookup(host, this.#clock, () => this.#rotations.set(host, rotation + 1));
     (this.#queries.get(host) ?? this.#query(host)).onAnswer((answer) => lookup.end(rotate(answer, rotation)));
     const recent = this.#recentAnswers.get(host);
@@ -100,7 +101,7 @@ export class HostLookups {
       this.#queries.delete(host);
     });
     this.#resolver(host, (answer) => {
-      // An answer after the timeout still helps the next connection.
+      // Cache the answer even if it arrives after the timeout, because the next connection can use it.
       if ('addresses' in answer) this.#recentAnswers.set(host, { answer, at: this.#clock.monotonic() });
       else this.#recentAnswers.delete(host);
       query.end(answer);

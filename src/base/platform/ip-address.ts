@@ -1,13 +1,13 @@
 import { BlockList, isIP } from 'node:net';
 
-/** Whether a string is an IPv4 or IPv6 address. Host names and networks such as 10.0.0.0/8 are not. */
+/** Whether a string is an IPv4 or IPv6 address. False for host names, and for networks such as 10.0.0.0/8. */
 export function isIpAddress(text: string): boolean {
   return isIP(text) !== 0;
 }
 
 /** A range of IP addresses. */
 export interface IpNetwork {
-  /** As in Apache Kafka, an IPv6 network contains no IPv4 addresses. */
+  /** Whether an address is in this network. As in Apache Kafka, an IPv6 network contains no IPv4 addresses. */
   includes(address: string): boolean;
 }
 
@@ -32,7 +32,10 @@ export function normalizeIpAddress(host: string): string {
   return [...first, ...Array<string>(missing).fill('0'), ...last].map((group) => group.replace(/^0+(?=.)/, '')).join(':');
 }
 
-/** The network of a client: its IPv4 address, or the first 64 bits of its IPv6 address. One machine can use all addresses with these bits. */
+/**
+ * Returns the network that identifies a client: its IPv4 address, or the first 64 bits of its IPv6 address. The other bits are ignored,
+ * because one machine can use every address in a /64 network.
+ */
 export function networkOf(host: string): string {
   return host.includes(':') ? `${normalizeIpAddress(host).split(':').slice(0, 4).join(':')}::` : host;
 }

@@ -9,7 +9,7 @@ function createLogger() {
   return { log: createLeveledLogger(output, 'info'), lines };
 }
 
-test('a part of the program has the root log level until it gets its own level', () => {
+test('a component uses the root log level until its own log level is set', () => {
   const { log, lines } = createLogger();
   const levels = levelsOf(log)!;
   const raft = log.child({ broker: 1 }).child({ part: 'raft' });

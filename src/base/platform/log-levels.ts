@@ -4,8 +4,8 @@ export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];
 
 /**
- * Minimum levels of log lines for each part of the program, which can change at runtime. The field `part` of a log line names the part,
- * such as `raft`. Parts without a level of their own have the level of the root.
+ * The minimum log level of each component. The levels can change at runtime. The field `part` of a log line names the component, such as
+ * `raft`. Components without a level of their own use the root level.
  */
 export class LogLevels {
   root: LogLevel;
@@ -24,12 +24,12 @@ export class LogLevels {
     if (!this.#parts.has(part)) this.#parts.set(part, undefined);
   }
 
-  /** Returns the level of a part, or of the root for lines without a part. */
+  /** Returns the log level of a component. If `part` is undefined, returns the root level. */
   of(part: string | undefined): LogLevel {
     return (part === undefined ? undefined : this.#parts.get(part)) ?? this.root;
   }
 
-  /** Sets the level of a part. With undefined, the part has the level of the root again. */
+  /** Sets the log level of a component. If `level` is undefined, the component uses the root level again. */
   set(part: string, level: LogLevel | undefined): void {
     this.#parts.set(part, level);
   }

@@ -10,7 +10,7 @@ function createLogger(level: 'debug' | 'info' = 'info') {
   return { world, log, lines, messages: () => lines.map(({ message }) => message) };
 }
 
-test('similar log lines are written 5 times per second, then the number of suppressed lines', async () => {
+test('only 5 similar log lines are written per second, followed by the number of suppressed lines', async () => {
   const { world, log, lines } = createLogger();
   const client = log.child({ part: 'server' });
 
@@ -48,7 +48,7 @@ test('a log line that is repeated once per second is never suppressed', async ()
   expect(messages()).toEqual(Array(20).fill('still not ready'));
 });
 
-test('log lines with different messages are limited too, because clients can influence the text', async () => {
+test('log lines with different messages are rate-limited too, because clients can influence the message text', async () => {
   const { world, log, lines } = createLogger();
   const letters = (i: number) => [...String(i)].map((digit) => 'abcdefghij'[Number(digit)]).join('');
 

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from './clock.ts';
 
-/** Maximum number of different keys per interval. All further lines count as similar. */
+/** Maximum number of distinct keys that are tracked per interval. Log lines with any further key all count as similar to each other. */
 const maxKeys = 1_000;
 
 interface SimilarLines {
@@ -9,14 +9,14 @@ interface SimilarLines {
   report: ((notice: string) => void) | undefined;
 }
 
-/** Suppresses repeated log lines, so that no client and no failing disk can flood the log or keep the broker busy with writing it. */
+/** Suppresses repeated log lines. Otherwise, a client or a failing disk could flood the log, or keep the broker busy with logging. */
 export class LogLimiter {
   readonly #clock: Clock;
   readonly #intervalMs: number;
   readonly #linesPerKey: number;
   readonly #lines = new Map<string, SimilarLines>();
   #intervalEnd = Number.NEGATIVE_INFINITY;
-  /** Reports the suppressed lines of this interval, even if no other line follows. */
+  /** Timer that reports the number of suppressed lines at the end of the interval, even if no further line is logged. */
   #timer: Timer | undefined;
 
   /** @param options by default, one line per key in 10 s */
@@ -28,8 +28,9 @@ export class LogLimiter {
 
   /**
    * Returns true if a line may be logged.
-   * @param key equal for similar lines
-   * @param report called at the end of the interval if this was the last suppressed line, with a text like "9 similar messages suppressed"
+   * @param key identifies similar lines, which share a limit
+   * @param report called at the end of the interval with a text like "9 similar messages suppressed". Only the callback of the last
+   * suppressed line is called
    */
   admit(key = '', report?: (notice: string) => void): boolean {
     const now = this.#clock.monotonic();

@@ -3,21 +3,24 @@ import { type Disk, DiskError } from './disk.ts';
 /** Names that Windows reserves for devices, with any extension. */
 const deviceNamePattern = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
-/** Which file names a directory can store and tell apart. */
+/** Describes which file names a directory allows, and whether the names are case-sensitive. */
 export interface NameRules {
   /** Whether `orders` and `Orders` are the same file. This is the default on Windows and macOS. */
   readonly ignoresCase: boolean;
-  /** False for a reserved name, such as `con.x` on Windows. Only for names of ASCII letters, digits, '.', '_' and '-'. */
+  /**
+   * Whether a file can have this name. False for a reserved name, such as `con.x` on Windows. `name` must contain only ASCII letters,
+   * digits, '.', '_' and '-'.
+   */
   canStore(name: string): boolean;
 }
 
-/** The rules of a disk that stores every name. */
+/** The rules of a case-sensitive file system without reserved names. */
 export const noNameRules: NameRules = { ignoresCase: false, canStore: () => true };
 
 /**
- * Finds the name rules of a directory by trying names. The operating system does not determine them: a container on Linux may mount a
- * directory of macOS.
- * @param directory must be locked, because the test uses the files of the lock
+ * Detects the file name rules of a directory by trying out names. The rules cannot be derived from the operating system: for example, a
+ * Linux container may mount a macOS directory.
+ * @param directory must be locked, because the detection uses the lock files
  */
 export function nameRulesOf(disk: Disk, directory: string): NameRules {
   return {
@@ -36,7 +39,7 @@ function canCreate(disk: Disk, path: string): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // Other errors, such as a full disk, say nothing about the name.
+    // Only these errors mean that the name is invalid. Other errors, such as a full disk, say nothing about the name.
     return !['EINVAL', 'ENOENT', 'EPERM', 'EACCES'].includes(error.code);
   }
 }

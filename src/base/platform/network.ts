@@ -8,7 +8,9 @@ import type { ClientTls, PeerCertificate } from './tls.ts';
 
 /** Access to the TCP network. */
 export interface Network {
-  /** Maximum number of accepted connections that leave enough file descriptors for everything else. Undefined if there is no limit. */
+  /**
+   * Maximum number of connections to accept, so that enough file descriptors remain for everything else. Undefined if there is no limit.
+   */
   readonly connectionLimit?: number;
   /**
    * Listens on all `hosts` with the same port. Port 0 selects a free port. Hosts whose address family (IPv4 or IPv6) is not supported by
@@ -18,12 +20,12 @@ export interface Network {
   listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener>;
   /**
    * Starts to connect, and returns the connection immediately. Writes are buffered until the connection is established. If connecting
-   * fails, `onClose` is called with the error. An address that cannot exist, such as a host name with a NUL, also fails this way: addresses
-   * come from other processes, so they must not cause an exception.
-   * With `tls`, the connection is established after the TLS handshake. The simulated network ignores `tls`.
+   * fails, `onClose` is called with the error. An invalid address, such as a host name with a NUL, is also reported through `onClose`. It
+   * must not cause an exception, because addresses come from other processes. With `tls`, the connection is established after the TLS
+   * handshake. The simulated network ignores `tls`.
    */
   connect(address: Address, options?: ConnectOptions): Connection;
-  /** Looks up the IP addresses of a host name. Returns none if the lookup fails. Undefined in networks without DNS. */
+  /** Looks up the IP addresses of a host name. Returns an empty list if the lookup fails. Networks without DNS do not have this method. */
   resolve?(host: string): Promise<string[]>;
 }
 
@@ -43,7 +45,7 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|.*\.localhost|127(\.\d{1,3}){3}|::1)$/i.test(host);
 }
 
-/** Whether a host is a DNS name, whose address can change, so that a lookup may return an outdated address. */
+/** Whether a host is a DNS name. The address of such a host can change, so a lookup may return an outdated address. */
 export function isDnsName(host: string): boolean {
   return !isIpAddress(host) && !isLoopback(host);
 }
@@ -52,8 +54,8 @@ const maxHostLength = 255;
 export const maxPort = 65_535;
 
 /**
- * Explains why a host cannot be the address of a broker, as the end of an error message. Returns undefined for a valid host. Apache Kafka
- * accepts the same characters in advertised.listeners.
+ * Returns the reason why a host is not valid as a broker's address, for use at the end of an error message. Returns undefined for a valid
+ * host. The allowed characters are those that Apache Kafka accepts in advertised.listeners.
  */
 export function explainInvalidHost(host: string): string | undefined {
   if (host === '') return 'it is empty';
@@ -70,7 +72,7 @@ export function explainInvalidAddress({ host, port }: Address): string | undefin
   return undefined;
 }
 
-/** Quotes text of another process for an error message: escapes control characters, and truncates long text. */
+/** Quotes text that came from another process, for use in an error message. Escapes control characters, and truncates long text. */
 function quote(text: string): string {
   return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);
 }
@@ -97,7 +99,7 @@ export interface Connection {
   onData(handler: (bytes: Buffer) => void): void;
   /** Called when the peer has closed its sending direction (half-closed). Without a handler, this end closes its sending direction too. */
   onEnd(handler: () => void): void;
-  /** Called after {@link write} has returned false, when all queued bytes have been sent. */
+  /** The handler is called when all queued bytes have been sent, if an earlier {@link write} returned false. */
   onDrain(handler: () => void): void;
   /** Called when the connection is closed. `error` is undefined if the connection was closed normally. */
   onClose(handler: (error?: NetworkError) => void): void;
@@ -120,7 +122,9 @@ export interface Connection {
   end(): void;
   /** Closes the connection immediately. Queued bytes are lost. */
   destroy(): void;
-  /** Promises that neither {@link detach} nor {@link startTls} will be called, which lets the connection read faster. */
+  /**
+   * Declares that the caller will call neither {@link detach} nor {@link startTls}. The connection can then use a faster way of reading.
+   */
   keepProtocol?(): void;
   /**
    * Returns the underlying socket, so that an HTTP or TLS server can use it. The socket first emits the bytes in `unread`, which were
@@ -155,7 +159,7 @@ export const loopbackHosts: readonly string[] = ['127.0.0.1', '::1'];
 /** Listeners on these addresses accept connections on all addresses of the machine. */
 export const wildcardAddresses: readonly string[] = ['0.0.0.0', '::'];
 
-/** Tests whether a program can listen on a port of these hosts. @returns the error, or undefined if it can */
+/** Tests whether it is possible to listen on a port on the given hosts. @returns the error, or undefined if listening is possible */
 export async function findListenError(network: Network, port: number, hosts: readonly string[]): Promise<NetworkError | undefined> {
   try {
     const listener = await network.listen({ hosts, port }, (connection) => connection.destroy());

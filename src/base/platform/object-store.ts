@@ -23,9 +23,12 @@ export interface ObjectStore {
    * @param options.ifAbsent fail with 'exists' instead of replacing an object. Of several concurrent calls, at most one succeeds
    */
   put(name: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>;
-  /** Whether the store rejects an upload that was damaged on its way. To find out, it may write this object. The caller deletes it. */
+  /**
+   * Tests whether the store rejects an upload that was corrupted in transit. The test may write an object called `name`, which the caller
+   * must delete.
+   */
   rejectsDamagedUploads(name: string): Promise<boolean>;
-  /** Reads an object or a part of it. Returns fewer bytes than the range has only if the object ends earlier. */
+  /** Reads an object, or a byte range of it. The result is shorter than the range only if the object ends before the range does. */
   get(name: string, range?: ByteRange): Promise<Buffer>;
   /**
    * Lists the objects in a folder, in ascending order of their names.
@@ -49,7 +52,10 @@ export interface ObjectStore {
  */
 export type ObjectStoreFailure = 'missing' | 'exists' | 'refused' | 'full' | 'unavailable';
 
-/** The message names the object, and says what an operator can do. It never contains credentials. */
+/**
+ * A failed request to an object store. The message names the object, and says what an operator can do. The message never contains
+ * credentials.
+ */
 export class ObjectStoreError extends Error {
   readonly failure: ObjectStoreFailure;
 

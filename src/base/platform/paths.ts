@@ -1,6 +1,9 @@
 import { sep } from 'node:path';
 
-/** The program joins paths with '/'. On Windows, the paths of users also contain backslashes. */
+/**
+ * Whether a character is a path separator. This program joins paths with '/', but on Windows, paths that users provide can also contain
+ * backslashes.
+ */
 export function isSeparator(character: string): boolean {
   return character === '/' || character === sep;
 }
@@ -11,7 +14,7 @@ export function directoryOf(path: string): string {
   return at < 0 ? '.' : path.slice(0, Math.max(at, 1));
 }
 
-/** Returns the last name of a path. */
+/** Returns the last component of a path. */
 export function nameOf(path: string): string {
   return path.slice(lastSeparatorOf(path) + 1);
 }

@@ -1,13 +1,13 @@
 import { Semaphore } from '#util';
 import type { Scheduler } from './scheduler.ts';
 
-/** Allow two at a time, so that one long piece of work does not delay all others. */
+/** Allow two pieces of paused work at a time, so that a single long piece does not delay all others. */
 const maxPausedCount = 2;
 
 /**
- * Limits how many large results are being built at the same time. Paused work takes turns, so without a limit, a thousand requests would
- * all hold partial responses before the first request ends. Work that waits for something else, such as the network, stops counting when
- * the scheduler is idle.
+ * Limits how many large results are being built at the same time. The scheduler interleaves long tasks by pausing them. Without a limit, a
+ * thousand requests would all hold partial responses before the first request ends. A task that waits for something else, such as the
+ * network, stops counting towards the limit once the scheduler is idle.
  */
 export class PausedWorkLimit {
   readonly #scheduler: Scheduler;
@@ -17,7 +17,7 @@ export class PausedWorkLimit {
     this.#scheduler = scheduler;
   }
 
-  /** Runs `work`, synchronously if the limit allows it. Otherwise it waits in its order of arrival. */
+  /** Runs `work` synchronously if the limit is not reached. Otherwise, queues `work` in order of arrival. */
   run<Result>(work: (hasWaited: boolean) => Result | Promise<Result>): Result | Promise<Result> {
     const turn = this.#permits.acquire();
     return turn === undefined ? this.#runWithPermit(() => work(false)) : turn.then(() => this.#runWithPermit(() => work(true)));

@@ -28,7 +28,7 @@ export class FileReplacer {
   async #replaceNow(path: string, bytes: Uint8Array, mode: 'create' | 'create-private'): Promise<void> {
     const temporary = `${path}.tmp`;
     try {
-      // A file from an earlier crash would keep its permissions.
+      // Delete a temporary file that an earlier crash may have left behind. If that file were reused, it would keep its old permissions.
       if (mode === 'create-private') this.#disk.remove(temporary);
       const file = this.#disk.open(temporary, mode);
       try {

@@ -13,7 +13,7 @@ function startHost(personality: DiskPersonalityName = 'windows', seed = 1) {
   return { world, host, disk: host.disk };
 }
 
-test('the Windows personality refuses to delete or replace open files, and to rename files that are in use', () => {
+test('a simulated Windows disk refuses to delete or replace open files, and to rename files that are in use', () => {
   const system = new SimulatedFileSystem(new SharedDiskState({ personality: 'windows', schedule: () => {} }));
   system.makeDirectory('/a');
   system.append('/other', text(''));
@@ -26,7 +26,7 @@ test('the Windows personality refuses to delete or replace open files, and to re
   expect(() => system.rename('/a', '/b')).toThrow(failsWith('EPERM'));
 });
 
-test.each(['con', 'NUL', 'aux.txt', 'com1', 'con.x-0', 'name.', 'a:b', 'a?'])('the Windows personality cannot store %s', (name) => {
+test.each(['con', 'NUL', 'aux.txt', 'com1', 'con.x-0', 'name.', 'a:b', 'a?'])('a simulated Windows disk cannot store %s', (name) => {
   const { disk } = startHost();
 
   expect(() => disk.makeDirectory(`/data/${name}`)).toThrow(failsWith('EINVAL'));
@@ -49,7 +49,7 @@ test.each([
   expect(disk.list('/data')).toEqual(['.lock', 'orders-0']);
 });
 
-test('a directory is renamed during an fsync, its name is used again at once, and syncDirectory makes both durable', async () => {
+test('if a directory is renamed during an fsync and its old name is reused at once, syncDirectory makes both changes durable', async () => {
   const { world, host, disk } = startHost();
   const old = disk.open('/data/orders-0/log', 'create');
   old.write([text('old')], 0);
@@ -71,7 +71,7 @@ test('a directory is renamed during an fsync, its name is used again at once, an
   ]);
 });
 
-test('a file that stays busy for a minute fails syncDirectory with its path, and keeps its old name', async () => {
+test('if a renamed file stays busy for a minute, syncDirectory fails and names the file, and the file keeps its old name', async () => {
   const { world, disk } = startHost();
   disk.failNext('rename', 'EBUSY', { times: Number.POSITIVE_INFINITY });
 
@@ -92,7 +92,7 @@ test('a busy file does not delay the sync of another directory', async () => {
   await world.finish(disk.syncDirectory('/data'), 100);
 });
 
-test('open is repeated while the file is busy, but not forever', () => {
+test('open is retried while the file is busy, but not forever', () => {
   const { disk } = startHost();
 
   disk.failNext('open', 'EBUSY', { times: 30 });

@@ -6,9 +6,10 @@ import { directoryOf, nameOf } from './paths.ts';
 import { FileReplacer } from './replace-file.ts';
 
 /**
- * The part of the real and the simulated {@link Disk} that handles busy files. Windows refuses to rename or delete a file while a read or
- * an fsync uses it, or while a virus scanner has it open. Such a change is finished in the background. Callers see its result
- * immediately, and {@link syncDirectory} waits for it. So a busy file looks like a slow fsync, and callers need no code for it.
+ * Base class of the real and the simulated {@link Disk}, which handles busy files. Windows refuses to rename or delete a file while a read
+ * or an fsync uses it, or while a virus scanner has it open. This class completes such a rename or deletion in the background. To callers,
+ * the change appears to be done immediately, and {@link syncDirectory} waits until it really is. So a busy file looks like a slow fsync,
+ * and callers need no special handling.
  */
 export abstract class RetryingDisk implements Disk {
   abstract readonly isPersistent: boolean;
@@ -105,7 +106,7 @@ export abstract class RetryingDisk implements Disk {
     return retryWhileBusy(this.#system.block, () => operation(location));
   }
 
-  /** Runs an operation that may create a path. While a busy file still has the name, the new file gets a temporary one. */
+  /** Runs an operation that may create a file. If a busy file still occupies the path, the new file gets a temporary name. */
   #create<Result>(path: string, doing: string, operation: (location: string) => Result): Result {
     if (this.#pending.locate(path) !== undefined) return this.#use(path, doing, operation);
     if (this.#pending.locate(directoryOf(path)) === undefined) throw createDiskError('ENOENT', path, doing);

@@ -37,7 +37,7 @@ class Loop {
 }
 
 describe('the budget of a tick', () => {
-  test('while connections arrive, waiting work yields to them for one budget at a time', async () => {
+  test('while new connections keep arriving, waiting work is postponed, but by at most one time budget at a time', async () => {
     const loop = new Loop();
     void loop.scheduler.run(loop.work(1000));
     const busyTicks: number[] = [];
@@ -60,7 +60,7 @@ describe('the budget of a tick', () => {
     expect([await loop.tick(), await loop.tick(), await loop.tick(), await loop.tick()]).toEqual([0, 100, 0, 100]);
   });
 
-  test('a request does not wait for all waiting requests of another user', async () => {
+  test('a request does not have to wait until all queued requests of another user have run', async () => {
     const loop = new Loop();
     const started: string[] = [];
     void loop.scheduler.run(loop.work(1, 5));
@@ -105,7 +105,7 @@ describe('the budget of a tick', () => {
     for (const tickMs of [await loop.tick(), await loop.tick()]) expect(tickMs >= 2 && tickMs <= 4).toBe(true);
   });
 
-  test('new work starts in the next tick, in its order of arrival, although many long tasks wait', async () => {
+  test('new work starts in the next tick, in order of arrival, even if many long tasks are waiting', async () => {
     const loop = new Loop();
     for (let task = 0; task < 20; task++) void loop.scheduler.run(loop.work(1000));
     for (let tick = 0; tick < 20; tick++) await loop.tick();
@@ -136,7 +136,7 @@ describe('in simulated time', () => {
   const { clock } = world.node('host').platform;
   const { scheduler } = clock;
 
-  test('a task gets the value or the error of a promise, and does not pause for a plain value', async () => {
+  test('a task that yields a promise gets its result or error, and a task that yields a plain value does not pause', async () => {
     function* double(value: number | Promise<number>): Task<number | string> {
       try {
         return 2 * (yield* wait(value));

@@ -2,9 +2,12 @@ import type { Task } from '#util';
 
 /** Time in milliseconds that all work together may take in one tick of the event loop. */
 const tickBudgetMs = 4;
-/** After a step has exceeded the budget by this many milliseconds, waiting work skips one tick. */
+/** If one step of a task exceeds the time budget by this many milliseconds, the waiting work skips one tick of the event loop. */
 const maxOverrunMs = 40;
-/** Budget in simulated time, which stands still while code runs. It is small, so that simulations pause work in many places. */
+/**
+ * The budget of one tick in a simulation. It counts steps, because simulated time stands still while code runs. The budget is small, so
+ * that simulations pause work in many places.
+ */
 const simulatedBudgetSteps = 64;
 
 /** The part of a `Clock` that the scheduler uses. */
@@ -15,9 +18,9 @@ interface Ticks {
 
 /**
  * Shares the event loop among all work of a process. Each tick has one time budget, however many requests and tasks there are. When the
- * budget is used up, work waits for a later tick, so timers and sockets are served in between.
- * Long work and new work have separate queues, and each queue is guaranteed half of a tick. So a heartbeat does not wait until every long
- * task has had its turn. In the queue for new work, users take turns, so a heartbeat does not wait for all connections of another user.
+ * budget is used up, work waits for a later tick, so timers and sockets are served in between. Long work and new work have separate queues,
+ * and each queue is guaranteed half of a tick. So a heartbeat does not wait until every long task has run. The queue for new work serves
+ * users round-robin, so a heartbeat does not wait for all connections of another user.
  */
 export class Scheduler {
   readonly #clock: Ticks;
@@ -27,11 +30,11 @@ export class Scheduler {
   /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
   #endsAt: number | undefined;
   #lastReadAt = 0;
-  /** The user of the request that was admitted last. A task that pauses at once belongs to that request. */
+  /** The user who sent the most recently admitted request. A task that pauses right after that admission is attributed to this user. */
   #user = '';
   #stepsSinceTimeAdvanced = 0;
   #mustPollAgain = false;
-  /** Monotonic time since which waiting work has yielded to {@link pollAgain}. */
+  /** Monotonic time since which calls of {@link pollAgain} have postponed the waiting work. */
   #pollingSince: number | undefined;
 
   constructor(clock: Ticks) {
@@ -39,8 +42,9 @@ export class Scheduler {
   }
 
   /**
-   * Runs a task synchronously while the budget lasts. Returns a promise only if the task had to pause or wait.
-   * @param user needed if the request has waited since it was admitted
+   * Runs a task synchronously while the tick's time budget lasts. Returns a promise only if the task had to pause or wait.
+   * @param user the user who sent the request. Defaults to the user of the most recently admitted request, so pass it if the request has
+   * waited since its admission
    */
   run<Result>(task: Task<Result>, user = this.#user): Result | Promise<Result> {
     while (this.#hasTime()) {
@@ -51,12 +55,17 @@ export class Scheduler {
     return this.#finishLater(task, undefined, user);
   }
 
-  /** For loops in async functions: await it after each item. Returns undefined while the budget lasts. */
+  /**
+   * Lets a loop in an async function pause when the tick's time budget is used up. Await the result after each item. Returns undefined
+   * while the budget lasts.
+   */
   pause(): Promise<void> | undefined {
     return this.#hasTime() ? undefined : this.#waitIn(this.#longWork);
   }
 
-  /** Whether new work, such as a request, may start now. If not, calls `resume` when it may. */
+  /**
+   * Returns whether new work, such as a request, may start now. If the result is false, `resume` is called later, when the work may start.
+   */
   admit(resume: () => void, user = ''): boolean {
     this.#user = user;
     if (this.#hasTime()) return true;
@@ -73,8 +82,8 @@ export class Scheduler {
   }
 
   /**
-   * Resolves when `work` ends, or earlier if a tick ends without paused work. In that case, `work` is waiting for something other than the
-   * scheduler.
+   * Resolves when `work` ends, or earlier if the scheduler becomes idle. The scheduler is idle when a tick ends without any paused task.
+   * `work` must then be waiting for something other than the scheduler.
    */
   untilIdle(work: Promise<unknown>): Promise<void> {
     // Start a tick, if none is running.
@@ -102,7 +111,7 @@ export class Scheduler {
     return this.run(convertAll(items, convert, parallel));
   }
 
-  /** {@link map} without results, by default for 16 items at a time. */
+  /** Like {@link map}, but returns no results. By default, handles 16 items at a time. */
   async forEach<Item>(items: Iterable<Item>, act: (item: Item) => unknown, { parallel = 16 }: { parallel?: number } = {}): Promise<void> {
     await this.map(items, act, { parallel });
   }
@@ -157,8 +166,8 @@ export class Scheduler {
     } else if (mustPollAgain && this.#mayPollAgain()) {
       void this.#clock.nextTurn().then(this.#endTick);
     } else if (this.#clock.monotonic() - this.#endsAt! > maxOverrunMs) {
-      // Skip a tick, because Node calls this right after the sockets, before any timer. Otherwise, timers would wait for two long steps in
-      // a row.
+      // Skip a tick, so that timers can run first. Node calls this function right after socket events, before any timer. Without the skip,
+      // timers would wait for two long steps in a row.
       void this.#clock.nextTurn().then(() => this.#resumeWaitingWork());
     } else void this.#resumeWaitingWork();
   };
@@ -185,7 +194,7 @@ export class Scheduler {
   async #resume(queue: Queue | Turns): Promise<void> {
     for (let resume = queue.shift(); resume !== undefined; resume = this.#hasTime() ? queue.shift() : undefined) {
       resume();
-      // An async function continues in a microtask. Let it run before measuring what is left.
+      // Wait for one microtask, so that a resumed async function runs before the remaining time budget is measured.
       await undefined;
     }
   }

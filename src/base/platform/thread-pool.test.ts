@@ -8,7 +8,7 @@ test.each<{ threads: number; kinds: PoolWork[]; expected: number }>([
   { threads: 16, kinds: ['read'], expected: 8 },
   { threads: 2, kinds: ['read', 'bucket'], expected: 1 },
   { threads: 1, kinds: ['read'], expected: 1 },
-])('endless work of the kinds $kinds occupies $expected of $threads threads', ({ threads, kinds, expected }) => {
+])('never-ending jobs of the kinds $kinds occupy $expected of the $threads threads in the pool', ({ threads, kinds, expected }) => {
   const pool = new ThreadPool(threads);
   let running = 0;
 
@@ -28,7 +28,7 @@ test.each([
   { after: 'a fast one', readsMs: [1], pauseMs: 0, expected: 10 },
   { after: 'a pause', readsMs: [1], pauseMs: 10, expected: 2 },
   { after: 'a slow and a fast one', readsMs: [80, 1], pauseMs: 0, expected: 2 },
-])('$expected of 20 cached reads start at once after $after', async ({ readsMs, pauseMs, expected }) => {
+])('$expected of 20 reads from the page cache start immediately after $after', async ({ readsMs, pauseMs, expected }) => {
   let [now, running] = [1000, 0];
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
   onTestFinished(() => clock.mockRestore());

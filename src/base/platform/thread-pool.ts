@@ -1,18 +1,22 @@
 import { getOrInsert, Semaphore } from '#util';
 import { performance } from './node/optimizations/real-timers.ts';
 
-/** Work that can occupy a thread for long. Each kind has its own queue, so a hanging NAS or a replay does not stop the others. */
+/**
+ * The kinds of work that can occupy a pool thread for a long time. Each kind has its own queue. So one slow kind, such as work on a hanging
+ * NAS or the reads of a replay, does not block the other kinds.
+ */
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
 
 /**
- * Up to eight cached reads bypass the limits if a fast cached read has started in the last 10 ms. A slow cached read suspends the bypass
- * for ten times its duration.
+ * Rules by which reads from the page cache may bypass the thread limits. Up to eight such reads bypass the limits, if a fast cached read
+ * has started in the last 10 ms. A slow cached read disables the bypass for ten times as long as that read took.
  */
 const cachedReads = { max: 8, trustMs: 10, slowMs: 50, distrustFactor: 10 };
 
 /**
- * Keeps threads of libuv's pool free for writes and fsyncs, which use it directly. The pool has one queue, so an fsync behind other work
- * would look like a slow or hung disk. One kind of work gets half of the threads, and all kinds together get three quarters.
+ * Limits how many threads of libuv's pool other work may occupy, so that threads stay free for writes and fsyncs. Writes and fsyncs use the
+ * pool directly. The pool has a single queue, so an fsync that is queued behind other work would look like a slow or hung disk. Each kind
+ * of work may use half of the threads, and all kinds together may use three quarters.
  */
 export class ThreadPool {
   readonly #threadsPerKind: number;
@@ -27,11 +31,14 @@ export class ThreadPool {
     this.#shared = new Semaphore(Math.max(1, Math.floor((threads * 3) / 4)));
   }
 
-  /** Runs `work`, which must use one thread at a time. @throws the reason of `signal` if it aborts before the start */
+  /**
+   * Runs `work` when the thread limits allow it. `work` must use only one thread at a time. @throws the abort reason of `signal`, if the
+   * signal aborts before `work` starts
+   */
   run<Result>(kind: PoolWork, work: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const start = kind === 'cached read' ? () => this.#measure(work) : work;
-    // Let cached reads bypass the limits, which would otherwise cost a busy broker most of its small reads. A permit is released only in
-    // the next turn of the event loop.
+    // Let reads from the page cache bypass the thread limits. A finished read releases its permit only in the next tick of the event loop.
+    // With the limits, a busy broker would therefore lose most of its throughput for small reads.
     if (kind === 'cached read' && this.#cachedReads < cachedReads.max && performance.now() < this.#trustedUntil) return start();
     return getOrInsert(this.#kinds, kind, () => new Semaphore(this.#threadsPerKind)).run(() => this.#shared.run(start, signal), signal);
   }

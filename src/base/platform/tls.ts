@@ -24,7 +24,7 @@ export interface ServerTls {
   readonly key: string;
   /** Password of `key`. */
   readonly passphrase?: string;
-  /** The trusted certificates: roots, issuing CAs, or those of the clients. Default: the public authorities that Node includes. */
+  /** The trusted certificates: roots, issuing CAs, or the clients' own certificates. Default: the public authorities that Node includes. */
   readonly ca?: string;
   readonly clientAuth: ClientAuth;
   readonly minVersion: TlsVersion;
@@ -36,8 +36,8 @@ export interface ServerTls {
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 /**
- * Whether clients must have a certificate of a known authority. With 'requested', a client may have none, but an invalid certificate ends
- * the connection. With 'optional', an invalid certificate counts as none.
+ * Whether clients must present a certificate from a trusted CA. With 'requested', a client may connect without a certificate, but an
+ * invalid certificate ends the connection. With 'optional', an invalid certificate is treated as no certificate.
  */
 export type ClientAuth = 'none' | 'optional' | 'requested' | 'required';
 

@@ -51,7 +51,7 @@ test.each([
   await expect(world.finish(result)).rejects.toThrow(error);
 });
 
-test('background logs an error, ignores an abort, and rethrows a failed assertion', async () => {
+test('background() logs an error, ignores an abort, and rethrows a failed assertion', async () => {
   const log = { ...silentLogger, warn: vi.fn() };
   const fail = (error: unknown) => {
     const work = Promise.reject(error);

@@ -1,6 +1,6 @@
 /**
- * Creates a random UUID (version 4) in Kafka's text form. Repeats until the text does not start with '-'. The result is never one of
- * Kafka's reserved ids, because their version bits are 0.
+ * Creates a random UUID (version 4) in Kafka's text form. If the text starts with '-', generates a new UUID. The result is never one of
+ * Kafka's reserved ids, because the version bits of those ids are 0.
  */
 export function createUuid(bytes: (length: number) => Buffer): string {
   for (;;) {

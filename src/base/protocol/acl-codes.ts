@@ -3,7 +3,10 @@ import type { AclOperation } from './access.ts';
 /** The type of resource that an ACL protects. */
 export type AclResourceType = 'topic' | 'group' | 'cluster' | 'transactionalId' | 'delegationToken' | 'user';
 
-/** `literal`: the ACL applies to the resource with this name, or to all for the name `*`. `prefixed`: to all names with this prefix. */
+/**
+ * How an ACL matches resource names. `literal` matches exactly the given name, or all resources if the name is `*`. `prefixed` matches all
+ * names that start with the given name.
+ */
 export type AclPatternType = 'literal' | 'prefixed';
 export type AclPermission = 'allow' | 'deny';
 

@@ -6,7 +6,7 @@ type ChecksumFunction = (bytes: Uint8Array) => number;
 
 /** Minimum input size for native code. For smaller inputs, plain JavaScript is faster than a call of native code. */
 const nativeMinBytes = 512;
-/** Minimum input size for which native code is loaded, because loading it takes longer than the checksum of a small input. */
+/** Native code is loaded only for an input of at least this size. For a smaller input, loading takes longer than computing the checksum. */
 const loadMinBytes = 16 * 1024;
 
 /** Lookup tables to process eight bytes per step. Table k advances a checksum over k additional zero bytes. */

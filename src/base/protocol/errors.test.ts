@@ -36,7 +36,7 @@ test('a KafkaError without an explicit message has the default message of its er
   expect(error.message).toBe(errorSentence('NOT_CONTROLLER'));
 });
 
-test('a KafkaError cuts a message that would not fit into a response', () => {
+test('a KafkaError truncates a message that would not fit into a response', () => {
   const { message } = new KafkaError('GROUP_ID_NOT_FOUND', `group ${'💥'.repeat(16_000)} does not exist`);
 
   expect(Buffer.byteLength(message)).toBeLessThan(32_767);
@@ -68,7 +68,7 @@ test.each([
   expect(error.cause).toBe(thrown);
 });
 
-test('a KafkaError has no stack trace, unless it wraps an unexpected exception, whose stack trace it keeps', () => {
+test("a KafkaError has a stack trace only if it wraps an unexpected exception, and then has that exception's stack trace", () => {
   const unexpected = new RangeError('out of range');
 
   expect(new KafkaError('NOT_CONTROLLER').stack).not.toContain('\n    at ');

@@ -194,8 +194,8 @@ export function errorSentence(name: ErrorName): string {
 }
 
 /**
- * Matches messages that start with an ordinary word, which can be capitalized, and not with a name. For example, "group readers is empty"
- * starts with an ordinary word, but "group is empty" may start with the name of a group.
+ * Matches a message whose first word is an ordinary word rather than a name, so that the word can be capitalized. For example, "group
+ * readers is empty" starts with an ordinary word. In "group is empty", the first word may be the name of a group.
  */
 const startsWithCommonWord =
   /^(the|an|there|this|on broker|no|nothing|nobody|it|(group|topic|broker|partition) (?!(is|has|was|holds) )\S+) /;
@@ -239,7 +239,7 @@ export class KafkaError extends Error {
  */
 const maxMessageLength = 8000;
 
-/** Truncates text that may quote a very long string of a client. @param maxLength in characters */
+/** Truncates text that may quote a very long string from a client. @param maxLength in characters */
 export function truncateText(text: string, maxLength: number): string {
   return text.length <= maxLength ? text : `${text.slice(0, maxLength).toWellFormed()}...`;
 }

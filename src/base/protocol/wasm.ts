@@ -45,7 +45,8 @@ export function wasmCompress(codec: BlockCodec, bytes: Uint8Array): Buffer {
 }
 
 /**
- * Decompresses the joined parts into `target`. The caller must bound the output first, because the module has no limit.
+ * Concatenates `parts`, and decompresses the result into `target`. The caller must check the size of the output first, because the
+ * WebAssembly module does not limit it.
  * @returns the size of the output; undefined if the input is malformed, or if this process cannot run WebAssembly
  */
 export function wasmDecompress(codec: BlockCodec, parts: readonly Uint8Array[], target: Buffer): number | undefined {
@@ -70,7 +71,10 @@ export function wasmMemoryBytes(): number {
   return current?.memory.buffer.byteLength ?? 0;
 }
 
-/** @param copy gets the output, which is valid only during the call */
+/**
+ * Runs a codec of the WebAssembly module.
+ * @param copy called with the output of the codec. The output is valid only during this call
+ */
 function runCodec<Result>(name: CodecName, parts: readonly Uint8Array[], copy: (output: Buffer) => Result): Result {
   return withInput(parts, (instance, address, length) => {
     const output = instance[name](address, length);

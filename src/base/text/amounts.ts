@@ -12,7 +12,9 @@ export function formatBytes(value: number | string | null | undefined): string {
   return `${unit === 0 || size >= 100 ? Math.round(size) : size.toFixed(1)} ${sizes[unit]}`;
 }
 
-/** Parses a size with a unit to bytes: `512 KiB`, `1.5GB`. A KB has 1,024 bytes, too. Returns undefined for other text. */
+/**
+ * Converts a size with a unit, such as `512 KiB` or `1.5GB`, to bytes. Both KB and KiB mean 1,024 bytes. Returns undefined for other text.
+ */
 export function parseSize(text: string): number | undefined {
   const [, number, unit = ''] = /^(\d+(?:\.\d+)?)\s*(b|[kmgt]i?b)$/.exec(text.toLowerCase()) ?? [];
   return number === undefined ? undefined : Math.round(Number(number) * 1024 ** 'bkmgt'.indexOf(unit[0]!));

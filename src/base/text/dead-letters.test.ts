@@ -12,11 +12,11 @@ test.each([
   },
   { of: 'Spring', headers: { 'kafka_dlt-original-topic': 'a', 'kafka_dlt-original-partition': '\0\0\x01\x02' }, partition: 258 },
   { of: 'Kafka Connect, with an invalid partition,', headers: { '__connect.errors.topic': 'a', '__connect.errors.partition': '-1' } },
-])('a dead letter of $of names its origin', ({ headers, partition, offset }) => {
+])('the origin of a dead letter from $of is read from its headers', ({ headers, partition, offset }) => {
   expect(originOf(headers)).toMatchObject({ topic: 'a', partition, offset });
 });
 
-test('if a record has failed twice, only the headers of the last failure count as added', () => {
+test('if a record has failed twice, only the headers of the last failure count as added dead letter headers', () => {
   const origin = originOf({ '__connect.errors.topic': 'first', '__dlq.errors.topic': 'second' })!;
 
   expect([origin.topic, origin.isAdded('__dlq.errors.group'), origin.isAdded('__connect.errors.topic')]).toEqual(['second', true, false]);

@@ -8,11 +8,14 @@ export interface DeadLetterOrigin {
   readonly topic: string;
   /** Undefined if the headers do not name it. */
   readonly partition: number | undefined;
-  /** Set only for share groups. Their dead letters may lack the key and value, which can then be read at this offset. */
+  /**
+   * Offset of the original record. Set only for share groups, whose dead letters may lack the key and value. The key and value can then be
+   * read from the original record.
+   */
   readonly offset: bigint | undefined;
-  /** Set only for share groups. */
+  /** The share group that produced the dead letter. Undefined for other dead letters. */
   readonly group: string | undefined;
-  /** Whether a header was added to the dead letter, and was no part of the original record. */
+  /** Whether the header was added when the record became a dead letter, as opposed to being a header of the original record. */
   isAdded(name: string): boolean;
 }
 
@@ -48,12 +51,15 @@ const formats: readonly Format[] = [
 
 const decoder = new TextDecoder();
 
-/** The consumer group whose offsets say which dead letters of a topic were resent. */
+/** Returns the name of the consumer group whose committed offsets track which dead letters of a topic have been resent. */
 export function resendGroupOf(topic: string): string {
   return `resend-of-${topic}`;
 }
 
-/** Finds the origin of a dead letter. If a record has failed several times, the last header counts. Undefined for other records. */
+/**
+ * Finds the origin of a dead letter in its headers. If a record has failed several times, uses the headers of the last failure. Returns
+ * undefined if the record is not a dead letter.
+ */
 export function originOfDeadLetter(headers: readonly Header[]): DeadLetterOrigin | undefined {
   const header = headers.findLast(([name, value]) => value?.length && formats.some(({ topic }) => topic === name));
   const format = formats.find(({ topic }) => topic === header?.[0]);

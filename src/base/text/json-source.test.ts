@@ -19,7 +19,7 @@ test('endOfString skips millions of escapes, and stops at the end of an incomple
   expect(endOfString('"a\\', 0)).toBe(3);
 });
 
-test('a long text is rejected for its number of values or escapes, not for its length', () => {
+test('a long JSON text is rejected only for having too many values or escapes, not for its length', () => {
   expect([500_000, 600_000].map((count) => hasTooManyValues(`[${'1234,'.repeat(count)}1]`))).toEqual([false, true]);
   expect(['['.repeat(9_000), '['.repeat(600_000), `["${'['.repeat(600_000)}"]`].map(hasTooManyValues)).toEqual([false, true, false]);
   expect([1_000_000, 1_100_000].map((count) => hasTooManyEscapes('abc\x01'.repeat(count)))).toEqual([false, true]);

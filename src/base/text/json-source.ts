@@ -12,7 +12,10 @@ const openBrace = 0x7b;
 const space = /[ \n\r\t]*/y;
 const literal = /[^ \n\r\t,\]}]*/y;
 const untilQuoteOrBracket = /[^"{}[\]]*/y;
-/** The number of escapes is limited, because each one needs stack space. */
+/**
+ * Matches a part of a JSON string with at most 1,000 escapes. The number is limited because the regex engine needs stack space for each
+ * escape.
+ */
 const partOfString = /[^"\\]*(?:\\.?[^"\\]*){0,1000}/sy;
 
 /** Returns the position after the match of a sticky pattern, or `at` if there is none. */
@@ -50,7 +53,10 @@ export function endOfString(text: string, at: number): number {
   return text.length;
 }
 
-/** Returns a function that checks whether a text has at least `count` of some characters. @param count a multiple of 1,024 */
+/**
+ * Returns a function that checks whether the given characters occur at least `count` times in total in a text.
+ * @param count must be a multiple of 1,024
+ */
 function createCounter(characters: string, count: number): (text: string) => boolean {
   const group = new RegExp(`(?:[^${characters}]*[${characters}]){1024}`, 'y');
   return (text) => {
@@ -60,17 +66,22 @@ function createCounter(characters: string, count: number): (text: string) => boo
   };
 }
 
-/** Maximum number of values in a text. `JSON.parse` needs 0.1 s and 35 MB for this many. A text of up to 1 MiB cannot exceed it. */
+/**
+ * Maximum number of values in a JSON text. `JSON.parse` needs 0.1 s and 35 MB for this many values. A text of up to 1 MiB cannot exceed
+ * this limit.
+ */
 const maxParsedValues = 2 ** 19;
 const hasManySeparators = createCounter(',{[', maxParsedValues);
-/** A new key of an object takes four times as long to parse as another value. */
+/** The limit for object keys is a quarter of the limit for values, because a new key takes four times as long to parse as a value. */
 const hasManyKeys = createCounter(':', maxParsedValues / 4);
-/** Maximum nesting depth. An unclosed bracket needs only one byte, and takes longer to parse than any value. */
+/**
+ * Maximum nesting depth. It has its own limit, because an opening bracket needs only one byte, but takes longer to parse than any value.
+ */
 const maxParsedDepth = 10_000;
 
 /**
- * Whether a text has too many values or levels for `JSON.parse`, which cannot pause. A compressed record of 2 KB can have millions. Punctuation in
- * strings counts, too.
+ * Whether a text has too many values or nesting levels for `JSON.parse`, which blocks the event loop. A compressed record of 2 KB can
+ * contain millions of values. The check counts punctuation, including punctuation inside strings.
  */
 export function hasTooManyValues(text: string): boolean {
   if (text.length > 2 * maxParsedValues && (hasManySeparators(text) || hasManyKeys(text))) return true;
@@ -81,7 +92,7 @@ export function hasTooManyValues(text: string): boolean {
 const maxEscapes = 2 ** 20;
 const hasManyControlCharacters = createCounter('\\0-\\x1f', maxEscapes);
 
-/** Whether a text has too many control characters for a JSON string, in which most of them need six bytes. */
+/** Whether a text has too many control characters to be written as a JSON string. Most control characters need an escape of six bytes. */
 export function hasTooManyEscapes(text: string): boolean {
   return text.length > maxEscapes && hasManyControlCharacters(text);
 }
@@ -101,7 +112,7 @@ export function isNestedDeeper(text: string, maxDepth: number): boolean {
   return false;
 }
 
-/** Counts a character, but stops after `max` + 1. */
+/** Counts the occurrences of a character in a text, but stops at `max` + 1. */
 function countUpTo(text: string, character: string, max: number): number {
   let count = 0;
   for (let at = text.indexOf(character); at >= 0 && count <= max; at = text.indexOf(character, at + 1)) count++;

@@ -24,13 +24,13 @@ test('a string with millions of escapes keeps its text', () => {
   expect(indentJson(`{"a":${string}}`)).toBe(`{\n  "a": ${string}\n}`);
 });
 
-test('readable JSON has characters instead of escapes, except for those that JSON needs or that are invisible', () => {
+test('readableJson replaces escapes with their characters, unless JSON needs the escape or the character is invisible', () => {
   expect(readableJson(String.raw`"\u00e9\ud83d\ude00\/"`)).toBe('"é😀/"');
   const kept = String.raw`"\\u00e9 \u0022 \u005c \n \u0000 \u202e \ud83d"`;
   expect(readableJson(kept)).toBe(kept);
 });
 
-test('the values at a path keep their text, also below an escaped name', () => {
+test('the values at a JSON path keep their source text, even if a property name on the path contains escapes', () => {
   const text = String.raw` {"x":{"id":1}, "\u00e9" : [{"id":9007199254740993},{},{"id":"a,b"}]}`;
 
   expect(valuesAt(text, ['é', allElements, 'id'])).toEqual(['9007199254740993', '"a,b"']);

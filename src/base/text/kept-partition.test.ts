@@ -11,7 +11,12 @@ test.each([
   { from: '', to: null, topic: 'prices', expected: undefined },
   { from: null, to: '', topic: 'prices', expected: undefined },
   { from: 'cake', to: 'cake', topic: 'other', expected: undefined },
-])('key $from of prices-3, resent to $topic with key $to, keeps partition $expected', ({ from, to, topic, expected }) => {
+])('a record with key $from from prices-3, resent to $topic with key $to, is assigned the partition $expected', ({
+  from,
+  to,
+  topic,
+  expected,
+}) => {
   expect(keptPartition({ topic: 'prices', partition: 3, key: bytesOf(from) }, { topic, key: bytesOf(to) })).toBe(expected);
 });
 
@@ -19,7 +24,7 @@ test.each([
   { 'kafka_dlt-original-topic': 'prices', 'kafka_dlt-original-partition': '\0\0\0\x05' },
   { '__connect.errors.topic': 'prices', '__connect.errors.partition': '5' },
   { '__dlq.errors.topic': 'prices', '__dlq.errors.partition': '5' },
-])('a dead letter with %j returns to its partition, if that still exists', (named) => {
+])('a dead letter with %j is resent to its original partition, if that partition still exists', (named) => {
   const key = bytesOf('cake');
   const letter = {
     topic: 'failed',

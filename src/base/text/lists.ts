@@ -21,7 +21,7 @@ export function chunksOf<Element>(list: readonly Element[], size: number): Eleme
   return Array.from({ length: Math.ceil(list.length / size) }, (_, index) => list.slice(index * size, (index + 1) * size));
 }
 
-/** Starts a list at this index, and appends the elements before it. */
+/** Rotates a list: the result starts with the element at the given index, and ends with the elements before that index. */
 export function rotate<Element>(list: readonly Element[], first: number): Element[] {
   return [...list.slice(first), ...list.slice(0, first)];
 }

@@ -15,11 +15,14 @@ export type PositionSpec =
   /** `group:NAME`: the committed offsets of a group. */
   | { readonly at: 'group'; readonly group: string };
 
-/** For error messages and help. */
+/** Describes the syntax of positions, for error messages and help. */
 export const positionSyntax =
   'earliest, latest, an offset, +N (after the earliest), -N (the last N records of each partition), newest:N (of all partitions together), group:NAME, or a time (2026-11-25T08:30:00Z, @1764057600000)';
 
-/** Parses a position. A number is always an offset: a time in milliseconds needs `@`. Returns undefined if the text is invalid. */
+/**
+ * Parses a position. A plain number is always an offset. A timestamp in milliseconds needs the prefix `@`. Returns undefined if the text is
+ * invalid.
+ */
 export function parsePosition(text: string): PositionSpec | undefined {
   if (text === 'earliest' || text === 'beginning' || text === 'start') return { at: 'beginning' };
   if (text === 'latest' || text === 'end') return { at: 'end' };
@@ -32,7 +35,7 @@ export function parsePosition(text: string): PositionSpec | undefined {
     if (count === 0n) return { at: 'end' };
     return { at: prefix === '-' ? 'before end' : 'newest', count };
   }
-  // kcat writes s@ before a start time.
+  // Also accept the prefix `s@`, which kcat uses for a start time.
   const time = /^s?@/.test(text) ? parseTime(text.slice(text.indexOf('@') + 1)) : parseDatetime(text);
   return time === undefined ? undefined : { at: 'time', timestamp: BigInt(time) };
 }

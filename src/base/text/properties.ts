@@ -13,7 +13,10 @@ export function parseProperties(text: string): Map<string, string> {
   return settings;
 }
 
-/** Reads text as the value in a properties file, with its escapes and continued lines. Other line breaks stay. */
+/**
+ * Parses a text like a value in a Java properties file: resolves escapes, and joins lines that end with a backslash. Other line breaks are
+ * kept.
+ */
 export function parsePropertyValue(text: string): string {
   return unescapeProperty(joinContinuedLines(text));
 }

@@ -14,7 +14,10 @@ export const maxEmbeddedDepth = 50;
  */
 export type ValueFormat = 'json' | 'text' | 'base64';
 
-/** Converts bytes. Browsers have only `Uint8Array`, and Node's `Buffer` is much faster. */
+/**
+ * Converts bytes to and from text and base64. The implementation is replaceable, because browsers have only `Uint8Array`, but Node's
+ * `Buffer` is much faster.
+ */
 interface ByteCodec<Bytes> {
   encodeText(text: string): Bytes;
   /** Returns undefined if the bytes are not UTF-8. */
@@ -42,7 +45,7 @@ export interface SchemaName {
   readonly message?: string | undefined;
 }
 
-/** A key or value that names a schema: its JSON text, or the reason why it cannot be decoded. */
+/** The result of decoding a key or value with its schema: either the JSON text, or the reason why decoding failed. */
 export type DecodedPart = { readonly json: string; readonly schema: SchemaName } | { readonly error: string };
 
 export interface DecodedRecord {
@@ -50,7 +53,7 @@ export interface DecodedRecord {
   readonly value?: DecodedPart | undefined;
 }
 
-/** A key or value that a schema can encode. */
+/** A key or value as JSON input, which may still have to be encoded with a schema. */
 export interface GivenJson {
   readonly text: string;
   /** Whether the text may also be a string without quotes, as in a URL or on a terminal. */
@@ -58,7 +61,10 @@ export interface GivenJson {
   readonly schema?: SchemaName | undefined;
 }
 
-/** Whether the parser keeps the JSON text of the key and of the value. It always keeps the text of a part that names a schema. */
+/**
+ * Whether the parser keeps the JSON source text of the key, and of the value. The text is always kept if the record names a schema for that
+ * key or value.
+ */
 export type GivenParts = Readonly<Record<'key' | 'value', boolean>>;
 
 /** A record to write, with its source topic, partition and offset if the input contains them. */
@@ -87,12 +93,12 @@ export class RecordJsonError extends Error {
 
 const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
 
-/** Length of the text that `parseRecords` parses at once. */
+/** `parseRecords` parses its input in chunks of about this many characters. */
 const stepLength = 64 * 1024;
 
 /** Fields of a record in JSON. Records that were read over HTTP also have the field `cursor`, which is ignored. */
 const recordFields: ReadonlySet<string> = new Set(['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers', 'cursor']);
-/** Further fields of records that name a schema. The errors are ignored. */
+/** Additional fields of records that have a schema. `keyError` and `valueError` are ignored in the input. */
 const schemaFields: ReadonlySet<string> = new Set(['keySchema', 'valueSchema', 'keyError', 'valueError']);
 const sourceFields = ['key', 'value'] as const;
 type Sources = { [Name in 'key' | 'value']?: string | undefined };
@@ -144,7 +150,8 @@ export class RecordJson<Bytes extends Uint8Array> {
       return undefined;
     }
     if (isNestedDeeper(text, maxEmbeddedDepth)) return undefined;
-    // Replace the line breaks in the bytes, because V8 needs 64 bytes for each replacement in a string.
+    // Replace the line breaks in the byte array instead of the string, because V8 needs 64 bytes of memory for each replacement in a
+    // string.
     const withSpaces = () => value.map((byte) => (byte === lineFeed || byte === carriageReturn ? space : byte)) as Bytes;
     return /[\r\n]/.test(text) ? this.#codec.decodeText(withSpaces()) : text;
   }
@@ -158,9 +165,9 @@ export class RecordJson<Bytes extends Uint8Array> {
   }
 
   /**
-   * Parses the output of {@link recordAsJson}, and hand-written JSON: all fields except `value` are optional, and headers may be an object. A
-   * value that is an object, an array, a number or a boolean is written as its JSON text.
-   * @param parts undefined if the caller cannot encode records. A decoded record is then an error
+   * Parses the output of {@link recordAsJson}, or hand-written JSON. All fields except `value` are optional, and headers may be an object.
+   * If the value is an object, an array, a number or a boolean, its JSON text becomes the record value.
+   * @param parts undefined if the caller cannot encode records with a schema. A record that was decoded with a schema is then an error
    * @throws SyntaxError, RecordJsonError
    */
   parseRecord(text: string, parts?: GivenParts): JsonRecord<Bytes> {
@@ -267,7 +274,7 @@ function integerAsJson(number: bigint): string {
   return number > Number.MAX_SAFE_INTEGER || number < Number.MIN_SAFE_INTEGER ? `"${number}"` : String(number);
 }
 
-/** The JSON text of a part; undefined if it was not decoded. */
+/** Returns the JSON text of a decoded key or value; undefined if it was not decoded. */
 export function jsonOfPart(part: DecodedPart | undefined): string | undefined {
   return part !== undefined && 'json' in part ? part.json : undefined;
 }
@@ -278,8 +285,8 @@ function schemaAsJson(name: string, part: DecodedPart | undefined): string {
 }
 
 /**
- * Returns a function that finds the source text of the key and the value in the next record. Skips a field if JSON.parse preserves it in
- * all records.
+ * Returns a function that finds the source text of the key and the value in the next record. The source text of a field is not searched if
+ * JSON.parse has read this field without loss in all records.
  */
 function readSources(text: string, records: readonly unknown[]): () => Sources {
   const [keys, values] = sourceFields.map((name) =>
@@ -293,8 +300,8 @@ function needsSource(value: unknown): boolean {
 }
 
 /**
- * Returns the JSON that a schema must encode. If the part names a schema, even `null` and `{"base64":...}` count as JSON, because a schema
- * can decode bytes to these values.
+ * Returns the JSON of a key or value that must be encoded with a schema. If the record names a schema for it, `null` and `{"base64":...}`
+ * are also treated as ordinary JSON. The reason is that decoding with a schema can produce these values.
  */
 function toGivenJson(
   name: 'key' | 'value',

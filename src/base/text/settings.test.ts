@@ -21,7 +21,7 @@ test.each([
   ['log.cleaner.io.max.bytes.per.second', '1.7976931348623157E308', '1.7976931348623157E308'],
   ['cleanup.policy', '7d', '7d'],
   ['group.max.size', '1KiB', '1KiB'],
-])('%s=%s is %s for Kafka', (name, text, value) => {
+])('the setting %s=%s is converted to the value %s for Kafka', (name, text, value) => {
   expect(parseSetting(name, text)).toEqual({ value });
 });
 
@@ -33,7 +33,7 @@ test.each([
   { name: 'log.retention.hours', text: '20min', example: 'whole number of hours', because: 'it would round to 0' },
   { name: 'retention.bytes', text: '99999999TiB', example: '1GiB', because: 'the number would not be exact' },
   { name: 'consumer_byte_rate', text: 'fast', example: '10MiB/s', because: 'it has no number' },
-])('$name=$text is rejected with examples, because $because', ({ name, text, example }) => {
+])('the setting $name=$text is rejected because $because, and the error gives examples', ({ name, text, example }) => {
   expect(parseSetting(name, text)).toEqual({ value: text, problem: expect.stringContaining(example) });
 });
 

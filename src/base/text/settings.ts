@@ -11,7 +11,7 @@ const maxLong = '9223372036854775807';
 interface Unit {
   /** Matches the names of the settings with this unit. */
   readonly names: RegExp;
-  /** The unit of a plain number. */
+  /** The unit that a number without a suffix has, as a plural noun. */
   readonly plural: string;
   readonly examples: string;
   parse(text: string): number | undefined;
@@ -64,7 +64,7 @@ function unitOf(name: string): Unit | undefined {
 }
 
 export interface ParsedSetting {
-  /** The value for Kafka. If there is a problem, this is the unchanged input. */
+  /** The value in the form that Kafka expects. If `problem` is set, this is the unchanged input. */
   readonly value: string;
   /** The rule that the text breaks, with examples. It starts with "must be", and has no full stop. */
   readonly problem?: string;

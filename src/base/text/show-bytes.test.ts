@@ -22,7 +22,13 @@ test.each([
   expect(showBytes(bytesOf(hex))).toEqual({ text, guess });
 });
 
-test.each(['cake', '12345678', 'a\tb\r\nü!', 'sixteen letters!', uuid])('the readable text %j is never taken for a number', (text) => {
+test.each([
+  'cake',
+  '12345678',
+  'a\tb\r\nü!',
+  'sixteen letters!',
+  uuid,
+])('the readable text %j is never mistaken for a binary number', (text) => {
   expect(showBytes(Buffer.from(text))).toEqual({ text });
 });
 
@@ -34,7 +40,7 @@ test.each<[ByteFormat, string, object]>([
   ['text', '00000001', { text: '\\u0000\\u0000\\u0000\\u0001' }],
   ['text', 'ff', { text: 'ff', problem: 'These bytes are not UTF-8.' }],
   ['long', '00000001', { text: '00 00 00 01', problem: 'Long needs 8 bytes, not 4.' }],
-])('the chosen format %s shows %s as %j', (format, hex, shown) => {
+])('the explicit format %s shows the bytes %s as %j', (format, hex, shown) => {
   expect(showBytes(bytesOf(hex), format)).toEqual(shown);
 });
 
@@ -49,7 +55,7 @@ test.each([
   ['kafka_dlt-original-offset', '34373131', '4711'],
   ['kafka_dlt-original-offset', '', ''],
   ['kafka_dlt-original-timestamp-type', '6e6f6e65', 'none'],
-])('the header %s with the bytes "%s" is "%s", without a guess', (name, hex, text) => {
+])('the header %s with the bytes "%s" is shown as "%s", and is not marked as a guess', (name, hex, text) => {
   expect(showHeader(name, bytesOf(hex))).toEqual({ text });
 });
 

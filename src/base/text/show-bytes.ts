@@ -13,11 +13,11 @@ export const byteFormats = {
 export type ByteFormat = keyof typeof byteFormats;
 
 export interface ShownBytes {
-  /** Has no control characters other than tabs and line breaks. */
+  /** The text to show. It has no control characters other than tabs and line breaks. */
   readonly text: string;
   /** The title of the format, if the bytes were only guessed to be a number or a UUID. */
   readonly guess?: string | undefined;
-  /** Why the bytes do not have the chosen format. The text is then hex. */
+  /** Why the bytes cannot be shown in the chosen format. If this is set, `text` shows the bytes in hex. */
   readonly problem?: string | undefined;
 }
 
@@ -53,7 +53,10 @@ export function showHeader(name: string, bytes: Uint8Array): ShownBytes {
   return integer === undefined ? showBytes(bytes) : { text: String(integer) };
 }
 
-/** The number in a binary header of Spring. Undefined for other headers, and if another program has written digits into it. */
+/**
+ * Reads the integer in a header that Spring writes in binary form. Returns undefined for other headers, and if another program has written
+ * the number as text.
+ */
 export function integerInHeader(name: string, bytes: Uint8Array): bigint | undefined {
   const isInteger = integerHeader.test(name) && bytes.length <= 8 && !/^\d*$/.test(String.fromCharCode(...bytes));
   return isInteger ? toInteger(bytes) : undefined;
@@ -61,10 +64,11 @@ export function integerInHeader(name: string, bytes: Uint8Array): bigint | undef
 
 function guessFormat(bytes: Uint8Array): keyof typeof sizes | undefined {
   if (![4, 8, 16].includes(bytes.length) || readableText(bytes) !== undefined) return undefined;
-  // The version and the variant of RFC 9562
+  // Guess a UUID only if the bytes have a valid version and variant (RFC 9562).
   if (bytes.length === 16) return /^.{12}[1-8].{3}[89ab]/.test(toHex(bytes, '')) ? 'uuid' : undefined;
   if (bytes.length === 4) return 'integer';
-  // Prefer a Double of everyday magnitude. Read as a Long, its bytes would be above 4e18, which counters, times and most ids do not reach.
+  // Guess a Double if the bytes give a Double of ordinary magnitude. Read as a Long, the same bytes would be above 4e18, which counters,
+  // timestamps and most ids do not reach.
   const magnitude = Math.abs(toDouble(bytes));
   return magnitude >= 1e-9 && magnitude <= 1e15 ? 'double' : 'long';
 }
@@ -100,7 +104,7 @@ export function decodeUtf8(bytes: Uint8Array): string | undefined {
 
 /** Formats bytes as pairs of hexadecimal digits, such as `00 ff 1c`. */
 export function toHex(bytes: Uint8Array, separator: ' ' | '' = ' '): string {
-  // Build the text as bytes, because joining a million strings would block the page.
+  // Build the text in a byte array, because joining a million strings would freeze the browser page.
   const step = 2 + separator.length;
   const text = new Uint8Array(bytes.length * step).fill(0x20);
   for (let index = 0; index < bytes.length; index++) {

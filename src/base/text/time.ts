@@ -9,7 +9,7 @@ export function parseDatetime(text: string): number | undefined {
   if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseDatetime(`${text}T00:00`);
   const [, moment, zone] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?)(Z|[+-]\d\d(?::?\d\d)?)?$/.exec(text) ?? [];
   if (moment === undefined) return undefined;
-  // Date.parse accepts February 31, and turns it into a day in March.
+  // Check the day of the month, because Date.parse accepts February 31, and turns it into a day in March.
   if (new Date(moment.slice(0, 10)).getUTCDate() !== Number(moment.slice(8, 10))) return undefined;
   const time = Date.parse(moment + normalizeTimeZone(zone));
   return Number.isNaN(time) ? undefined : time;

@@ -41,7 +41,7 @@ async function startWithLogins(options: Parameters<typeof startServer>[0] = {}) 
   return { memory, logIn, ...started };
 }
 
-test('connections without a login that announce large requests reserve no memory for requests', async () => {
+test('unauthenticated connections reserve no request memory, even if they send the length prefix of a large request', async () => {
   const { network, memory } = await startWithLogins();
 
   for (let count = 0; count < 100; count++) network.accept().receive(partOfLargeRequest(1));
@@ -49,7 +49,7 @@ test('connections without a login that announce large requests reserve no memory
   expect(memory.requests.usedBytes).toBe(0);
 });
 
-test('if connections without a login exceed their budget, the largest are closed, and a slow login still succeeds', async () => {
+test('if unauthenticated connections exceed their memory budget, the largest are closed, and a slow login still succeeds', async () => {
   const { network, requests, lines, memory, clock } = await startWithLogins();
   const client = network.accept();
   client.receive(loginFrame().subarray(0, 10));
@@ -66,7 +66,7 @@ test('if connections without a login exceed their budget, the largest are closed
   await expect.poll(() => requests).toHaveLength(1);
 });
 
-test('idle connections count against the budget, and the oldest are evicted for a new client', async () => {
+test('idle unauthenticated connections count against the memory budget, and the oldest are evicted for a new client', async () => {
   const { network, clock, logIn } = await startWithLogins();
   const early = Array.from({ length: 100 }, () => network.accept());
   await clock.advance(100);
@@ -80,7 +80,7 @@ test('idle connections count against the budget, and the oldest are evicted for 
 test.each([
   { flood: 'one address', hostOf: () => '10.0.0.9' },
   { flood: 'one IPv6 network', hostOf: (index: number) => `fd00::${index.toString(16)}` },
-])('a flood from $flood never evicts the older connection of another address', async ({ hostOf }) => {
+])('a connection flood from $flood never evicts an older connection from another address', async ({ hostOf }) => {
   const { network, clock } = await startWithLogins();
   const probe = network.accept(from('10.0.0.1'));
   await clock.advance(4_000);
@@ -90,7 +90,7 @@ test.each([
   expect(probe.isDestroyed).toBe(false);
 });
 
-test('a flood from many addresses does not evict the new connections of a proxy', async () => {
+test('a connection flood from many addresses does not evict the new connections of a proxy', async () => {
   const { network, clock } = await startWithLogins();
   const flood = (start: number) =>
     Array.from({ length: 819 }, (_, index) => network.accept(from(`10.${start}.${index >> 8}.${index & 255}`)));
@@ -102,7 +102,7 @@ test('a flood from many addresses does not evict the new connections of a proxy'
   expect(countOpen(ofProxy)).toBe(150);
 });
 
-test('all listeners of a broker share the budget', async () => {
+test('all listeners of a broker share one memory budget for unauthenticated connections', async () => {
   const { network, memory } = await startWithLogins();
   const other = await startServer({ listener, memory });
 
@@ -111,7 +111,7 @@ test('all listeners of a broker share the budget', async () => {
   expect(countOpen(peers)).toBe(819);
 });
 
-test('the messages of a login count until it ends, because a SASL exchange keeps them', async () => {
+test('SASL messages count against the memory budget until the login ends, because the SASL exchange keeps them', async () => {
   const { network, requests, memory } = await startWithLogins();
   network.accept().receive(partOfLargeRequest(512 * KiB));
   requests[0]!.respond(null);
@@ -123,7 +123,7 @@ test('the messages of a login count until it ends, because a SASL exchange keeps
   expect([memory.unauthenticated.usedBytes, memory.requests.usedBytes]).toEqual([0, 0]);
 });
 
-test('a connection has one request in progress until its login, and five afterwards', async () => {
+test('a connection may have only one request in progress before its login, and five afterwards', async () => {
   const { network, requests } = await startWithLogins();
   network.accept().receive(Buffer.concat(Array.from({ length: 10 }, loginFrame)));
   expect(requests).toHaveLength(1);
@@ -135,7 +135,7 @@ test('a connection has one request in progress until its login, and five afterwa
   expect(requests).toHaveLength(6);
 });
 
-test('max.connections counts only clients that have logged in, and leaves room for 64 others', async () => {
+test('max.connections counts only clients that have logged in, and 64 unauthenticated connections may stay open above it', async () => {
   const { network, logIn } = await startWithLogins({ limits: { maxConnections: 2 } });
   const silent = Array.from({ length: 100 }, () => network.accept());
   expect(countOpen(silent)).toBe(64);

@@ -1,29 +1,40 @@
 /**
- * Decides which connections stay open. A connection is unauthenticated until it has logged in, whatever protocol it speaks. Until then it
- * does not count towards `max.connections`, its memory counts in one shared budget, and {@link chooseEviction} may close it to make room.
+ * Decides which connections stay open. A connection counts as unauthenticated until it has logged in, both for Kafka and for HTTP.
+ * Unauthenticated connections do not count towards `max.connections`. They share one memory budget, and {@link chooseEviction} may select
+ * one of them to be closed to make room.
  */
 
 import { type Address, type Clock, networkOf } from '#platform';
 
 /** Measured memory of an idle connection, without and with TLS. */
 const connectionBytes = { plain: 10 * 1024, tls: 64 * 1024 };
-/** Number of connections without a place that may stay open above the connection limit. Clients log in within milliseconds. */
+/**
+ * Number of extra connections that may stay open above the connection limit, for example while they log in. A small number is enough,
+ * because clients log in within milliseconds.
+ */
 const minApplicants = 64;
-/** Memory counts as if it had been held this much longer, so that a large request counts from its first byte. */
+/**
+ * The eviction cost of a connection is its memory multiplied by the time it has held that memory. This constant is added to the time, so
+ * that a large request has a cost as soon as it arrives.
+ */
 const headStartMs = 100;
-/** If one address holds more than this part of the memory of all candidates, one of its own connections is evicted. */
+/**
+ * If one client address holds more than this fraction of the memory of all eviction candidates, a connection from that address is evicted
+ * first.
+ */
 const maxPartOfSource = 1 / 4;
 
-/** The connection of an {@link Admission}, in either protocol. */
+/** The Kafka or HTTP connection that an {@link Admission} belongs to. */
 export interface AdmittedConnection {
   readonly remote: Address;
-  /** Closes the connection immediately, and drops what it holds. */
+  /** Closes the connection immediately, and releases its memory. */
   destroy(): void;
 }
 
 /**
- * Chooses the connection to evict: the one that has held the most memory for the longest time. A login or a probe is small and quick, so it
- * survives a flood. A flood from a few addresses evicts only its own connections, no matter how long other connections have waited.
+ * Chooses the connection to evict: the connection with the highest product of memory and holding time. A login or a health probe is small
+ * and quick, so it survives a connection flood. If a flood comes from a few addresses, only connections from those addresses are evicted,
+ * no matter how old other connections are.
  */
 function chooseEviction(candidates: Iterable<Admission>): Admission | undefined {
   const all = [...candidates];
@@ -41,8 +52,8 @@ function chooseEviction(candidates: Iterable<Admission>): Admission | undefined 
 }
 
 /**
- * The memory budget of all unauthenticated connections of a broker. It evicts connections instead of making them wait, because a client
- * could hold its memory forever.
+ * The memory budget of all unauthenticated connections of a broker. If the budget is full, connections are evicted. Waiting for free memory
+ * would not work, because a client could hold its memory forever.
  */
 export class UnauthenticatedBudget {
   readonly limitBytes: number;
@@ -57,7 +68,10 @@ export class UnauthenticatedBudget {
     return this.#usedBytes;
   }
 
-  /** Counts what a connection holds now. Above the limit, evicts connections, perhaps including this one. */
+  /**
+   * Updates the memory that is counted for a connection. If the budget is exceeded, evicts connections, possibly including the given
+   * connection.
+   */
   count(admission: Admission): void {
     this.#usedBytes += admission.heldBytes - (this.#countedBytes.get(admission) ?? 0);
     this.#countedBytes.set(admission, admission.heldBytes);
@@ -84,13 +98,16 @@ export interface ListenerPlacesOptions {
 }
 
 /**
- * The connection slots ("places") of one listener under its connection limit (`max.connections`, or the limit of open files). Other brokers
- * always get a place, as in Apache Kafka, so that clients cannot disconnect the brokers of a cluster from each other.
+ * Tracks which connections of one listener count towards its connection limit (`max.connections`, or the limit of open files). Each of
+ * these connections has a "place". As in Apache Kafka, connections from other brokers always get a place, so that clients cannot cut the
+ * brokers of a cluster off from each other.
  */
 export class ListenerPlaces {
   readonly options: ListenerPlacesOptions;
   readonly #placed = new Set<Admission>();
-  /** Connections that have not logged in, or have found no free place. */
+  /**
+   * Connections that do not count towards the connection limit: they have not logged in yet, or the limit was reached when they logged in.
+   */
   readonly #applicants = new Set<Admission>();
 
   constructor(options: ListenerPlacesOptions) {
@@ -101,7 +118,10 @@ export class ListenerPlaces {
     return this.#placed.size;
   }
 
-  /** Gives a connection a place, if one is free. @returns the exceeded limit if none is */
+  /**
+   * Counts a connection towards the connection limit, if the limit allows another connection.
+   * @returns a description of the exceeded limit, or undefined on success
+   */
   take(admission: Admission, isBroker: boolean): string | undefined {
     const exceeded = isBroker ? undefined : this.options.exceededLimit(this.#placed.size + 1);
     if (exceeded !== undefined) return exceeded;
@@ -110,7 +130,10 @@ export class ListenerPlaces {
     return undefined;
   }
 
-  /** Lets a connection stay without a place. If there are too many such connections, evicts one. */
+  /**
+   * Keeps a connection open without counting it towards the connection limit. If there are too many such connections, one of them is
+   * evicted.
+   */
   apply(admission: Admission): void {
     this.#placed.delete(admission);
     this.#applicants.add(admission);
@@ -119,7 +142,10 @@ export class ListenerPlaces {
     if (exceeded !== undefined) chooseEviction(this.#applicants)!.evict(exceeded);
   }
 
-  /** Evicts a connection of this client address that has no place. Returns false if there is none. */
+  /**
+   * Evicts a connection from this client address that does not count towards the connection limit yet. Returns false if there is no such
+   * connection.
+   */
   evictFrom(host: string, reason: string): boolean {
     const chosen = chooseEviction(this.#applicants.values().filter(({ connection }) => connection.remote.host === host));
     chosen?.evict(reason);
@@ -133,12 +159,13 @@ export class ListenerPlaces {
 }
 
 /**
- * 'unauthenticated': the client has yet to complete its TLS handshake or its login. 'surplus': it needs no further login, but all places
- * are taken. It may still prove that it is a broker. 'placed': it counts towards the connection limit.
+ * Admission state of a connection. 'unauthenticated': the client has not completed its TLS handshake or its login. 'surplus': the client
+ * needs no further login, but the connection limit is reached. Such a client may still prove that it is a broker. 'placed': the connection
+ * counts towards the connection limit.
  */
 type AdmissionState = 'new' | 'unauthenticated' | 'surplus' | 'placed' | 'closed';
 
-/** The admission state of one connection. It stays the same object when the connection turns out to speak HTTP. */
+/** The admission state of one connection. If the connection turns out to use HTTP, it keeps the same Admission object. */
 export class Admission {
   connection: AdmittedConnection;
   usesTls = false;
@@ -147,7 +174,7 @@ export class Admission {
   readonly #places: ListenerPlaces;
   #state: AdmissionState = 'new';
   #heldBytes = connectionBytes.plain;
-  /** The memory that the connection has held until `#countedAt`, in bytes times milliseconds. */
+  /** The eviction cost that has accumulated up to the time `#countedAt`: bytes held, multiplied by milliseconds. */
   #pastCost = 0;
   #countedAt: number;
 
@@ -171,14 +198,17 @@ export class Admission {
     return this.#heldBytes;
   }
 
-  /** The memory that the connection has held without a login, in bytes times milliseconds. */
+  /**
+   * Returns the eviction cost: the bytes that the connection has held while unauthenticated, multiplied by the milliseconds for which it
+   * held them.
+   */
   costAt(now: number): number {
     return this.#pastCost + this.#heldBytes * (now - this.#countedAt + headStartMs);
   }
 
   /**
-   * Marks the connection as unauthenticated, and counts its memory. This may evict it.
-   * @param bytes the memory of its requests and responses
+   * Marks the connection as unauthenticated, and counts its memory in the shared budget. The connection may be evicted as a result.
+   * @param bytes the memory of the connection's requests and responses
    */
   holdUnauthenticated(bytes: number): void {
     if (this.#state === 'closed') return;
@@ -192,7 +222,10 @@ export class Admission {
     if (this.#state === 'unauthenticated') this.#places.options.budget.count(this);
   }
 
-  /** Marks the connection as authenticated, and gives it a place if one is free. @returns the exceeded limit if none is */
+  /**
+   * Marks the connection as authenticated, and counts it towards the connection limit if the limit allows that.
+   * @returns a description of the exceeded limit, or undefined on success
+   */
   authenticate(isBroker = false): string | undefined {
     if (this.#state === 'placed' || this.#state === 'closed') return undefined;
     this.#places.options.budget.remove(this);
@@ -202,7 +235,10 @@ export class Admission {
     return exceeded;
   }
 
-  /** Like {@link authenticate}, for a client that wants to be served now. If it returns false, the caller must close the connection. */
+  /**
+   * Like {@link authenticate}, but for a client whose request must be served now. Returns false if the connection limit is reached. The
+   * caller must then close the connection.
+   */
   takePlace(): boolean {
     const exceeded = this.authenticate();
     if (exceeded !== undefined) this.#places.options.onRefused(this.connection.remote, exceeded);

@@ -177,7 +177,10 @@ test('if several connections to a broker fail at the same time, the reconnect ba
 test.each([
   { choices: [{}, undefined], expected: ['TLS', 'plaintext', 'TLS'] },
   { choices: [{}], expected: ['TLS', 'TLS', 'TLS'] },
-])('with the TLS choices $choices, failed connection attempts are repeated with $expected', async ({ choices, expected }) => {
+])('with the TLS choices $choices, the client retries failed connection attempts with the TLS settings $expected', async ({
+  choices,
+  expected,
+}) => {
   const { client, network, clock } = createClient({ tlsChoices: () => choices });
   const connect = vi.spyOn(network, 'connect') as unknown as Mock<Network['connect']>;
 
@@ -256,7 +259,7 @@ test('a request timeout rejects the request and closes its connection', async ()
   expect(await other).toMatchObject({ errorCode: 'NONE' });
 });
 
-test('a request that times out during the connection attempt is reported as not sent, while the connection attempt continues', async () => {
+test('a request that times out while connecting is reported as not sent, and the connection attempt continues', async () => {
   const { client, network, clock } = createClient();
   const withShortTimeout = client.send(brokerAddress, heartbeat, heartbeatRequest, { timeoutMs: 100 });
   const withDefaultTimeout = client.send(brokerAddress, heartbeat, heartbeatRequest);

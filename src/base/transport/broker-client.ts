@@ -23,18 +23,24 @@ const connectionSetupTimeoutMs = 5_000;
  * connection that the broker is closing.
  */
 const maxIdleConnectionMs = 300_000;
-/** Age at which a connection to 'anyone' is replaced. Its peer is not verified, so nothing else would reveal a stale address. */
+/**
+ * Age at which a connection to the peer id 'anyone' is replaced. Such a connection does not verify which broker it has reached, so only a
+ * reconnect can reveal a stale address.
+ */
 const maxUnverifiedConnectionMs = 5_000;
 
-/** Returns the TLS settings that the port at an address may need, the most likely first. Undefined stands for plaintext. */
+/** Returns the TLS settings to try for an address, with the most likely choice first. An undefined element means plaintext. */
 export type TlsChoices = (to: Address) => readonly (ClientTls | undefined)[];
 
 export interface BrokerClientOptions extends ClientSecurity {
   /** TLS settings by address, instead of `tls`. After a failed connection attempt, the client tries the next choice. */
   readonly tlsChoices?: TlsChoices;
-  /** For the client of a broker: the cluster to which its peers must belong. Returns undefined until the broker has joined one. */
+  /**
+   * Only for connections between brokers: returns the id of the cluster to which the other brokers must belong. Returns undefined until
+   * this broker has joined a cluster.
+   */
   readonly clusterId?: () => string | undefined;
-  /** Whether a client that is no broker sends the APIs in protocol/extensions/. Default: false. */
+  /** Whether this client sends the private APIs in protocol/extensions/, although it is not a broker. Default: false. */
   readonly usesPrivateApis?: boolean | undefined;
   readonly network: Network;
   readonly clock: Clock;
@@ -80,13 +86,16 @@ export class BrokerClient {
   /** Open connections, by destination and channel name. */
   readonly #connections = new Map<string, BrokerConnection>();
   /**
-   * The last known API versions of other brokers, by destination, so that a new connection can log in immediately. Deleted when any connection
-   * to the destination closes.
+   * The last known API versions of other brokers, by destination. With them, a new connection can log in without waiting for ApiVersions.
+   * An entry is deleted when any connection to its destination closes.
    */
   readonly #versions = new Map<string, BrokerVersions>();
   /** Index of the TLS choice for the next connection, by address. Default: 0. */
   readonly #tlsChoice = new Map<string, number>();
-  /** Monotonic time from which a connection is replaced, as soon as it has no pending requests. */
+  /**
+   * For each connection, the monotonic time at which it becomes outdated. An outdated connection is replaced as soon as it has no pending
+   * requests.
+   */
   readonly #outdatedAt = new WeakMap<BrokerConnection, number>();
   readonly #peerProblems: PeerProblems;
   /** Reconnect backoffs by destination. All connections to a destination share one backoff. */
@@ -106,7 +115,7 @@ export class BrokerClient {
    * Sends a request in the highest version that client and broker support, and resolves with the response. Requests with the same channel
    * name arrive in order, except that a timed-out request may still arrive after later requests. After a failed connection attempt,
    * requests to this address fail immediately during a backoff. The backoff starts at 50 ms, and doubles up to 1 s after further failures.
-   * A request to a {@link Peer} is sent only after that broker of this cluster has answered on the connection.
+   * A request to a {@link Peer} is sent only after the other side has confirmed the expected broker id and cluster.
    * @throws NetworkError ECONNREFUSED if the request was not sent, for any reason. After any other code, the request may have taken effect.
    * @throws KafkaError UNSUPPORTED_VERSION if there is no common version (not sent)
    * @throws the error of the encoder if the request cannot be encoded in that version (not sent)
@@ -147,8 +156,9 @@ export class BrokerClient {
   }
 
   /**
-   * Replaces each open connection before its next request, unless it has pending requests. Call this when the certificates have changed.
-   * @param to default: all destinations
+   * Marks the open connections for replacement. Each is replaced before its next request, unless it still has pending requests. Call this
+   * when the certificates have changed.
+   * @param to the broker whose connections are replaced. Default: all destinations
    */
   renewConnections(to?: Peer): void {
     for (const [key, connection] of this.#connections)
@@ -205,7 +215,8 @@ export class BrokerClient {
       log: this.#options.log,
       setupDeadline,
       now: () => clock.monotonic(),
-      // Only brokers log in before the versions are confirmed. Other clients may use a mechanism that an updated broker does not support.
+      // Only brokers use cached API versions to log in before the ApiVersions response. Other clients wait for the response, because they
+      // may use a SASL mechanism that an updated broker does not support.
       knownVersions: this.#options.sasl?.isInterBroker === true ? this.#versions.get(destination) : undefined,
       onReady: (versions) => {
         this.#outages.delete(destination);
@@ -220,7 +231,7 @@ export class BrokerClient {
         this.#connections.delete(key);
         if (!wasReady && !(error instanceof AddressError) && choices.length > 1) this.#tlsChoice.set(keyOf(address), choice + 1);
         if (wasReady || this.#isClosed) return;
-        // Move on to the next IP address of a name only after all TLS choices have failed, or after an AddressError.
+        // Switch to the next IP address of the host name only after all TLS choices have failed, or after an AddressError.
         if (error instanceof AddressError || choice === choices.length - 1) socket.lookup?.preferNextAddress();
         this.#startBackoff(destination, error);
         if (peer !== undefined) this.#peerProblems.failed(peer, error);
@@ -269,7 +280,10 @@ function addressOf(to: Address | Peer): Address {
   return 'host' in to ? to : to.address;
 }
 
-/** Requests for different brokers never share a connection, even at the same address. */
+/**
+ * Returns the key of a destination. The key includes the broker id, so that requests for different brokers never share a connection, even
+ * at the same address.
+ */
 function keyOf(to: Address | Peer): string {
   return 'host' in to ? `${to.host}:${to.port}` : `${to.id} at ${keyOf(to.address)}`;
 }

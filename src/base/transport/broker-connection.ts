@@ -25,7 +25,7 @@ const reauthenticationFraction = 0.85;
 /** The API versions that a broker supports, by API key. */
 export type BrokerVersions = ReadonlyMap<number, { readonly min: number; readonly max: number }>;
 
-/** The last ApiVersions response of any broker. Decoding it is slow, and most brokers send the same one. */
+/** Cache of the last ApiVersions response from any broker. Decoding a response is slow, and most brokers send identical responses. */
 let lastApiVersions: { readonly bytes: Buffer; readonly versions: BrokerVersions } | undefined;
 
 /** A pending request and the callbacks for its response. */
@@ -48,7 +48,7 @@ export interface BrokerConnectionOptions {
   readonly address: Address;
   /** For a connection between brokers: the broker that is expected at the other end. */
   readonly peer: Peer | undefined;
-  /** The cluster to which `peer` must belong; undefined if this broker has not joined one yet. */
+  /** The cluster to which `peer` must belong; undefined if this broker has not joined a cluster yet. */
   readonly clusterId: string | undefined;
   readonly clientId: string;
   readonly software: { name: string; version: string };
@@ -58,11 +58,14 @@ export interface BrokerConnectionOptions {
   readonly usesTls: boolean;
   readonly usesPrivateApis?: boolean | undefined;
   /**
-   * API versions of the broker, known from another connection. If they are set, this connection logs in without waiting for the response to
-   * ApiVersions. It still sends that request, because the broker may have been updated since.
+   * API versions of the broker, known from another connection. If they are set, this connection logs in without waiting for the ApiVersions
+   * response. The connection still sends ApiVersions, because the broker may have been updated since.
    */
   readonly knownVersions?: BrokerVersions | undefined;
-  /** Monotonic time by which the broker must have responded to ApiVersions and to the authentication, if the DNS lookup takes no time. */
+  /**
+   * Monotonic deadline for the broker's responses to ApiVersions and to the authentication. The duration of the DNS lookup is added to this
+   * deadline.
+   */
   readonly setupDeadline: number;
   /** Monotonic time. */
   now(): number;
@@ -89,13 +92,13 @@ export class BrokerConnection {
   #setupDeadline: number;
   /** True when the TCP connection is open and the TLS handshake is done. */
   #isConnected = false;
-  /** Correlation id of the last request of the setup. */
+  /** Correlation id of the last request that was sent during the connection setup. */
   #lastSetupId = 0;
   /** Monotonic time of the next login on this connection (KIP-368). */
   #reauthenticateAt = Number.POSITIVE_INFINITY;
   /** Handles the next response during the setup. */
   #handleSetupResponse: (frame: Buffer) => void = (frame) => this.#handleApiVersions(frame);
-  /** Handles the responses of a login that began before the response to ApiVersions. */
+  /** Handles the SASL responses if the login was started before the ApiVersions response arrived. */
   #handleLogin: ((frame: Buffer) => void) | undefined;
   #versions: BrokerVersions = new Map();
   #apiVersionsVersion: number;
@@ -107,7 +110,7 @@ export class BrokerConnection {
   readonly #inFlight = new Map<number, PendingRequest>();
   #outgoing: Uint8Array[] = [];
   #flushScheduled = false;
-  /** Monotonic time at which the last part of an incomplete response has arrived from another broker. */
+  /** Monotonic time at which another broker's bytes last arrived for a response that is still incomplete. */
   #progressAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: BrokerConnectionOptions) {
@@ -185,8 +188,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Between brokers, the timeout restarts whenever part of a response arrives. Otherwise, a large response would never arrive over a slow
-   * link.
+   * Returns the deadline of a request. Between brokers, the timeout restarts whenever part of a response arrives. Otherwise, a large
+   * response over a slow link would always time out.
    */
   #deadlineOf({ deadline, timeoutMs }: PendingRequest): number {
     return Math.max(deadline, this.#progressAt + timeoutMs);
@@ -196,7 +199,7 @@ export class BrokerConnection {
     return this.#state === 'gone';
   }
 
-  /** The DNS lookup has its own timeout, so its duration does not count. */
+  /** The deadline of the connection setup, extended by the duration of the DNS lookup. The lookup has its own timeout. */
   get #setupEndsAt(): number {
     return this.#setupDeadline + (this.#connection.lookup?.elapsedMs ?? 0);
   }
@@ -311,7 +314,8 @@ export class BrokerConnection {
     const isUnsupported = frame.readInt16BE(4) === unsupportedVersionCode;
     const { response } = decodeResponse(apiVersions, isUnsupported ? 0 : this.#apiVersionsVersion, frame);
     if (isUnsupported) {
-      // The early login used outdated versions, so fail. The next connection negotiates the versions before it logs in.
+      // Fail the connection, because the login was already sent with cached API versions that are outdated. The next connection negotiates
+      // the versions before it logs in.
       if (this.#handleLogin !== undefined) throw new Error('the broker no longer supports the API versions of its other connections');
       const lower = Math.min(highestVersion(response, apiVersions.key) ?? 0, this.#apiVersionsVersion - 1);
       if (lower < 0) throw new Error('the broker does not support ApiVersions version 0');
@@ -357,7 +361,7 @@ export class BrokerConnection {
     this.#handleSetupResponse = (frame) => login.handle(frame);
   }
 
-  /** Logs in again on the open connection, before the session expires. New requests wait until then. */
+  /** Logs in again on the open connection, before the SASL session expires. New requests wait until the login has completed. */
   #reauthenticate(timeoutMs: number): void {
     this.#state = 'setup';
     this.#setupDeadline = this.lastUsed + timeoutMs;
@@ -380,7 +384,10 @@ export class BrokerConnection {
     exchange.resolve(response);
   }
 
-  /** Explains why the broker has closed the connection. Brokers do not tell clients that they must use TLS or log in. */
+  /**
+   * Creates an error with the likely reason why the broker has closed the connection. A broker does not tell clients that they must use TLS
+   * or log in.
+   */
   #closedByBroker(): NetworkError {
     const { usesTls, sasl } = this.#options;
     const text = `connecting to ${this.#peer}: it closed the connection`;
@@ -415,7 +422,10 @@ export class BrokerConnection {
   }
 }
 
-/** Whether the bytes start a TLS alert, which a TLS port sends to a plaintext client. No Kafka response has such a large length prefix. */
+/**
+ * Whether the bytes are the start of a TLS alert, which a TLS port sends to a plaintext client. They cannot be a Kafka response, because
+ * they would be far too large as a length prefix.
+ */
 function isTlsAlert(bytes: Buffer): boolean {
   return bytes[0] === 0x15 && bytes[1] === 3;
 }

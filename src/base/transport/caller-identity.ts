@@ -7,7 +7,7 @@ import type { Principal } from './principal.ts';
 export interface CallerIdentity {
   /** Default: User:ANONYMOUS. */
   readonly principal?: Principal;
-  /** The login of an HTTP client. A Kafka client has its login in its connection. */
+  /** The login of an HTTP client. For a Kafka client, the login is stored in the connection instead. */
   readonly login?: LiveLogin | undefined;
   readonly clientId: string | null;
   readonly remote?: Address | undefined;

@@ -14,7 +14,7 @@ export type ResponseOrPromise = RawResponse | Promise<RawResponse>;
 export type RawResponse = readonly FramePart[] | null | 'close';
 export type FramePart = Uint8Array | FileRange;
 
-/** The socket of an HTTP connection, from which no byte was read yet. */
+/** The socket of an HTTP connection, before any byte has been read from it. */
 export type HttpSocket = NonNullable<ReturnType<Connection['detach']>>;
 
 /** A client connection, for request handlers. */
@@ -31,21 +31,33 @@ export interface ClientConnection {
   readonly certificateUser?: string | undefined;
   /** The authenticated identity of the client. Request handlers set it when the client has authenticated. */
   principal: Principal;
-  /** Whether the client has logged in with SASL. Until then, a listener with SASL gives it little time and memory. Set `principal` first. */
+  /**
+   * Whether the client has logged in with SASL. Until the login, a SASL listener applies short timeouts and small memory limits. Set
+   * `principal` before setting this flag.
+   */
   hasLoggedIn: boolean;
   /**
-   * Whether each request must be checked before it is handled: before the login on a listener with SASL, and during a session that expires.
+   * Whether each request needs an authentication check before it is handled. This is true before the login on a SASL listener, and for a
+   * session that has an expiry time.
    */
   restricted: boolean;
   /** Client software name and version from ApiVersions. */
   clientSoftware?: { name: string; version: string };
-  /** Whether the client expects another cluster. Set by ApiVersions while this broker has no cluster yet, and cannot tell. */
+  /**
+   * Returns whether the client expects a different cluster. The ApiVersions handler sets this function if it cannot decide yet, because
+   * this broker has not joined a cluster.
+   */
   isMisrouted?: () => boolean;
-  /** Undefined until the first request. */
+  /** The request counters of this connection. Undefined until the first request. */
   requests?: RequestCounts;
-  /** The SASL session or certificate that has proven {@link principal}. While it is invalid, responses must not contain records. */
+  /**
+   * The SASL session or certificate that authenticated {@link principal}. While this login is invalid, responses must not contain records.
+   */
   login?: LiveLogin | undefined;
-  /** Resolves when the last order-sensitive request has taken effect. Later requests must not overtake it. Undefined if there is none. */
+  /**
+   * Resolves when the last request that must stay in order has taken effect. Later requests must not overtake that request. Undefined if no
+   * such request is pending.
+   */
   pausedWork?: Promise<void> | undefined;
   readonly closed: boolean;
   /** Whether the client has closed or reset the connection before the server did. Its last requests may still be in progress. */
@@ -55,26 +67,33 @@ export interface ClientConnection {
   /** Ignores further requests, and ends the connection after the responses to the requests in progress. */
   closeAfterResponses(): void;
   /**
-   * Reserves memory for the decoded form of the current request, until the client has received the response. Call it before the request has
-   * any effect. If it returns false, drop the request and return null. The connection passes the same frame again when there is memory.
+   * Reserves memory for the decoded form of the current request, until the client has received the response. Call this method before the
+   * request has any effect. If the result is false, the handler must drop the request and return null. The connection passes the same frame
+   * to the handler again when memory is available.
    */
   reserveDecoded?(bytes: number): boolean;
   /**
-   * Returns true if decoding the long lists of the current request has used up this tick. Then return null. The connection passes the same
-   * frame again in a later tick, before any later request.
+   * Returns true if decoding the large arrays of the current request has used up the time for this tick. The handler must then return null.
+   * The connection passes the same frame to the handler again in a later tick, before any later request.
    */
   deferRequest?(): boolean;
-  /** Whether other clients wait for the memory from {@link reserveDecoded}. A long poll must then respond, or its connection is closed. */
+  /**
+   * Whether other clients are waiting for the memory that this connection holds through {@link reserveDecoded}. If so, a long poll must
+   * respond now, or the connection will be closed.
+   */
   readonly blocksOthers?: boolean;
   /**
-   * Reports why the caller closes this connection, in the log and in the list of clients.
-   * @param kind the log has one line per kind and client address in 10 s
+   * Records why the caller closes this connection. The reason appears in the log and in the list of clients.
+   * @param kind the kind of error. At most one line is logged per kind and client address in 10 s
    * @param reason completes the sentence "the client ...", and says how to fix the problem
    */
   explainClose(kind: string, reason: string): void;
   /** Closes the connection immediately. */
   destroy(): void;
-  /** Calls `callback` once when the connection is closed, or immediately if it is closed already. Returns a function that removes it. */
+  /**
+   * Calls `callback` once when the connection closes, or immediately if it is closed already. Returns a function that unregisters the
+   * callback.
+   */
   onClose(callback: () => void): () => void;
   /** Aborts when the connection is closed. */
   readonly signal: AbortSignal;
@@ -85,7 +104,10 @@ export interface ClientConnection {
   mute(durationMs: number): void;
 }
 
-/** Creates the signal that aborts when a connection closes. @param onClose registers a callback for that */
+/**
+ * Creates a signal that aborts when a connection closes.
+ * @param onClose a function that registers a callback for the close event
+ */
 export function signalOnClose(onClose: (abort: () => void) => unknown): AbortSignal {
   const closed = new AbortController();
   // Remove the listener limit, because every request in progress may listen for this signal.

@@ -26,7 +26,7 @@ test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: st
   { activity: { partialRequestBytes: 1e6, blocksRequests: true }, expectedS: 21, reason: 'sends a request too slowly while other' },
   { activity: { partialRequestBytes: 4 }, expectedS: 60, reason: 'sent an incomplete request and then no more data' },
   { activity: {}, expectedS: 600, reason: 'is idle' },
-])('a connection with $activity is closed after $expectedS s: it $reason', ({ activity, expectedS, reason }) => {
+])('a connection with $activity is closed after $expectedS s, with the reason that it $reason', ({ activity, expectedS, reason }) => {
   const timeouts = createTimeouts();
 
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toEqual([expectedS, expect.stringContaining(reason)]);
@@ -42,11 +42,11 @@ test.each<Partial<ConnectionActivity>>([
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toBeUndefined();
 });
 
-test('a stall of the broker does not count against a client whose bytes wait in the socket', () => {
+test('time during which the broker is stalled does not count towards the timeout of a client that has already sent bytes', () => {
   expect(createTimeouts().check(3_600_000, { ...idle, pendingSetup: 'first byte' })).toBeUndefined();
 });
 
-test('the time for an incomplete request restarts when the server reads from the connection again', () => {
+test('the timeout for an incomplete request restarts when the server resumes reading from the connection', () => {
   const timeouts = createTimeouts();
   const activity = { ...idle, partialRequestBytes: 4 };
   for (let second = 1; second < 60; second++) timeouts.check(second * 1000, activity);

@@ -6,7 +6,7 @@ import { isFrameTooSlow, type ServerLimits } from './limits.ts';
  */
 export type ConnectionState = 'sniffing' | 'kafka' | 'ending' | 'gone';
 
-/** The step that a client must take before it may send ordinary requests. A listener without TLS and SASL has none. */
+/** A step that a client must complete before it may send ordinary requests. A listener with neither TLS nor SASL requires no such step. */
 export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
 
 export const timeoutCheckIntervalMs = 1_000;
@@ -15,14 +15,16 @@ export const timeoutCheckIntervalMs = 1_000;
 export interface ConnectionActivity {
   readonly state: ConnectionState;
   readonly pendingSetup: SetupStep | undefined;
-  /** Whether the connection is muted because of a quota. This time does not count. */
+  /** Whether the connection is muted because of a quota. Time spent muted does not count towards the timeouts. */
   readonly isMuted: boolean;
   readonly requestsInProgress: number;
   /** Response bytes that the client has not received yet. */
   readonly unsentBytes: number;
-  /** Whether other responses wait for the memory of these bytes. */
+  /** Whether other responses are waiting for the memory that this connection's `unsentBytes` occupy. */
   readonly blocksResponses: boolean;
-  /** Bytes received of an incomplete request; undefined if there is none, or if the server is not reading it. */
+  /**
+   * Number of bytes received so far of an incomplete request. Undefined if there is no such request, or if the server has stopped reading.
+   */
   readonly partialRequestBytes: number | undefined;
   /** Whether other requests wait for the memory of the incomplete request. */
   readonly blocksRequests: boolean;
@@ -35,18 +37,18 @@ export interface ExpiredTimeout {
   readonly close: 'immediately' | 'after responses';
   /** What the client did or failed to do. */
   readonly reason: string;
-  /** Kind of client error. Undefined if the client did nothing wrong, so that the reason is only logged for debugging. */
+  /** The kind of client error. Undefined if the client did nothing wrong. In that case, the reason is logged only at debug level. */
   readonly errorKind?: string;
 }
 
 /**
  * Timeouts of a client connection: TLS handshake, login, incomplete requests, unread responses and idle time. They are checked once per
- * second, so that requests need no timers.
- * All times are measured as the age of the connection. The age does not advance while the connection is muted or the broker is stalled,
- * because the client is not to blame.
+ * second, so that requests need no timers. The timeouts use a clock per connection, called its age. This clock stops while the connection
+ * is muted or the broker is stalled, because the client did not cause such delays.
  */
 export class ConnectionTimeouts {
-  // Set these flags when the event happens. The next check stores its time, because reading the clock for each request is expensive.
+  // The connection sets these flags when the matching event happens. The next timeout check converts each flag to a timestamp, because
+  // reading the clock for each request is expensive.
   hasReceived = false;
   hasSent = false;
   /** Whether the client has received all responses. */
@@ -73,7 +75,10 @@ export class ConnectionTimeouts {
     this.#requestSince = undefined;
   }
 
-  /** Called when the server reads from the connection again. The client could not send before, so the time for its request restarts. */
+  /**
+   * Called when the server resumes reading from the connection. Restarts the timeout for the incomplete request, because the client could
+   * not send while reading was paused.
+   */
   resume(): void {
     this.hasReceived = true;
     this.#requestSince = undefined;
@@ -84,7 +89,8 @@ export class ConnectionTimeouts {
     this.#updateTimes(now, activity);
     const { state, pendingSetup, unsentBytes, partialRequestBytes } = activity;
     const { contendedTimeoutMs, maxIdleMs } = this.#limits;
-    // Most consumers do not read while their handler runs. Allow minutes for that, unless the unread responses block other clients.
+    // Allow a client several minutes to read its responses, because most consumers do not read while their record handler runs. The timeout
+    // is shorter if the unread responses block other clients.
     if (unsentBytes > 0 && this.#since(this.#lastProgressAt) >= (activity.blocksResponses ? contendedTimeoutMs : maxIdleMs)) {
       const limit = activity.blocksResponses
         ? 'while others wait for their memory (queued.max.request.bytes)'
@@ -104,7 +110,7 @@ export class ConnectionTimeouts {
   }
 
   #updateTimes(now: number, { isMuted, blocksResponses, requestsInProgress, unsentBytes }: ConnectionActivity): void {
-    // A muted client can still read, and must do so if it blocks others.
+    // Keep the timeouts running for a muted client if its unread responses block other clients. A muted client can still read responses.
     if (!isMuted || blocksResponses) this.#ageMs += Math.min(now - this.#checkedAt, 2 * timeoutCheckIntervalMs);
     this.#checkedAt = now;
     if (this.hasReceived) this.#lastReceivedAt = this.#ageMs;
@@ -120,7 +126,7 @@ export class ConnectionTimeouts {
     if (step === 'first byte' && this.#ageMs >= firstByteTimeoutMs)
       return expire(`sent nothing for ${firstByteTimeoutMs / 1000} s, but this listener requires TLS or a login`);
     if (this.#ageMs >= setupTimeoutMs) return expire(`did not complete its ${step} within ${setupTimeoutMs / 1000} s`);
-    // Skip the silence timeout during a TLS handshake, because its bytes are not visible here.
+    // Do not apply the inactivity timeout during a TLS handshake, because the handshake bytes are not visible to this class.
     if (step === 'TLS handshake') this.#lastActiveAt = this.#ageMs;
     if (this.#since(this.#lastActiveAt) >= setupSilenceMs)
       return expire(`has not logged in, and sent nothing for ${setupSilenceMs / 1000} s`);

@@ -32,7 +32,7 @@ async function start() {
   return { ...server, memory, connections, send, respond, startedIds: () => [...started.keys()] };
 }
 
-test('a request with long lists waits for memory and blocks its own connection, but not smaller requests of others', async () => {
+test('a request with large arrays waits for memory and blocks its own connection, but not smaller requests of other clients', async () => {
   const { send, respond, startedIds, memory } = await start();
 
   send(100);
@@ -70,7 +70,7 @@ test('a client cannot release the memory of a request in progress by disconnecti
   expect([memory.decoded.usedBytes, memory.decoded.waitingCount]).toEqual([0, 0]);
 });
 
-test('a request that never ends is disconnected and its memory is released, but only if others wait for the memory', async () => {
+test('a request that never completes loses its connection and its memory, but only if other requests wait for the memory', async () => {
   const { send, clock, startedIds } = await start();
   const holder = send(100);
   await clock.advance(60_000);
@@ -84,7 +84,7 @@ test('a request that never ends is disconnected and its memory is released, but 
   expect(startedIds()).toEqual([100, 101]);
 });
 
-test('a request whose decoding has used up the tick starts in a later tick, before the next request of its connection', async () => {
+test("if decoding a request has used up the tick, the request starts in a later tick, before its connection's next request", async () => {
   const events: string[] = [];
   const server = await startServer({
     onRequest: (frame, connection) => {
@@ -104,7 +104,7 @@ test('a request whose decoding has used up the tick starts in a later tick, befo
   await expect.poll(() => events).toEqual(['deferred 1: true', 'started 1', 'started 2']);
 });
 
-test('a handler can see that others wait for the memory of its connection', async () => {
+test('a request handler can see that other connections wait for the memory that its connection holds', async () => {
   const { send, connections } = await start();
   send(100);
   expect(connections.get(100)!.blocksOthers).toBe(false);

@@ -7,14 +7,17 @@ import type { MemoryAccount } from './memory-account.ts';
 export class DecodedMemory {
   readonly #account: MemoryAccount;
   readonly #onReserved: () => void;
-  /** Reserved for the next request. */
+  /** Bytes that are reserved for the next request. */
   #nextBytes = 0;
-  /** Held by requests that have started, including `#respondedBytes`. */
+  /** Bytes held by requests that have started. This includes `#respondedBytes`. */
   #startedBytes = 0;
-  /** Held by requests whose responses are ready. */
+  /** Bytes held by requests whose responses are ready. */
   #respondedBytes = 0;
   #cancelReservation: (() => void) | undefined;
-  /** Monotonic time since which this connection has blocked other connections. Reset when it releases memory. */
+  /**
+   * Monotonic time since which other connections have been waiting for this connection's memory. It is reset when this connection releases
+   * memory.
+   */
   #blockingSince: number | undefined;
 
   constructor(account: MemoryAccount, onReserved: () => void) {
@@ -32,7 +35,8 @@ export class DecodedMemory {
   }
 
   /**
-   * Reserves memory for the next request. Returns false if the request must wait for `onReserved`. A call after `onReserved` returns true.
+   * Reserves memory for the next request. Returns false if the request must wait for the `onReserved` callback. After that callback,
+   * calling this method again returns true.
    */
   reserve(decodedBytes: number): boolean {
     if (this.isReserved) return true;
@@ -59,7 +63,7 @@ export class DecodedMemory {
     this.#respondedBytes = Math.min(this.#respondedBytes + bytes, this.#startedBytes);
   }
 
-  /** Releases the memory of a request that has dropped its lists. */
+  /** Releases the memory of a request early, because the request no longer references its decoded arrays. */
   release(bytes: number): void {
     const releasedBytes = Math.min(bytes, this.#startedBytes - this.#respondedBytes);
     this.#startedBytes -= releasedBytes;
@@ -75,12 +79,14 @@ export class DecodedMemory {
     this.#blockingSince = undefined;
   }
 
-  /** Whether other connections wait for the memory of this one. */
+  /** Whether other connections are waiting for the memory that this connection holds. */
   get isBlocking(): boolean {
     return this.#startedBytes + this.#nextBytes > 0 && this.#account.waitingCount > (this.isWaiting ? 1 : 0);
   }
 
-  /** Returns for how many milliseconds other connections have waited for the memory of this one. Called once per second. */
+  /**
+   * Returns how many milliseconds other connections have been waiting for the memory that this connection holds. Called once per second.
+   */
   measureBlocking(now: number): number {
     this.#blockingSince = this.isBlocking ? (this.#blockingSince ?? now) : undefined;
     return now - (this.#blockingSince ?? now);

@@ -24,8 +24,8 @@ export class FrameError extends Error {
 
 /**
  * Splits a byte stream into frames. A frame starts with its length as int32. Add received bytes with {@link push}, and read frames with
- * {@link next} after each push. A frame is copied only if it spans several received chunks. Its buffer grows with the received bytes, so a
- * peer cannot make the broker allocate memory by announcing a long frame.
+ * {@link next} after each push. A frame is copied only if it spans several received chunks. The buffer for the copy grows as bytes arrive,
+ * so a large length prefix alone cannot make the broker allocate memory.
  */
 export class FrameSplitter {
   /** Maximum frame size. A change applies to the next frame. */
@@ -96,7 +96,10 @@ export class FrameSplitter {
     return this.#filled < this.#size ? undefined : this.#finishFrame(this.#frame!);
   }
 
-  /** Removes and returns up to `maxBytes` of the received bytes. After a frame that was too large, it returns the bytes of that frame. */
+  /**
+   * Removes and returns up to `maxBytes` of the received bytes. If a frame was rejected as too large, the returned bytes are the bytes of
+   * that frame.
+   */
   takeBytes(maxBytes: number): Buffer | undefined {
     const first = this.#chunks[0];
     return first && this.#removeBytes(Math.min(first.length - this.#start, maxBytes));
@@ -183,7 +186,10 @@ export class FrameSplitter {
   }
 }
 
-/** Explains an invalid frame length if the client uses another protocol, such as TLS; '' if the protocol is unknown. */
+/**
+ * Returns a hint for the error message if an invalid frame length shows that the client uses another protocol, such as TLS. Returns '' if
+ * no protocol is recognized.
+ */
 function protocolHint(size: number): string {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(size);

@@ -4,12 +4,12 @@ import { type ClientConnection, type HttpSocket, signalOnClose } from './client-
 import { type ListenerSecurity, requiresLogin } from './listener-security.ts';
 import { type LiveLogin, permanentLogin } from './live-login.ts';
 
-/** Copies of a request or response in memory: as bytes, and as text or ciphertext. */
+/** Number of copies of a request or response that are in memory: one as bytes, and one as text or ciphertext. */
 const copies = 2;
 
 const connections = new WeakMap<object, HttpConnection>();
 
-/** The connection of an HTTP socket. Undefined for sockets of other servers. */
+/** Returns the HttpConnection that belongs to a socket. Returns undefined for a socket that another server has accepted. */
 export function connectionOf(socket: object): HttpConnection | undefined {
   return connections.get(socket);
 }
@@ -21,12 +21,12 @@ export function connectionOf(socket: object): HttpConnection | undefined {
 export class HttpConnection {
   readonly remote: Address;
   readonly listener: ListenerSecurity;
-  /** The login of requests without a password or token. Undefined if the listener requires one. */
+  /** The login that applies to requests without a password or token. Undefined if the listener requires a password or token. */
   readonly ownLogin: LiveLogin | undefined;
   readonly explainClose: ClientConnection['explainClose'];
   readonly #socket: HttpSocket;
   readonly #admission: Admission;
-  /** The latest login. A proxy sends the logins of many users on one connection. */
+  /** The login of the most recent request. It can change, because a proxy sends the requests of many users on one connection. */
   #login: LiveLogin | undefined;
   #requestBytes = 0;
   #signal: AbortSignal | undefined;
@@ -53,7 +53,7 @@ export class HttpConnection {
     return (this.#signal ??= signalOnClose((abort) => (this.#socket.destroyed ? abort() : this.#socket.once('close', abort))));
   }
 
-  /** Called for each request with a valid login. Returns false if the listener has no place for another connection. */
+  /** Called for each request with a valid login. Returns false if this connection would exceed the listener's connection limit. */
   logIn(login: LiveLogin): boolean {
     this.#login = login;
     return this.#admission.takePlace();
@@ -68,7 +68,10 @@ export class HttpConnection {
     if (!this.#admission.isAuthenticated) this.#hold();
   }
 
-  /** Called once per second. A connection is unauthenticated again when its login has ended, for example because its user was removed. */
+  /**
+   * Checks whether the connection's login is still valid. Called once per second. If the login has ended, for example because its user was
+   * removed, the connection becomes unauthenticated again.
+   */
   check(): void {
     if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#hold();
   }

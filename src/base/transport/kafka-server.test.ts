@@ -38,7 +38,7 @@ test.each([
   expect(requests).toEqual([]);
 });
 
-test('the same error of a client is logged at most once in 10 s', async () => {
+test('a repeated error from the same client is logged at most once in 10 s', async () => {
   const { network, clock, lines } = await startServer();
 
   for (let attempt = 0; attempt < 50; attempt++) network.accept().receive(Buffer.from([0x16]));
@@ -99,7 +99,7 @@ test('responses are sent in the order of the requests, and in one write if they 
   expect(peer.writes.map(String)).toEqual(['one two three ']);
 });
 
-test('synchronous responses to one chunk of requests are sent in one write', async () => {
+test('if requests arrive in one chunk and are handled synchronously, their responses are sent in one write', async () => {
   const { network } = await startServer({ onRequest: (frame) => [Buffer.from(`${frame.readInt32BE(4)} `)] });
   const peer = network.accept();
 
@@ -258,7 +258,7 @@ test('a request that is sent too slowly is rejected', async () => {
   expect(lines[0]).toContain('sends a request too slowly');
 });
 
-test('the memory of a large disposable request is freed after its response', async () => {
+test('the memory of a large request is freed right after its response, if isDisposable returns true', async () => {
   const { network, requests } = await startServer({ isDisposable: () => true });
   const peer = network.accept();
   const frame = Buffer.concat([requestFrame(1), Buffer.alloc(200_000)]);
@@ -348,7 +348,7 @@ test.each([
     },
   },
   { how: 'rejects', onRequest: () => Promise.reject(new Error('the request handler failed')) },
-])('a request handler that $how closes only the connection of its client, and the error is logged', async ({ onRequest }) => {
+])("if a request handler $how, only that client's connection is closed, and the error is logged", async ({ onRequest }) => {
   const other: FakeConnection[] = [];
   const { network, lines } = await startServer({
     onRequest: (frame) => (frame.readInt32BE(4) === 1 ? onRequest() : [Buffer.from('fine')]),

@@ -14,10 +14,15 @@ import type { RequestHold } from './request-hold.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
-/** These requests are allowed even above the connection limit, because the connection may turn out to belong to a broker. */
+/**
+ * The APIs that a login needs. They are allowed even above the connection limit, because the login may show that the client is a broker.
+ */
 const loginApis: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 
-/** A new connection above a rate limit. It is accepted after the delay. If there is a `refusal`, it is closed instead. */
+/**
+ * The delay for a new connection that exceeds a connection rate limit. After the delay, the connection is accepted, or closed if `refusal`
+ * is set.
+ */
 export interface ConnectionDelay {
   readonly delayMs: number;
   /** The exceeded limit, for the log. */
@@ -36,12 +41,12 @@ export interface KafkaServerOptions {
   /** Certificates for TLS connections. Required for the protocols SSL and SASL_SSL. */
   readonly tls?: ListenerTls | undefined;
   /**
-   * Whether a TLS listener also accepts connections without TLS and without a login, while a running cluster changes to TLS. Such a
-   * connection is handled like one on a PLAINTEXT listener.
+   * Whether a TLS listener also accepts connections without TLS and without a login. This is for migrating a running cluster to TLS. Such a
+   * connection is handled as if the listener were PLAINTEXT.
    */
   readonly allowsPlaintext?: boolean;
   readonly limits?: Partial<ServerLimits>;
-  /** The listeners whose connections count towards the `max.connections` of this one. Default: none. */
+  /** Returns the other listeners whose connections also count towards this listener's `max.connections`. Default: none. */
   otherServers?(): readonly KafkaServer[];
   /** Memory for requests and responses, shared by all listeners of a broker. Default: 256 MiB for this server. */
   readonly memory?: MemoryBudget;
@@ -51,13 +56,18 @@ export interface KafkaServerOptions {
    */
   onRequest(frame: Buffer, connection: ClientConnection, hold: RequestHold): ResponseOrPromise;
   /**
-   * Whether no part of this request is used after its response. If so, the memory of a large request is freed immediately, not by the
-   * garbage collector. Default: false.
+   * Returns true if no bytes of this request are used after its response. If so, the memory of a large request is freed immediately,
+   * without waiting for the garbage collector. Default: false.
    */
   isDisposable?(frame: Buffer): boolean;
-  /** Limits the rate of new connections. Called for each connection; undefined accepts it immediately. */
+  /**
+   * Limits the rate of new connections. Called for each new connection. If the result is undefined, the connection is accepted immediately.
+   */
   delayOf?(listenerName: string, host: string): ConnectionDelay | undefined;
-  /** Called for each connection that is refused or closed because of an error of the client. @param reason also says how to fix it, if known */
+  /**
+   * Called for each connection that is refused or closed because of a client error.
+   * @param reason describes the error, and how to fix it if the fix is known
+   */
   onClientError?(remote: Address, reason: string): void;
   /** Called for each client that logs in with its certificate, even if the certificate belongs to no user. */
   onCertificate?(connection: ClientConnection): void;
@@ -205,7 +215,10 @@ export class KafkaServer {
     if (delay !== undefined) this.#delay(accepted, delay);
   }
 
-  /** Checks `max.connections.per.ip`. At this limit, a new connection replaces an unauthenticated one of its address. */
+  /**
+   * Checks `max.connections.per.ip`. At this limit, evicts an unauthenticated connection from the same address to make room for the new
+   * connection.
+   */
   #makeRoomFor(remote: Address): boolean {
     const { host } = remote;
     const count = this.#perIp.get(host) ?? 0;

@@ -6,9 +6,9 @@ export interface ServerLimits {
   readonly maxLoginFrameBytes: number;
   /** socket.request.max.bytes: maximum request size. */
   readonly maxFrameBytes: number;
-  /** The largest request of a client that fits into the broker's memory. */
+  /** Size of the largest client request that fits into the broker's memory. */
   readonly maxAffordableBytes: number;
-  /** Says which setting to raise for a request above `maxAffordableBytes`. */
+  /** Returns advice on which setting to increase, for a request that is larger than `maxAffordableBytes`. */
   adviseMemory(frameBytes: number): string;
   /** Maximum number of response bytes that a client has not received yet. Above this limit, the client's next requests must wait. */
   readonly maxPendingBytes: number;
@@ -20,17 +20,20 @@ export interface ServerLimits {
   readonly setupTimeoutMs: number;
   /** Maximum time between the bytes of an incomplete request. */
   readonly frameTimeoutMs: number;
-  /** Minimum speed of a request after `frameTimeoutMs`. */
+  /** Minimum rate at which a client must send a request that is still incomplete after `frameTimeoutMs`. */
   readonly minFrameBytesPerSecond: number;
-  /** Timeout for sending a request, or for reading the next part of a response, while other clients wait for memory. */
+  /** The time that a client has to send a request, or to read the next part of a response, while other clients are waiting for memory. */
   readonly contendedTimeoutMs: number;
   /** connections.max.idle.ms: a connection that neither sends nor reads is closed after this time. */
   readonly maxIdleMs: number;
-  /** Maximum time for a client to close its side of a connection after the server. */
+  /** After the server has closed its side of a connection, the client must close its own side within this time. */
   readonly closeTimeoutMs: number;
-  /** max.connections: maximum number of connections that have logged in, including HTTP and those of other listeners. */
+  /**
+   * max.connections: maximum number of connections that have logged in. It includes HTTP connections and the connections of other
+   * listeners.
+   */
   readonly maxConnections: number;
-  /** listener.name.NAME.max.connections: the same for this listener alone. */
+  /** listener.name.NAME.max.connections: like `maxConnections`, but counts only the connections of this listener. */
   readonly maxListenerConnections: number;
   /** max.connections.per.ip: maximum number of open connections per client address, including HTTP. */
   readonly maxConnectionsPerIp: number;

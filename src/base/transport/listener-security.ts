@@ -5,7 +5,7 @@ export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SS
 export interface ListenerSecurity {
   readonly name: string;
   readonly protocol: SecurityProtocol;
-  /** Whether a listener with SASL also serves clients without a login. A gateway does so if it has a login of its own. */
+  /** Whether a SASL listener also serves clients that do not log in. A gateway sets this if it has its own login. */
   readonly isLoginOptional?: boolean;
 }
 
@@ -22,7 +22,10 @@ export function usesSasl({ protocol }: ListenerSecurity): boolean {
   return protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';
 }
 
-/** Whether clients need a password or a token on this listener, in every protocol. A certificate never replaces them. */
+/**
+ * Whether clients need a password or a token on this listener, both for Kafka and for HTTP. A client certificate is never accepted as a
+ * substitute.
+ */
 export function requiresLogin(listener: ListenerSecurity): boolean {
   return usesSasl(listener) && listener.isLoginOptional !== true;
 }

@@ -3,7 +3,7 @@ import type { TlsServer } from '#platform';
 /** TLS of a listener, from the settings `ssl.*`. */
 export interface ListenerTls {
   readonly server: TlsServer;
-  /** Whether client certificates identify users. If not, they only identify other brokers. */
+  /** Whether client certificates identify users. If false, certificates identify only other brokers. */
   readonly identifiesClients: boolean;
   /** Returns the user name for the subject of a client certificate; undefined if no rule in `ssl.principal.mapping.rules` matches. */
   userNameOf(distinguishedName: string): string | undefined;

@@ -9,7 +9,7 @@ export interface LiveLogin {
   whyInvalid(): string | undefined;
 }
 
-/** Creates a login that stays valid, such as that of a user in the JAAS settings. */
+/** Creates a login that never expires, for example for a user in the JAAS settings. */
 export function permanentLogin(principal: Principal): LiveLogin {
   return { principal, whyInvalid: () => undefined };
 }

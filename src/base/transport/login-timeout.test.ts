@@ -47,7 +47,7 @@ test.each([
   expect([requests.length, lines]).toEqual([1, []]);
 });
 
-test('on a listener with SASL, a silent connection and a large request before the login are closed with a warning', async () => {
+test('a SASL listener logs a warning and closes a connection that stays silent or sends a large request before its login', async () => {
   const { network, clock, lines } = await startServer({ listener });
   const [silent, large] = [network.accept(), network.accept()];
 

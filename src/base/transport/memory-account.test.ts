@@ -12,7 +12,7 @@ test('a reservation is granted immediately while the account has room', () => {
   expect(account.usedBytes).toBe(8 * MiB);
 });
 
-test('large reservations leave a quarter of the account to smaller ones, and are granted in order when memory is released', async () => {
+test('large reservations leave a quarter of the account free for small reservations, and are granted in order on release', async () => {
   const account = new MemoryAccount(16 * MiB);
   const granted: string[] = [];
   account.reserve(8 * MiB, never);
@@ -65,7 +65,7 @@ test.each([
   expect(other.reserve(other.chargeFor(bytes), never)).toBeUndefined();
 });
 
-test('users together stay within the account, and take turns when memory is released', async () => {
+test("the total memory of all users stays within the account's limit, and released memory is granted round-robin", async () => {
   const account = new MemoryAccount(12 * MiB);
   const granted: string[] = [];
   const holders = [account.shareOf('a'), account.shareOf('b')];

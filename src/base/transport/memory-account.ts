@@ -1,14 +1,18 @@
 import { queueMicrotask, type Scheduler } from '#platform';
 import { BoundedMap } from '#util';
 
-/** Reservations above this size are large: they must leave a quarter of the account free for smaller ones. */
+/** A reservation above this size counts as large. Large reservations must leave a quarter of the account free for smaller reservations. */
 const largeReservationBytes = 1.5 * 1024 * 1024;
 
-/** The size of an account, as a multiple of the share of one user. The rest has room for the largest reservation of another user. */
+/**
+ * The size of a memory account, as a multiple of one user's share. If one user has filled their share, the rest of the account still fits
+ * the largest reservation of another user.
+ */
 export const sharesPerAccount = 1.5;
 
 /**
- * Maximum number of remembered shares. An evicted share still works for the requests that use it, so its user has two shares for a while.
+ * Maximum number of per-user shares in the cache. Running requests keep using an evicted share, so its user can have two shares for a
+ * while.
  */
 const maxShares = 10_000;
 
@@ -18,8 +22,9 @@ interface WaitingReservation {
 }
 
 /**
- * One part of the `MemoryBudget`, or the share of one user in it. Counts the bytes in use. Large reservations wait while the account is
- * full. They are granted in the order of arrival, but smaller reservations may overtake them. The users of an account take turns.
+ * Counts the bytes in use in one part of the `MemoryBudget`, or in one user's share of such a part. Large reservations wait while the
+ * account is full. They are granted in the order of arrival, but smaller reservations may overtake them. Waiting users are served
+ * round-robin.
  */
 export class MemoryAccount {
   readonly limitBytes: number;
@@ -27,22 +32,25 @@ export class MemoryAccount {
   /** The parent account if this is a share; otherwise this account itself. */
   #whole: MemoryAccount = this;
   #shares: BoundedMap<string, MemoryAccount> | undefined;
-  /** This account and its shares, if they have waiting reservations. In the order of their turns. */
+  /** The accounts that have waiting reservations, in round-robin order. They can be this account itself and its per-user shares. */
   readonly #contenders = new Set<MemoryAccount>();
   #usedBytes = 0;
   readonly #waitingLarge = new Set<WaitingReservation>();
   readonly #waitingSmall = new Set<WaitingReservation>();
   #isGranting = false;
 
-  /** @param scheduler paces the requests that resume after a wait for memory. Without it, they all resume in one tick */
+  /**
+   * @param scheduler spreads the requests that resume after waiting for memory over several ticks. Without a scheduler, they all resume in
+   * one tick
+   */
   constructor(limitBytes: number, scheduler?: Scheduler) {
     this.limitBytes = limitBytes;
     this.#scheduler = scheduler;
   }
 
   /**
-   * Returns the part of this account that one user may hold. The rest always stays free for other users. Memory that {@link add} counts
-   * above the share blocks only this user.
+   * Returns the share of this account that one user may hold. The rest of the account always stays available to other users. If {@link add}
+   * exceeds the share, the excess blocks only this user.
    */
   shareOf(user: string): MemoryAccount {
     this.#shares ??= new BoundedMap(maxShares);
@@ -59,8 +67,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Number of reservations that wait for this memory. For a share, excludes reservations of other users that are blocked only by their own
-   * share.
+   * Number of reservations that are waiting for this account's memory. For a user's share, this includes reservations of other users,
+   * unless those wait only because their own share is full.
    */
   get waitingCount(): number {
     let count = 0;
@@ -69,7 +77,10 @@ export class MemoryAccount {
     return count;
   }
 
-  /** Whether more than half of the memory is in use. */
+  /**
+   * Whether more than half of this account is in use. For a user's share, also true if the parent account has less than a quarter of a
+   * share free.
+   */
   get isScarce(): boolean {
     return this.#usedBytes > this.limitBytes / 2 || this.#whole.#usedBytes > this.#whole.limitBytes - this.limitBytes / 4;
   }
@@ -93,8 +104,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Returns how much to reserve for a request: at most half of the account. The largest requests then run one at a time, and smaller ones
-   * can pass. The request limits bound the uncharged rest.
+   * Returns how much to reserve for a request: its size, but at most half of the account. The largest requests then run one at a time, and
+   * smaller requests can still run beside them. The bytes above the reservation are not counted, but the request limits bound them.
    */
   chargeFor(bytes: number): number {
     return Math.min(bytes, this.limitBytes / 2);
@@ -117,7 +128,7 @@ export class MemoryAccount {
     const queue = isLarge(bytes) ? this.#waitingLarge : this.#waitingSmall;
     queue.add(waiting);
     this.#whole.#contenders.add(this);
-    // Release even 0 bytes, because the next reservation in the queue may fit.
+    // If the reservation was still waiting, call `release` with 0 bytes anyway, because the next reservation in the queue may now fit.
     return () => this.release(this.#dequeue(queue, waiting) ? 0 : bytes);
   }
 
@@ -125,7 +136,10 @@ export class MemoryAccount {
     return this.#waitingLarge.size + this.#waitingSmall.size;
   }
 
-  /** Whether a waiting reservation fits into this share, which means that it waits only for memory of other users. */
+  /**
+   * Whether a waiting reservation would fit into this user's share. If so, it is waiting only because other users have filled the parent
+   * account.
+   */
   get #waitsForWhole(): boolean {
     return [this.#waitingLarge, this.#waitingSmall].some(([first]) => first !== undefined && this.#fitsOwnLimit(first.bytes));
   }
@@ -135,8 +149,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Whether a reservation fits into this account's own limit. It is charged at most half of the account. Otherwise, the largest requests
-   * could never be read while other requests are in progress.
+   * Whether a reservation fits into this account's own limit. A reservation counts as at most half of the account. Otherwise, the largest
+   * requests could never be read while other requests are in progress.
    */
   #fitsOwnLimit(bytes: number): boolean {
     return this.#usedBytes + this.chargeFor(bytes) <= (isLarge(bytes) ? this.limitBytes * 0.75 : this.limitBytes);
@@ -149,7 +163,9 @@ export class MemoryAccount {
     this.#isGranting = false;
   }
 
-  /** Grants one reservation, and moves its user to the end of the turns. Returns false if there is no room for any. */
+  /**
+   * Grants one waiting reservation, and moves its user to the end of the round-robin order. Returns false if no waiting reservation fits.
+   */
   #grantNext(): boolean {
     for (const account of this.#contenders) {
       if (!account.#grantFirst(account.#waitingLarge) && !account.#grantFirst(account.#waitingSmall)) continue;
@@ -159,7 +175,7 @@ export class MemoryAccount {
     return false;
   }
 
-  /** Grants the first reservation of a queue. Returns false if there is none, or no room for it. */
+  /** Grants the first reservation of a queue. Returns false if the queue is empty, or if the reservation does not fit. */
   #grantFirst(queue: Set<WaitingReservation>): boolean {
     const [waiting] = queue;
     if (waiting === undefined || this.isFull || !this.#fits(waiting.bytes)) return false;

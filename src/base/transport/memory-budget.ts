@@ -8,37 +8,44 @@ export const smallRequestBytes = 64 * 1024;
 
 const defaultDecompressionBytes = 80 * 1024 * 1024;
 
-/** Enough for about 120 TLS handshakes and logins at the same time. */
+/** Minimum memory budget for unauthenticated connections. It is enough for about 120 concurrent TLS handshakes and logins. */
 const minUnauthenticatedBytes = 8 * 1024 * 1024;
 
-/** The shares of one user in the accounts for Kafka's protocol. */
+/** One user's shares of the memory accounts that the Kafka protocol uses. */
 export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded' | 'responses'>;
 
 /**
  * Memory budget of a broker for requests and responses. Kafka requests, Kafka responses and HTTP bodies have separate accounts, so that
- * none of them can block the others. Clients use only their {@link MemoryAccount.shareOf share} of each, so that no user can block another.
+ * none of them can block the others. Each user can use only a {@link MemoryAccount.shareOf share} of each account, so that no user can
+ * block another user.
  */
 export class MemoryBudget {
-  /** Kafka requests, until they are handled or have nothing left to do but wait. */
+  /** Memory for Kafka requests. A request holds it until the request has been handled, or until its handler only waits. */
   readonly requests: MemoryAccount;
-  /** The received parts of large Kafka requests that have no reservation in `requests` yet. Nobody waits for this memory. */
+  /**
+   * Memory for the received parts of large Kafka requests that have no reservation in `requests` yet. Requests never queue for this
+   * account.
+   */
   readonly incomplete: MemoryAccount;
-  /** The objects that Kafka requests with long lists decode to. A request that waits here already holds memory of `requests`. */
+  /**
+   * Memory for the decoded objects of Kafka requests with large arrays. A request that waits for this account already holds memory in
+   * `requests`.
+   */
   readonly decoded: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
   /**
-   * Closes connections if their responses take twice as much memory as one user's share of `responses`. A Fetch reserves its memory first,
-   * but the size of other responses is known only when they exist.
+   * Closes connections if unread responses take twice as much memory as one user's share of `responses`. This is needed because only a
+   * Fetch reserves its memory in advance. The size of other responses is known only after they are built.
    */
   readonly unread: UnreadResponses;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
-  /** The connections of both protocols that have not logged in. They use no account. */
+  /** The memory budget for Kafka and HTTP connections that have not logged in. These connections use none of the other accounts. */
   readonly unauthenticated: UnauthenticatedBudget;
   /**
-   * Decompression and recompression. It has its own account, because this work already holds memory of `requests` and must not wait for
-   * more of it.
+   * Memory for decompression and recompression. It is a separate account, because the request already holds memory in `requests`, and must
+   * not wait for that account again.
    */
   readonly decompression: MemoryAccount;
 

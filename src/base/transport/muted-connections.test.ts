@@ -20,7 +20,7 @@ test('a muted connection gets the responses to its earlier requests, and its nex
   expect(requests.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-test('a request that mutes its connection delays the requests that arrived with it', async () => {
+test('a request that causes its connection to be muted delays the later requests that arrived together with it', async () => {
   const handled: number[] = [];
   const { network, clock } = await startServer({
     onRequest: (frame, connection) => {

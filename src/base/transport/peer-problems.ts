@@ -2,7 +2,7 @@ import { type Clock, formatAddress, type Logger, LogLimiter, type NetworkError, 
 import { BoundedMap } from '#util';
 import { AddressError, type Peer, unknownHostAdvice } from './peer.ts';
 
-/** A problem that has not occurred again for this long is over, or no longer matters. */
+/** A connection problem is forgotten if it has not recurred for this long, because it is then over or no longer matters. */
 const problemLifetimeMs = 10_000;
 /** Delay before a problem is logged, because DNS lookups and logins often fail for a moment while brokers start. */
 const warningDelayMs = 5_000;
@@ -30,7 +30,8 @@ export class PeerProblems {
   }
 
   connected(peer: Peer): void {
-    // Keep a wrong-broker problem after a connection to 'anyone', which does not prove that the address leads to the right broker.
+    // A successful connection clears the problem, unless the problem is a wrong broker at this address and the peer id is 'anyone'. Such a
+    // connection does not prove that the address leads to the right broker.
     if (peer.id !== 'anyone' || !this.#hasWrongBroker(peer)) this.#problems.delete(formatAddress(peer.address));
   }
 

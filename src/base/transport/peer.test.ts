@@ -53,7 +53,7 @@ test.each([
   expect(JSON.stringify(lines)).toContain(cause);
 });
 
-test('a name with several addresses leads to its broker, even if the first address belongs to another one', async () => {
+test('a host name with several IP addresses reaches the right broker, even if the first address belongs to another broker', async () => {
   const { world, send, received } = await start(accepted);
   await KafkaServer.listen({
     ...world.node('kafka-3').platform,
@@ -110,7 +110,7 @@ test('the time of a DNS lookup does not count towards the connection timeout (L7
   await expect(send(2)).resolves.toMatchObject(heartbeatResponse);
 });
 
-test('a name that does not resolve is reported until a connection succeeds', async () => {
+test('a host name that does not resolve is reported as a problem until a connection succeeds', async () => {
   const { world, client, send } = await start(accepted);
   world.network.dns.hide(address.host, ['client']);
 
@@ -123,7 +123,7 @@ test('a name that does not resolve is reported until a connection succeeds', asy
   expect(client.describePeerProblems()).toBeUndefined();
 });
 
-test('a DNS resolver that does not answer is reported, without the advice for an unknown host name', async () => {
+test('a DNS resolver that does not answer is reported as a problem, but without the advice for unknown host names', async () => {
   const { world, client } = await start(accepted);
   world.network.dns.setDelay(60_000, ['client']);
 

@@ -6,7 +6,10 @@ import type { ApiVersionsResponse } from '#protocol/apis/api-versions.ts';
  * itself on it.
  */
 export interface Peer {
-  /** 'anyone' skips the check. It is only for a search among addresses whose brokers are unknown, such as those in `--peers`. */
+  /**
+   * The expected broker id. 'anyone' skips the identity check. Use 'anyone' only to discover brokers at addresses whose broker ids are
+   * unknown, such as the addresses in `--peers`.
+   */
   readonly id: number | 'anyone';
   readonly address: Address;
 }
@@ -14,7 +17,10 @@ export interface Peer {
 /** Advice for a name that does not resolve. */
 export const unknownHostAdvice = 'in Kubernetes, the headless service needs publishNotReadyAddresses: true';
 
-/** An address does not lead to its broker. The message is the same for each attempt, and needs no context. */
+/**
+ * An error for an address that does not lead to the expected broker. The message is the same for each connection attempt, and can be shown
+ * without further context.
+ */
 export class AddressError extends NetworkError {
   readonly problem: 'wrong broker' | 'unknown host' | 'failed lookup' | 'slow lookup';
 
@@ -30,7 +36,7 @@ export function addressErrorOf(error: unknown): AddressError | undefined {
   return undefined;
 }
 
-/** Describes a response to ApiVersions with REBOOTSTRAP_REQUIRED. */
+/** Creates the error for an ApiVersions response with REBOOTSTRAP_REQUIRED, which means that the wrong broker has answered. */
 export function wrongBrokerError({ id, address }: Peer, lookup: HostLookup | undefined, { responder }: ApiVersionsResponse): AddressError {
   // The field `responder` is our extension, so a broker of Apache Kafka does not send it.
   const who =
@@ -40,7 +46,10 @@ export function wrongBrokerError({ id, address }: Peer, lookup: HostLookup | und
   return new AddressError('wrong broker', `${where} ${who} answered instead of broker ${id}`);
 }
 
-/** Describes a lookup that has failed or is still running. Returns undefined for any other. */
+/**
+ * Creates the error for a DNS lookup that has failed or is still running. Returns undefined if the lookup has succeeded, or if there was no
+ * lookup.
+ */
 export function lookupError(lookup: HostLookup | undefined, cause?: NetworkError): AddressError | undefined {
   if (lookup === undefined) return undefined;
   const { host, answer } = lookup;

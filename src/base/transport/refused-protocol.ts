@@ -12,8 +12,8 @@ export function explainRefusedProtocol(protocol: WireProtocol, firstByte: number
 }
 
 /**
- * Response to a Kafka request without TLS on a TLS port: the TLS alert `unexpected_message`. Java brokers send one, too, and clients recognize
- * it.
+ * Response to a plaintext Kafka request on a TLS port: the TLS alert `unexpected_message`. Java brokers also send a TLS alert, and clients
+ * recognize it.
  */
 export const tlsRequired = Buffer.from([0x15, 3, 3, 0, 2, 2, 10]);
 

@@ -31,7 +31,7 @@ async function startRequest(onStart: (hold: RequestHold) => void = () => {}) {
   return { ...started, usedMebibytes, respond };
 }
 
-test('a frame to which nothing refers is freed when its request starts', async () => {
+test('a frame that the handler no longer references is freed as soon as its request starts', async () => {
   const { frame, usedMebibytes, respond } = await startRequest((hold) => hold.freeFrame());
 
   expect([frame.length, usedMebibytes()]).toEqual([0, [0, 1]]);
@@ -40,7 +40,7 @@ test('a frame to which nothing refers is freed when its request starts', async (
   expect(usedMebibytes()).toEqual([0, 0]);
 });
 
-test('a request that only waits releases its frame and its decoded lists exactly once', async () => {
+test('a request whose handler only waits releases its frame and its decoded arrays exactly once', async () => {
   const { hold, usedMebibytes, respond } = await startRequest();
   expect(usedMebibytes()).toEqual([1, 1]);
 

@@ -2,11 +2,14 @@ import { freeMemory } from '#platform';
 import type { DecodedMemory } from './decoded-memory.ts';
 import type { MemoryAccount } from './memory-account.ts';
 
-/** Lets a handler give back the memory of its request before the response. A client chooses how long some requests wait. */
+/**
+ * Lets a handler release the memory of its request before it responds. This is needed because the client chooses how long some requests
+ * wait, and so could hold the memory for a long time.
+ */
 export interface RequestHold {
-  /** Call it if nothing refers to the bytes of the frame. They may be freed at once. */
+  /** Call this when nothing references the bytes of the request frame any more. The bytes may be freed at once. */
   freeFrame(): void;
-  /** Call it if the request only waits, and has dropped its lists and byte fields. */
+  /** Call this when the handler only waits, and no longer references the arrays and byte fields of the request. */
   releaseAll(): void;
 }
 
@@ -14,7 +17,10 @@ export interface RequestHold {
 export interface RequestCharge {
   readonly requests: MemoryAccount;
   readonly frameBytes: number;
-  /** The frame, if it has its own memory. A small frame is a view of received bytes, which may contain other frames. */
+  /**
+   * The request frame, if it has its own buffer. Undefined for a small frame, which is only a view into a received chunk that may contain
+   * other frames.
+   */
   readonly ownFrame: Buffer | undefined;
   readonly decoded: DecodedMemory | undefined;
   readonly decodedBytes: number;
@@ -31,8 +37,8 @@ export class HeldRequest implements RequestHold {
   #decodedBytes = 0;
 
   /**
-   * Takes over the memory charges of the request. The handler runs first, because it may ask for the frame again. If it has already
-   * released the memory, the release takes effect now.
+   * Takes over the memory charges of the request. This is called after the handler has run, because the handler may defer the request and
+   * get the frame again later. If the handler has already asked to release the memory, the release takes effect now.
    */
   start(charge: RequestCharge): void {
     this.#requests = charge.requests;
@@ -58,8 +64,8 @@ export class HeldRequest implements RequestHold {
   }
 
   /**
-   * Called when the response is ready. The decoded lists count until the client has received it.
-   * @param isDisposable whether nothing refers to the bytes of a frame after its response
+   * Called when the response is ready. The decoded arrays of the request stay charged until the client has received the response.
+   * @param isDisposable returns true if nothing references the bytes of a frame after its response
    */
   finish(isDisposable: (frame: Buffer) => boolean): void {
     if (this.#ownFrame !== undefined && isDisposable(this.#ownFrame)) this.freeFrame();

@@ -27,7 +27,11 @@ async function start() {
   return { ...server, memory, connect };
 }
 
-test.each([100 * KiB, MiB, 100 * MiB])('1,000 clients that only announce %i bytes do not delay a large request', async (announced) => {
+test.each([
+  100 * KiB,
+  MiB,
+  100 * MiB,
+])('1,000 clients that send only a length prefix of %i bytes do not delay a large request', async (announced) => {
   const { connect, requests } = await start();
   for (let count = 0; count < 1000; count++) await connect(announced, 100).send();
 
@@ -45,7 +49,7 @@ test('clients that stall in the middle of huge requests do not delay a request o
   expect(requests).toHaveLength(1);
 });
 
-test('stalled clients that block a request are closed together, and not one per timeout', async () => {
+test('stalled clients that block a request are all closed after one timeout, instead of one client per timeout', async () => {
   const { connect, requests, clock, lines } = await start();
   for (let count = 0; count < 50; count++) await connect(100 * MiB, 60 * KiB).send();
   const client = connect(3 * MiB);
@@ -115,7 +119,7 @@ test('clients that disconnect release the memory of their incomplete requests', 
   expect([memory.requests.usedBytes, memory.requests.waitingCount, memory.incomplete.usedBytes]).toEqual([0, 0, 0]);
 });
 
-test.each([MiB, 10 * MiB])('the stalled requests of one user do not delay a request of %i bytes of another', async (bytes) => {
+test.each([MiB, 10 * MiB])("the stalled requests of one user do not delay another user's request of %i bytes", async (bytes) => {
   const memory = new MemoryBudget(16 * MiB);
   const started: string[] = [];
   const { network, clock } = await startServer({

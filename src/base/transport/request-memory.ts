@@ -1,15 +1,18 @@
 import type { MemoryAccount } from './memory-account.ts';
 import { smallRequestBytes, type UserMemory } from './memory-budget.ts';
 
-/** The start of a request that is always read. Its buffer is no larger than that of a small request. */
+/**
+ * This many bytes at the start of a request are always read, without charging any memory account. Their buffer is no larger than the buffer
+ * of a small request.
+ */
 const uncountedBytes = smallRequestBytes / 4;
 
 /**
- * The memory of the large request that a connection is receiving.
- *
- * An incomplete request is charged only for the bytes that have arrived, so announcing a length takes no memory from others. A complete
- * request reserves its length. It does so earlier if incomplete requests have used up their account, because they could otherwise wait for
- * each other forever. With a reservation, the rest of a request can always be read.
+ * Accounts for the memory of the large request that a connection is receiving.
+ * An incomplete request is charged only for the bytes that have arrived, so a length prefix alone takes no memory from other clients. A
+ * complete request reserves its full length. If the account for incomplete requests is full, a request reserves its full length before it
+ * is complete. Otherwise, incomplete requests could wait for each other forever. With a reservation, the rest of a request can always be
+ * read.
  */
 export class RequestMemory {
   readonly #incomplete: MemoryAccount;
@@ -30,7 +33,7 @@ export class RequestMemory {
     return this.#waiting !== undefined;
   }
 
-  /** Whether other requests wait for the memory that this one holds. */
+  /** Whether other requests are waiting for the memory that this request holds. */
   get isBlocking(): boolean {
     return this.#requests.waitingCount > 0 && (this.#reservedBytes > 0 || (this.#incompleteBytes > 0 && this.#incomplete.isScarce));
   }
@@ -42,8 +45,8 @@ export class RequestMemory {
   }
 
   /**
-   * Ends the wait for a reservation if the account for incomplete requests has room again. Stalled clients would otherwise occupy the queue
-   * for a long time.
+   * Cancels the wait for a reservation and resumes reading, if the account for incomplete requests has room again. Otherwise, stalled
+   * clients would occupy the reservation queue for a long time.
    */
   reconsider(): void {
     if (this.#waiting === undefined || !this.#chargeIncomplete(this.#waiting.frameBytes, this.#waiting.receivedBytes)) return;

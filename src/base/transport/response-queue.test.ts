@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MemoryAccount } from './memory-account.ts';
 import { ResponseQueue } from './response-queue.ts';
 
-test('a response that is ready early waits for the responses to earlier requests, and its bytes count until then', () => {
+test('a response that is ready early waits for earlier responses, and its memory is counted while it waits', () => {
   const memory = new MemoryAccount(1000);
   const queue = new ResponseQueue(() => memory);
   const first = queue.addRequest();

@@ -2,10 +2,13 @@ import { isBytes } from '#util';
 import type { FramePart, RawResponse } from './client-connection.ts';
 import type { MemoryAccount } from './memory-account.ts';
 
-/** Responses up to this total size are copied into one buffer, because writing several buffers is slower. File ranges are larger. */
+/**
+ * Responses up to this total size are copied into one buffer, because writing several buffers is slower. A file range is always larger than
+ * this size.
+ */
 const maxCopiedBytes = 4096;
 
-/** The place of one request in a {@link ResponseQueue}. */
+/** The entry for one request in a {@link ResponseQueue}. */
 export interface QueuedResponse {
   /** Undefined while the request is in progress. */
   response: RawResponse | undefined;
@@ -19,7 +22,7 @@ export interface QueuedResponse {
  */
 export class ResponseQueue {
   readonly #memory: () => MemoryAccount;
-  /** Requests without a response, and the responses that wait for them. */
+  /** Entries for requests in progress, and for finished responses that must wait behind these requests. */
   readonly #waiting: QueuedResponse[] = [];
   /** Encoded responses for the next write to the socket. */
   #ready: FramePart[] = [];
@@ -27,7 +30,7 @@ export class ResponseQueue {
   #waitingBytes = 0;
   #hasEnded = false;
 
-  /** @param memory returns the account that counts the responses that wait for an earlier one */
+  /** @param memory returns the memory account that is charged for responses that wait behind an earlier request */
   constructor(memory: () => MemoryAccount) {
     this.#memory = memory;
   }
@@ -65,7 +68,7 @@ export class ResponseQueue {
     else this.#waiting.push({ response, waitingBytes: this.#countWaiting(response) });
   }
 
-  /** Returns false if the response must wait for an earlier one. */
+  /** Stores the response to a queued request. Returns false if the response must wait for an earlier response. */
   complete(queued: QueuedResponse, response: RawResponse): boolean {
     queued.response = response;
     if (this.#waiting[0] !== queued) {

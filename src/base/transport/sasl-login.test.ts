@@ -99,7 +99,7 @@ test('a client logs in again before its session expires, while earlier requests 
 test.each([
   { client: 'a broker', isInterBroker: true },
   { client: 'a gateway or command', isInterBroker: false },
-])('$client asks for the private APIs: $isInterBroker', async ({ isInterBroker }) => {
+])('whether $client asks for the private APIs is $isInterBroker', async ({ isInterBroker }) => {
   const { client, network } = createClient({ sasl: { mechanism: 'TEST', isInterBroker, start: () => ({ next: () => undefined }) } });
 
   client.send(brokerAddress, heartbeat, heartbeatRequest).catch(() => {});
@@ -132,7 +132,7 @@ describe('a second connection between two brokers', () => {
     peer.respond(saslAuthenticate, authenticate!, { errorCode: 'NONE', authBytes: Buffer.from('done') });
   }
 
-  test('sends ApiVersions and the login together, and uses the new versions if the other broker was updated', async () => {
+  test('a second connection sends ApiVersions and the login together, and uses new API versions if the broker was updated', async () => {
     const { response, second } = await connect();
 
     const [versionsRequest, ...login] = await second.all();
@@ -147,7 +147,7 @@ describe('a second connection between two brokers', () => {
     expect(await response).toMatchObject(heartbeatResponse);
   });
 
-  test('is replaced by one that negotiates first, if the other broker no longer supports the version of ApiVersions', async () => {
+  test('if the broker no longer supports the cached ApiVersions version, a new connection negotiates before it logs in', async () => {
     const { client, network, response, second } = await connect();
     response.catch(() => {});
 

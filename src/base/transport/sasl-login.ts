@@ -9,8 +9,8 @@ const handshakeVersion = 1;
 export interface SaslClient {
   readonly mechanism: string;
   /**
-   * Whether this is the mechanism of brokers. Its first message contains no password, so it is sent before the response to SaslHandshake,
-   * which saves a round trip. Default: false.
+   * Whether this is the SASL mechanism that brokers use with each other. Its first message contains no password. So the message is sent
+   * without waiting for the SaslHandshake response, which saves a round trip. Default: false.
    */
   readonly isInterBroker?: boolean;
   /** Starts an exchange of SASL messages on a connection to this broker. @param usesTls default: false */
@@ -22,7 +22,7 @@ export interface SaslExchange {
   /**
    * Returns the next message to the broker, or undefined if the login needs no further message.
    * @param challenge the message of the broker; undefined at the start
-   * @throws KafkaError SASL_AUTHENTICATION_FAILED if the broker's message proves that it does not know the password
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED if the challenge shows that the broker does not know the password
    */
   next(challenge: Buffer | undefined): Buffer | undefined | Promise<Buffer | undefined>;
 }

@@ -21,7 +21,10 @@ import type { SlowReader } from './unread-responses.ts';
 
 /** Minimum size of a request header: API key, API version and correlation id. */
 const minRequestBytes = 8;
-/** Copies of a message that a login keeps until it ends. SCRAM has the client's first message, and its own response to it. */
+/**
+ * Number of copies of a SASL message that stay in memory until the login ends. SCRAM keeps the client's first message and the server's
+ * response to that message.
+ */
 const copiesOfLoginMessage = 2;
 
 /** Callbacks and limits of the {@link KafkaServer} that accepted a connection. */
@@ -72,7 +75,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   readonly #connection: Connection;
   readonly #owner: ServerConnectionOwner;
   readonly #limits: ServerLimits;
-  /** Undefined until the first request that needs memory after the login. */
+  /** The user's share of the memory budget. Undefined until the first request after the login that needs memory. */
   #userMemory: UserMemory | undefined;
   readonly #splitter: FrameSplitter;
   #tls: 'none' | 'handshake' | 'complete' = 'none';
@@ -86,17 +89,20 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #paused = false;
   /** Whether the client has too many unread response bytes, so that its next requests must wait. */
   #hasUnreadResponses = false;
-  /** Undefined until the first request that spans several chunks. */
+  /** Accounts for the memory of the request that is being received. Undefined until the first request that spans several chunks. */
   #request: RequestMemory | undefined;
   /** Response bytes that the client has not received yet, as counted in the memory budget. */
   #unsentBytes = 0;
-  /** `#unsentBytes` and the responses that wait for an earlier one, as counted in `MemoryBudget.unread`. */
+  /**
+   * Bytes that this connection has charged to `MemoryBudget.unread`: `#unsentBytes`, plus the responses that wait behind an earlier
+   * request.
+   */
   #unreadBytes = 0;
-  /** Undefined until the first request with long lists. */
+  /** Accounts for the memory of decoded requests. Undefined until the first request with large arrays. */
   #decoded: DecodedMemory | undefined;
-  /** The next request, if it has had to wait for memory to be decoded. */
+  /** The next request, if it was deferred because there was no memory to decode it. */
   #deferred: { readonly frame: Buffer; readonly hold: HeldRequest } | undefined;
-  /** The request that is too large for the broker's memory, while its bytes arrive. */
+  /** A request that is too large for the broker's memory. It is set while the remaining bytes of that request arrive. */
   #oversized: { readonly request: OversizedRequest; missingBytes: number } | undefined;
   /** Size of all requests before the login. */
   #loginRequestBytes = 0;
@@ -142,7 +148,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
     });
   }
 
-  /** Starts to read. The caller must have registered the connection first, because the limits may close it at once. */
+  /**
+   * Starts reading from the connection. The caller must register the connection first, because a connection limit may close the connection
+   * during this call.
+   */
   start(): void {
     this.#updateAdmission();
     this.#connection.onData((bytes) => this.#receive(bytes));
@@ -159,8 +168,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * The user's share of the memory. It is not updated when the user changes, because that happens only when an anonymous connection
-   * authenticates as a broker.
+   * The user's share of the memory budget. The share stays the same if the connection's user changes. Such a change happens only when an
+   * anonymous connection authenticates as a broker.
    */
   get #memory(): UserMemory {
     return (this.#userMemory ??= this.#owner.memory.ofUser(this.principal.name));
@@ -170,7 +179,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
     return brokerIdOf(this.principal) !== undefined;
   }
 
-  /** The connection is unauthenticated while a step is pending. */
+  /**
+   * Returns the setup step that the client must still complete, such as the TLS handshake or the login. Until then, the connection counts
+   * as unauthenticated.
+   */
   #pendingSetup(): SetupStep | undefined {
     if (this.#tls === 'handshake') return 'TLS handshake';
     if (this.#tls === 'complete' || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
@@ -229,7 +241,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
       if (this.#state === 'sniffing') this.#setPaused(false);
       else this.#process();
     });
-    // A new connection may turn out to be an HTTP connection, so do not read from it.
+    // Stop reading if the protocol is not known yet, because the connection may have to be passed to the HTTP server unread.
     if (this.#state === 'sniffing') this.#setPaused(true);
   }
 
@@ -247,7 +259,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   reserveDecoded(bytes: number): boolean {
-    // Skip the reservation for brokers, because clients depend on their requests, and for login requests, which have no lists.
+    // Skip the reservation for other brokers, because clients depend on requests between brokers. Also skip it for login requests, which
+    // contain no arrays.
     if (bytes <= smallRequestBytes || this.#awaitsLogin() || this.#isBroker) return true;
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
@@ -309,7 +322,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   #admit(frameBytes: number, receivedBytes: number): boolean {
-    // Requests before the login have a budget of their own.
+    // Skip the reservation for small requests, and for requests before the login. The latter count against the budget for unauthenticated
+    // connections.
     if (frameBytes <= smallRequestBytes || this.#awaitsLogin()) return true;
     return (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes);
   }
@@ -328,7 +342,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #countUnreadBytes(): void {
     const bytes = this.closed ? 0 : this.#unsentBytes + this.#responses.waitingBytes;
-    // Never close the connection of another broker, because clients depend on it.
+    // Do not count the unread responses of another broker, so that the limit never closes its connection. Clients depend on the connections
+    // between brokers.
     if (bytes === this.#unreadBytes || (bytes > 0 && this.#isBroker)) return;
     this.#unreadBytes = bytes;
     this.#owner.memory.unread.update(this, bytes);
@@ -510,7 +525,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
     }
-    // As in Kafka, report the error by closing the connection for other APIs, and for acks=0.
+    // If there is no error response for this request, close the connection instead, as Kafka does. This applies to acks=0, and to APIs
+    // without such a response.
     const response = oversized.missingBytes === 0 ? oversized.request.response : undefined;
     this.#oversized = undefined;
     this.#timeouts.endRequest();
@@ -550,8 +566,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation, and counts only while its request is
-   * in progress.
+   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation, so its bytes are charged only if its
+   * request is still in progress.
    */
   #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
     const reservedBytes = this.#request?.take() ?? 0;
@@ -595,7 +611,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     if (this.#connection.write(buffers)) return;
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     this.#countUnsentBytes(pendingBytes - pendingFileBytes);
-    // A client that reads slowly must not fill the memory with small responses.
+    // Hold back further requests while responses are unread, so that a slow reader cannot fill the memory with many small responses.
     this.#hasUnreadResponses = this.#awaitsLogin() || pendingBytes > this.#limits.maxPendingBytes || this.#memory.responses.isFull;
   }
 
@@ -636,8 +652,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#releaseReservation();
     this.#countUnsentBytes(0);
     this.#countUnreadBytes();
-    // Release the memory of requests in progress after a timeout, because a request for the controller keeps waiting after its connection
-    // has closed.
+    // Release the memory of requests in progress after a timeout, even if they have not completed. A request for the controller keeps
+    // waiting after its connection has closed.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();

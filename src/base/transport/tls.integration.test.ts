@@ -210,7 +210,7 @@ test('a plaintext listener with certificates accepts both plaintext and TLS', as
   expect(seen).toHaveLength(2);
 });
 
-test('a SASL_SSL listener that allows plaintext restricts only connections with TLS until they log in', async () => {
+test('a SASL_SSL listener that allows plaintext requires a login on TLS connections, but not on plaintext connections', async () => {
   const { port, seen } = await startServer({}, { protocol: 'SASL_SSL', allowsPlaintext: true });
   const plain = net.connect(port, '127.0.0.1', () => plain.write(requestFrame(100)));
   await once(plain, 'data');
@@ -238,7 +238,7 @@ test('a client that does not complete its TLS handshake in time is disconnected,
   await expect.poll(() => kafka.connectionCount).toBe(0);
 });
 
-test('a client that gives up during its TLS handshake is disconnected without a timeout', async () => {
+test('a client that aborts its TLS handshake is disconnected at once, without waiting for a timeout', async () => {
   const { port, kafka, lines } = await startServer({}, { clock: new FakeClock() });
 
   net
@@ -295,7 +295,7 @@ test('after its TLS handshake, a client may wait before its first request, and t
   await expect.poll(() => socket.bytesRead).toBe(2_000_004);
 });
 
-test('a part of a file is encrypted, and never copied to the socket', async () => {
+test('a file range in a response is read and encrypted, and is never sent directly from the file to the socket', async () => {
   const content = Buffer.from(Uint32Array.from({ length: 200_000 }, (_, index) => index).buffer);
   const readNow = (start: number, length: number) => content.subarray(start, start + length);
   const file = {

@@ -18,7 +18,7 @@ async function start() {
   return { connect, memory, lines };
 }
 
-test('if unread responses exceed their limit, the connections with the oldest ones are closed', async () => {
+test('if unread responses exceed their memory limit, the connections with the oldest responses are closed', async () => {
   const { connect, memory, lines } = await start();
 
   const clients = Array.from({ length: 5 }, () => connect(400));
@@ -28,7 +28,7 @@ test('if unread responses exceed their limit, the connections with the oldest on
   expect(lines[0]).toContain('bytes of responses, and memory is scarce');
 });
 
-test('one response may be larger than the limit, and a client that has read its responses does not count', async () => {
+test('a single response may exceed the memory limit, and responses that a client has read no longer count', async () => {
   const { connect } = await start();
   const reader = connect(900);
   reader.drain();
@@ -38,7 +38,7 @@ test('one response may be larger than the limit, and a client that has read its 
   expect(clients.filter(({ isDestroyed }) => isDestroyed)).toEqual([]);
 });
 
-test('responses that wait behind a long poll count too', async () => {
+test('responses that wait behind a long poll also count towards the limit for unread responses', async () => {
   const later: (() => void)[] = [];
   const { network } = await startServer({
     memory: new MemoryBudget(2000 * KiB),

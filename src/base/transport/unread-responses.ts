@@ -5,8 +5,8 @@ export interface SlowReader {
 }
 
 /**
- * Limits the memory of unread responses by closing connections. It never makes other clients wait for this memory, because a client could
- * hold it forever.
+ * Limits the memory of unread responses by closing connections. Making other clients wait for this memory would not work, because a client
+ * that never reads could hold it forever.
  */
 export class UnreadResponses {
   readonly #limitBytes: number;
@@ -18,7 +18,10 @@ export class UnreadResponses {
     this.#limitBytes = limitBytes;
   }
 
-  /** Sets how much memory a connection holds. Above the limit, closes the connections with the oldest responses, perhaps this one too. */
+  /**
+   * Sets how much memory a connection's unread responses hold. If the total exceeds the limit, closes the connections with the oldest
+   * responses, possibly including the given connection.
+   */
   update(reader: SlowReader, bytes: number): void {
     this.#usedBytes += bytes - (this.#heldBytes.get(reader) ?? 0);
     if (bytes === 0) this.#heldBytes.delete(reader);
@@ -30,7 +33,10 @@ export class UnreadResponses {
     }
   }
 
-  /** The limit does not count the connection that holds the most, so that a response of any size can be sent. */
+  /**
+   * Whether the unread responses exceed the limit. The connection that holds the most memory is not counted, so that a response of any size
+   * can be sent.
+   */
   #isAboveLimit(): boolean {
     const excessBytes = this.#usedBytes - this.#limitBytes;
     return excessBytes > 0 && this.#heldBytes.values().every((bytes) => bytes < excessBytes);

@@ -7,7 +7,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.#maxSize = maxSize;
   }
 
-  /** Makes the entry the newest. So do not call it while iterating over the map. */
+  /** Sets an entry and moves it to the end of the map, as the newest entry. Do not call this method while iterating over the map. */
   override set(key: Key, value: Value): this {
     this.delete(key);
     super.set(key, value);

@@ -1,17 +1,19 @@
-/** Quotes a word for a command that the user can copy, unless it needs no quotes. */
+/** Quotes a word if the shell requires it, for a command that the user can copy. */
 export function quoteForShell(word: string, system: NodeJS.Platform = process.platform): string {
   if (system !== 'win32') return /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
   if (/^[\w+=:./\\~-]+$/.test(word)) return word;
-  // cmd.exe and PowerShell both understand double quotes. PowerShell, the default shell, needs single quotes for its special characters.
+  // Use double quotes, which both cmd.exe and PowerShell understand. If the word has characters that are special in PowerShell, the default
+  // shell, use single quotes instead.
   return /["$`]/.test(word) ? `'${word.replaceAll("'", "''")}'` : `"${word}"`;
 }
 
 type Value = string | number | bigint;
 
 /**
- * Template tag for a suggested command of this program. Quotes the values for the shell, and puts names with a leading dash after `--`.
- * A list repeats its argument or flag. Write flags as `--flag=VALUE`, and unknown values in capitals: never invent one.
- * The CLI adds the user's connection flags when it prints the command.
+ * Template tag for a command of this program that a message suggests to the user. Quotes the values for the shell, and puts names with a
+ * leading dash after `--`. If a value is a list, its argument or flag is repeated for each element. Write flags as `--flag=VALUE`. For an
+ * unknown value, write a placeholder in capitals, and never invent a value. The CLI adds the user's connection flags when it prints the
+ * command.
  */
 export function commandLine(texts: TemplateStringsArray, ...values: readonly (Value | readonly Value[])[]): string {
   const remaining = values.map((value) => [value].flat().map((each) => quoteValue(String(each))));
@@ -30,7 +32,10 @@ export function commandLine(texts: TemplateStringsArray, ...values: readonly (Va
   return ['kafka-lite-cluster', ...words.map(({ text }) => text)].join(' ');
 }
 
-/** Also quotes a name such as `orders.`, whose last character would look like punctuation of the message. */
+/**
+ * Quotes a value for the shell. Also quotes a name such as `orders.`, because its last character would look like punctuation of the
+ * surrounding message.
+ */
 function quoteValue(value: string): string {
   const quoted = quoteForShell(value);
   return /[.,]$/.test(quoted) ? `"${quoted}"` : quoted;

@@ -1,6 +1,6 @@
 /**
- * Escapes all control characters, for example as `\u001b`. Untrusted text could otherwise forge lines, or send escape sequences to a terminal.
- * These can rewrite the screen and the clipboard.
+ * Escapes all control characters, for example as `\u001b`. Untrusted text could otherwise forge lines, or send escape sequences to a
+ * terminal. Such sequences can rewrite the screen and the clipboard.
  */
 export function escapeControlCharacters(text: string): string {
   return text.replace(/\p{Cc}/gu, escapeCharacter);

@@ -1,4 +1,4 @@
-/** Priority queue, implemented as a binary heap. Equal items leave it in no particular order. */
+/** Priority queue, implemented as a binary heap. Items with equal priority are removed in no particular order. */
 export class Heap<Item extends object> {
   readonly #isBefore: (a: Item, b: Item) => boolean;
   readonly #items: Item[] = [];

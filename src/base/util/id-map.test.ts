@@ -4,7 +4,7 @@ import { IdMap, IdSet, idKey } from './id-map.ts';
 
 const long = (index: number) => String(index).padStart(20_000, 'x');
 
-test('maps and sets of ids behave like native ones, for short ids, long ids, and ids that equal the key of a long id', () => {
+test('IdMap and IdSet behave like Map and Set, for short ids, long ids, and ids that equal the hashed key of a long id', () => {
   const id = fc.constantFrom('', 'a', long(1), long(2), idKey(long(1)));
   fc.assert(
     fc.property(fc.array(fc.tuple(id, fc.option(fc.nat())), { maxLength: 12 }), id, (changes, wanted) => {

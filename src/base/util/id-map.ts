@@ -1,8 +1,14 @@
 import { hash, randomUUID } from 'node:crypto';
 
-/** V8 hashes longer strings only by their length. An object or map with many such keys takes quadratic time. */
+/**
+ * Maximum length of a string whose content V8 hashes. V8 hashes a longer string only by its length, so an object or map with many such keys
+ * takes quadratic time.
+ */
 export const maxHashedLength = 16_383;
-/** Maximum length of an id that is its own key. Keys that combine several ids stay far below the limit of V8. */
+/**
+ * An id up to this length is used as a map key unchanged. Even a key that combines several such ids stays far below V8's limit for hashing
+ * strings.
+ */
 const maxPlainLength = 1024;
 /** A random salt, so that clients cannot predict keys and choose ids that fall into one bucket of a hash table. */
 let salt: string | undefined;
@@ -21,9 +27,9 @@ export function idKey(id: string): string {
   return last.key;
 }
 
-/** A map whose keys may be long ids of clients; see {@link idKey}. Use it for state that outlives a request. */
+/** A map that stays fast if its keys are very long ids chosen by clients; see {@link idKey}. Use it for state that outlives a request. */
 export class IdMap<Key, Value> extends Map<Key, Value> {
-  /** The long ids by their keys. */
+  /** Maps the hashed key of each long id back to the original id. */
   #longIds: Map<Key, Key> | undefined;
 
   constructor(entries: Iterable<readonly [Key, Value]> = []) {
@@ -73,7 +79,7 @@ export class IdMap<Key, Value> extends Map<Key, Value> {
   }
 }
 
-/** A set whose elements may be long ids of clients; see {@link idKey}. */
+/** A set that stays fast if its elements are very long ids chosen by clients; see {@link idKey}. */
 export class IdSet<Id> {
   readonly #ids = new Map<Id, Id>();
 

@@ -1,8 +1,8 @@
 import { getOrInsert } from './get-or-insert.ts';
 
 /**
- * Lets concurrent callers share one call, such as a request for the same key. Unlike with `SingleFlight`, a caller gets the result of a call
- * that has started before it asked.
+ * Lets concurrent callers share one call, such as a request for the same key. A caller may get the result of a call that was already
+ * running when the caller asked. `SingleFlight`, in contrast, always starts a new run.
  */
 export class InFlight<Result> {
   readonly #calls = new Map<string, Promise<Result>>();

@@ -1,4 +1,4 @@
-/** Plain helpers that know nothing of Kafka, and need nothing of the platform. This folder imports no other. */
+/** General helpers that depend neither on Kafka nor on the platform. This folder imports no other folder. */
 
 export { awaitLater } from './await-later.ts';
 export { BoundedMap } from './bounded-map.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { compileClientRe2, compileRe2, expandedSizeOf } from './re2.ts';
 
-test("a client's pattern gets no one-pass matcher, and keeps its meaning", () => {
+test("compileClientRe2 avoids RE2's slow-to-build one-pass matcher, without changing what the pattern matches", () => {
   const pattern = compileClientRe2('^a?b?$');
 
   expect(compileRe2('^a?b?$').re2().onepass).not.toBeNull();

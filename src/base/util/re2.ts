@@ -5,8 +5,8 @@ type Re2 = typeof import('re2js').RE2JS;
 let loaded: Re2 | undefined;
 
 /**
- * Compiles a regular expression that matches in linear time, for patterns or texts of clients. Loads the library on first use, because most
- * brokers never need it. It takes 20 ms and 6 MB.
+ * Compiles a regular expression that matches in linear time. Use it if the pattern or the text comes from a client. The RE2 library is
+ * loaded on first use, because most brokers never need it. Loading takes 20 ms and 6 MB.
  * @throws Error if the syntax is invalid
  */
 export function compileRe2(pattern: string): import('re2js').RE2JS {
@@ -14,8 +14,8 @@ export function compileRe2(pattern: string): import('re2js').RE2JS {
 }
 
 /**
- * {@link compileRe2} for a client's pattern whose groups do not matter. RE2 builds a one-pass matcher for a pattern that starts with `^`,
- * which takes cubic time: 0.5 s for 1,000 characters. An empty group at the start prevents that.
+ * Like {@link compileRe2}, for a client's pattern whose capture groups are not used. If a pattern starts with `^`, RE2 builds a one-pass
+ * matcher. Building it takes cubic time: 0.5 s for 1,000 characters. This function prevents that by prepending an empty group.
  */
 export function compileClientRe2(pattern: string): import('re2js').RE2JS {
   // Do not add the empty group before a leading repetition operator, because such a pattern must stay invalid.
@@ -60,14 +60,15 @@ export function expandedSizeOf(regularExpression: string): number {
 }
 
 /**
- * Finds the last `|` at which a regular expression can be split into two with the same matches. Returns -1 if there is none.
- * @param start the expression, which may be cut off anywhere
+ * Finds the last `|` at which a regular expression can be split into two expressions that together match the same texts. Returns -1 if
+ * there is none.
+ * @param start the beginning of the expression, which may be cut off at any position
  */
 export function lastAlternationOf(start: string): number {
   let depth = 0;
   let last = -1;
   for (const { 0: token, index } of start.matchAll(tokens)) {
-    // Stop at a character class that is cut off, and at flags, which also apply to later alternatives.
+    // Stop at a character class that is cut off. Also stop at inline flags, because they apply to later alternatives too.
     if (/^\[\^?\]?$|^\[.*:\]$/s.test(token) || (token === '(' && depth === 0 && /^\(\?[\w-]*\)/.test(start.slice(index)))) break;
     if (token === '(') depth++;
     else if (token === ')') depth--;

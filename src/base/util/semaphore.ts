@@ -11,7 +11,10 @@ export class Semaphore {
     return this.#waiting.size;
   }
 
-  /** Runs `work` with a permit. Starts it synchronously if one is free. @throws the reason of `signal` if it aborts before the start */
+  /**
+   * Runs `work` with a permit. If a permit is free, `work` starts synchronously.
+   * @throws the reason of `signal` if the signal aborts before `work` starts
+   */
   async run<Result>(work: () => Result | Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const waiting = this.acquire(signal);
     if (waiting !== undefined) await waiting;
@@ -22,7 +25,7 @@ export class Semaphore {
     }
   }
 
-  /** For a lock: resolves when all earlier work has ended. */
+  /** Resolves when all earlier work has ended. Use it only for a semaphore with one permit. */
   idle(): Promise<void> {
     return this.run(() => {});
   }

@@ -1,7 +1,13 @@
-/** Long work as a generator that yields after each item. `clock.scheduler` runs it, and can pause it at each `yield`. */
+/**
+ * A long computation, written as a generator that yields after each item. `clock.scheduler` runs the generator, and can pause it at each
+ * `yield`.
+ */
 export type Steps<Result> = Generator<void, Result, void>;
 
-/** {@link Steps} that can also {@link wait} for a promise. So one function serves the case that must wait and the case that need not. */
+/**
+ * {@link Steps} that can also {@link wait} for a promise. The same function can then finish synchronously if it has nothing to wait for,
+ * and asynchronously otherwise.
+ */
 export type Task<Result> = Generator<void | Promise<void>, Result, void>;
 
 /** A result, or the steps that compute it. */

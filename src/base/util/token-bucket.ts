@@ -4,12 +4,15 @@ export class TokenBucket {
   #tokens: number | undefined;
   #refilledAt = 0;
 
-  /** @param burstSeconds the bucket holds the tokens of this many seconds */
+  /** @param burstSeconds capacity of the bucket, as the number of seconds needed to refill it */
   constructor(burstSeconds: number) {
     this.#burstSeconds = burstSeconds;
   }
 
-  /** Takes tokens, even if there are too few. A negative number returns tokens. @param limit tokens per second; may be infinite */
+  /**
+   * Takes tokens, even if the bucket has too few. A negative `count` puts tokens back. @param limit refill rate in tokens per second; may
+   * be infinite
+   */
   take(count: number, limit: number, now: number): void {
     this.#tokens = Math.min(this.#burstSeconds * limit, this.available(limit, now) - count);
   }

@@ -9,7 +9,7 @@ export class UserError extends Error {
   }
 }
 
-/** A setting, variable or file of the user is invalid, so a retry would fail again. */
+/** An error for an invalid setting, variable or file that the user has provided. A retry would fail again. */
 export class InvalidInputError extends UserError {}
 
 /** Another program does not respond, so a retry may succeed. */

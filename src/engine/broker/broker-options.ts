@@ -17,7 +17,10 @@ export interface BrokerOptions {
   readonly config: BrokerConfig;
   /** The certificates of a cluster that has its own CA (`--secure`). */
   readonly certificates?: ClusterCertificates | undefined;
-  /** The bucket for the backup and for tiered records. All brokers of a cluster need the same one. The caller closes its store. */
+  /**
+   * The bucket for the backup and for tiered records. All brokers of a cluster must use the same bucket. The caller must close the bucket's
+   * object store.
+   */
   readonly bucket?: BucketOptions | undefined;
   /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
   readonly http?: (backend: BrokerBackend) => HttpListener;
@@ -26,8 +29,8 @@ export interface BrokerOptions {
   /** Called with a message for each error that a client receives, and for each refused connection. */
   readonly onClientProblem?: (text: string) => void;
   /**
-   * The offset at which a consumer continues if it fetches an earlier offset. A test cluster uses it to skip the records that its reset has
-   * deleted.
+   * Returns the lowest offset that consumers read. A fetch of an earlier offset continues at this offset. Test clusters use this to skip
+   * the records that a cluster reset has deleted.
    */
   readonly firstOffsetOf?: (topicId: string, partition: number) => bigint;
   /**
@@ -35,9 +38,9 @@ export interface BrokerOptions {
    * ports than the original brokers.
    */
   readonly addressNow?: (address: Address) => Address;
-  /** True if the broker is not ready, and holds back its clients, until `admitClients` is called. */
+  /** If true, the broker is not ready and makes its clients wait until `admitClients` is called. */
   readonly awaitsInit?: boolean;
-  /** While this returns true, the broker does not log why it is not ready, because `up` prints that. */
+  /** While this returns true, the broker does not log why it is not ready, because the `up` command prints the reason. */
   readonly isStartReported?: (() => boolean) | undefined;
   /** Called when this broker must stop, because its disk failed or it detected corrupt state. */
   readonly onFatal?: (error: unknown) => void;

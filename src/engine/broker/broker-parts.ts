@@ -53,7 +53,7 @@ export interface BrokerParts {
   readonly endpoints: readonly Endpoint[];
 }
 
-/** Receives what arrives at the listeners, even while the broker is starting. */
+/** Receives the traffic from the listeners, even while the broker is starting. */
 export interface BrokerReceiver extends Pick<KafkaServerOptions, 'onRequest' | 'onHttp'> {
   /** Called when the broker has learned the id of its cluster. */
   readonly onClusterId: () => void;
@@ -122,7 +122,8 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       delayOf: (listener, host) => quotas.connectionRates.admit(listener, host),
       onCertificate: (connection) => auditCertificate(audit, connection),
       onClientError: (remote, reason) => problems.addRefusal(remote, reason),
-      // The log copies the records, so the memory of a Produce request can be freed. A test that intercepts requests may keep them.
+      // The memory of a Produce request can be freed, because the log copies the records. Do not free it if a test intercepts requests,
+      // because the test may keep the request.
       isDisposable: (frame) => frame.readInt16BE(0) === produce.key && options.intercept === undefined,
       onRequest: receiver.onRequest,
       onHttp: receiver.onHttp,

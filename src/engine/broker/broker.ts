@@ -32,7 +32,10 @@ import type { Telemetry } from './telemetry.ts';
  * too.
  */
 const controllerShutdownTimeoutMs = 1000;
-/** Delay until a starting broker loads native code for checksums, which takes up to 20 ms. An earlier large batch loads it immediately. */
+/**
+ * Delay after the start of a broker before it loads the native checksum code. Loading takes up to 20 ms. If a large batch arrives earlier,
+ * the code is loaded at once.
+ */
 const checksumLoadDelayMs = 1000;
 
 export interface StartOptions extends BrokerOptions {
@@ -102,7 +105,10 @@ export class Broker {
     }
   }
 
-  /** Creates the parts from the bottom up. A part that calls a later one gets a function. */
+  /**
+   * Creates the parts of the broker in dependency order. If a part needs another part that is created later, it gets a function that
+   * returns the later part.
+   */
   private constructor(options: BrokerOptions, opened: BrokerParts) {
     const later: LaterParts = {
       membership: () => withReplicas.membership,
@@ -150,7 +156,7 @@ export class Broker {
       scrubber: { intervalMs: settings.scrubIntervalMs },
     });
     void membership.whenRunning().then(() => {
-      // packaging/load-program.ts then saves the compiled code of this program.
+      // This event tells packaging/load-program.ts to save the compiled code of this program.
       channel('kafka-lite-cluster.broker-running').publish({ brokers: config.peers.length + 1 });
       if (roles.isController && configs.broker(image(), 'controller.quorum.auto.join.enable'))
         void joinQuorum(this, { address: this.#parts.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
@@ -164,12 +170,15 @@ export class Broker {
     return this.#parts.servers[0]!.port;
   }
 
-  /** Resolves when the broker has joined its cluster and caught up with the metadata log. An init file may still keep it from being ready. */
+  /**
+   * Resolves when the broker has joined its cluster and caught up with the metadata log. The broker may still not be ready, if it has yet
+   * to apply an init file.
+   */
   whenRunning(): Promise<void> {
     return this.#parts.membership.whenRunning();
   }
 
-  /** Ends the wait of {@link BrokerOptions.awaitsInit}. */
+  /** Lets in the clients that were waiting because of {@link BrokerOptions.awaitsInit}. */
   admitClients(): void {
     this.status.awaitsInit = false;
     this.#parts.initGate?.open();
@@ -214,7 +223,8 @@ export class Broker {
     await membership.leave();
     goals.close();
     await controller.retire(controllerShutdownTimeoutMs);
-    // Hand over the metadata log first, so that the cluster has a controller while clients of this broker complete their requests.
+    // Hand over the leadership of the metadata log first, so that the cluster has a controller while clients of this broker complete their
+    // requests.
     await this.raft.shutdown();
     await http?.close();
     await Promise.all(servers.map((server) => server.close({ graceMs: 1000 })));

@@ -20,7 +20,7 @@ export interface BrokerConfig {
    * set.
    */
   readonly advertisesLocalAddress?: boolean;
-  /** Additional listeners. Brokers can use only those in `controller.listener.names`. */
+  /** Additional listeners. Other brokers can connect only to the ones that are named in `controller.listener.names`. */
   readonly moreListeners?: readonly MoreListener[];
   /** Addresses of the other brokers in the cluster. Empty for a single-broker cluster. */
   readonly peers: readonly Address[];

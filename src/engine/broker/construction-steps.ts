@@ -1,4 +1,7 @@
-/** The steps of the constructor of `Broker`, in order. Each step gets the parts that exist so far, and returns them with its own. */
+/**
+ * The steps of the constructor of `Broker`, in order. Each step receives the parts that exist so far, and returns them together with the
+ * parts that it creates.
+ */
 
 import { ControllerService, MetadataLoader } from '#metadata';
 import { awaitTopics } from '#protocol/extensions/await-topics.ts';
@@ -34,7 +37,7 @@ import { rolesOf } from './roles.ts';
 import { createTelemetry } from './telemetry.ts';
 import { NewTopics } from './topics/new-topics.ts';
 
-/** The parts that an earlier step refers to. Call such a function only after its part has been created. */
+/** Getters for parts that an earlier construction step refers to before they exist. Call a getter only after its part has been created. */
 export interface LaterParts {
   readonly membership: () => Membership;
   readonly backup: () => BackupService;
@@ -67,7 +70,7 @@ export function addMetadata({ platform, config, addressNow }: BrokerOptions, par
       isVoter: (id) => raft.voters.some((voter) => voter.id === id),
       ...(addressNow && { addressNow }),
     },
-    // The peers of a node that is only a controller are other controllers. They say nothing about the number of brokers.
+    // A controller-only node cannot infer the number of brokers from its peers, because those peers are other controllers.
     expectedBrokers: roles.isBroker ? config.peers.length + 1 : 0,
     canReach: (brokerId) => later.membership().deadBrokerDetector.canReach(brokerId),
   });
@@ -122,11 +125,12 @@ export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof add
   return { ...parts, replicaManager, membership, status: membership.status };
 }
 
-/** The parts that admit clients: the gates of a starting broker, the advertised addresses, logins and ACLs. */
+/** Creates the parts that admit clients: the gates that delay requests during the start, the advertised addresses, logins and ACLs. */
 export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof addReplicas>) {
   const { nodeId, clock, log, configs, servers, raft, image, membership, status } = parts;
   const { config } = options;
-  // A retired broker never joins. It still leads its clients to the other brokers, also the command that cancels its retirement.
+  // Let requests pass on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers,
+  // including the command that cancels its retirement.
   const isBypassed = () => membership.hasCaughtUpAsRetired;
   const catchUpGate = new CatchUpGate(clock, { isBypassed, log });
   const initGate = options.awaitsInit ? new CatchUpGate(clock, { isBypassed, log, awaited: 'init file' }) : undefined;
@@ -216,7 +220,7 @@ export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof add
   return { ...parts, events, groupHistories, newTopics, features };
 }
 
-/** The dispatcher, which passes requests to the handlers, and the client with which this broker sends its own. */
+/** Creates the dispatcher, which passes requests to the handlers, and the client with which this broker sends its own requests. */
 export function addDispatcher({ onFatal, intercept }: BrokerOptions, parts: ReturnType<typeof addFeatures>) {
   const { settings, memory, problems, client, raft, isController, channel, advertised, features } = parts;
   const dispatcher = new Dispatcher({

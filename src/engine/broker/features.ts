@@ -81,7 +81,7 @@ export function createFeatures(services: BrokerServices) {
     ...parts,
     /** Handlers of all supported APIs, sorted by API key. */
     handlers,
-    /** Passes a new metadata image to the features that follow it. */
+    /** Passes a new metadata image to the features that react to metadata changes. */
     apply(image: MetadataImage, delta: MetadataDelta): void {
       groups.apply(image, delta);
       share.coordinator.apply(image, delta);

@@ -33,7 +33,7 @@ test.each([
     cache: 32,
     groups: 64,
   },
-])('requests get $requests MiB, the tail cache $cache MiB and groups $groups MiB: $because', ({
+])('the memory limits are $requests MiB for requests, $cache MiB for the batch cache, $groups MiB for groups: $because', ({
   properties,
   available,
   requests,

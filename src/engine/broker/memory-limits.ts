@@ -6,7 +6,7 @@ import { schemaLimits } from '#schemas/model/limits.ts';
 const MiB = 1024 * 1024;
 /** Assumed memory if the platform does not report the available memory, as in the simulator. */
 const assumedMemoryBytes = 1024 * MiB;
-/** Memory of a broker without data and clients: mostly code. */
+/** Memory that a broker uses when it has no data and no clients. Most of it is code. */
 const idleBytes = 128 * MiB;
 const minRequestBytes = 16 * MiB;
 const maxRequestBytes = 256 * MiB;
@@ -20,33 +20,42 @@ const maxProducers = 1_000_000;
 /** The maximum of socket.request.max.bytes. */
 const maxFrameBytes = 100 * MiB;
 /**
- * Bytes of memory above `idleBytes` per byte of the largest request. Several users may each send such a request, and the log copies the
- * records.
+ * For each byte of the largest allowed request, a broker needs this many bytes of memory in addition to `idleBytes`. Several users may each
+ * send such a request, and the log copies the records.
  */
 const memoryPerFrameByte = 6;
-/** Even the smallest broker accepts this fraction of the largest request: 5 MiB, and 5,000 list elements. */
+/** Lowest factor by which the request limits are scaled down on a small broker. It allows requests of 5 MiB with 5,000 list elements. */
 const minRequestScale = 1 / 20;
-/** The JSON of a record may have two million values, of 80 bytes each. */
+/**
+ * Upper bound of the heap limit for the thread that processes records. The JSON of a record may have two million values, and each value
+ * takes 80 bytes.
+ */
 const maxThreadHeapBytes = 224 * MiB;
 const minThreadHeapBytes = 24 * MiB;
-/** One batch can get half of this, which is enough for the largest record that HTTP returns: 4 MiB on a small broker. */
+/**
+ * Minimum memory for decompression. One batch can use half of this memory. That is enough for the largest record that the HTTP API returns,
+ * which is 4 MiB on a small broker.
+ */
 const minDecompressionBytes = { onSmallBroker: 40 * MiB, otherwise: 80 * MiB };
 
-/** The largest request of a client. With 728 MiB or more, only `socket.request.max.bytes` and {@link maxInputLimits} apply. */
+/**
+ * Limits on the size of a client's request. If the broker has 728 MiB of memory or more, only `socket.request.max.bytes` and {@link
+ * maxInputLimits} apply.
+ */
 export interface LargestRequest extends InputLimits {
   readonly maxBytes: number;
-  /** Length of a schema with its references. Undefined if only the registry's own limits apply. */
+  /** Maximum length of a schema, including its references. Undefined if only the schema registry's own limits apply. */
   readonly maxSchemaLength: number | undefined;
 }
 
 /** Limits for the memory of a broker. The defaults are derived from memory.max.bytes. */
 export interface MemoryLimits {
-  /** Memory of one user for requests and responses, including those of the HTTP API. */
+  /** Memory that one user may occupy with requests and responses, including those of the HTTP API. */
   readonly requestBytes: number;
   readonly decompressionBytes: number;
   readonly largestRequest: LargestRequest;
   /**
-   * Size of the cache for the latest record batches, and maximum number of producer states. If there are more, the states of idle producers
+   * Size of the cache for the latest record batches, and maximum number of producer states. Above that number, the states of idle producers
    * expire early.
    */
   readonly storage: { readonly tailCacheBytes: number; readonly maxProducers: number };
@@ -98,7 +107,7 @@ function largestRequestOf(totalBytes: number): LargestRequest {
   };
 }
 
-/** The heap of the thread that validates, decodes and searches records. Undefined if the broker has enough memory for any record. */
+/** Heap limit of the thread that validates, decodes and searches records. Undefined if the broker has enough memory for any record. */
 export function threadHeapBytesOf(totalBytes: number): number | undefined {
   const scale = scaleOf(totalBytes);
   return scale < 1 ? Math.max(minThreadHeapBytes, maxThreadHeapBytes * scale) : undefined;
@@ -110,8 +119,8 @@ function scaleOf(totalBytes: number): number {
 }
 
 /**
- * Returns advice on the memory that a broker needs to accept a request of this size. The default size gives the memory that lifts all
- * derived limits.
+ * Returns advice on the memory that a broker needs to accept a request of `frameBytes`. Without an argument, the advice names the amount at
+ * which memory no longer lowers any request limit.
  */
 export function adviseMemory(frameBytes = maxFrameBytes): string {
   const mebibytes = Math.floor((idleBytes + frameBytes * memoryPerFrameByte - 1) / MiB) + 1;

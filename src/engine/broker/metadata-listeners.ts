@@ -7,10 +7,10 @@ export function listenToMetadataLog(parts: AllParts): void {
   const { raft, loader, controller, events, goals, backup, membership } = parts;
   listenToImages(parts);
   loader.setSnapshotWriter(raft);
-  // Before the controller, which reads the new image to respond to a committed change.
+  // Add the loader before the controller, because the controller reads the new image when it responds to a committed change.
   raft.addListener(loader);
   raft.addListener(controller);
-  // After the controller, because goals and backup ask it whether it is active.
+  // Add this listener after the controller, because the goal and backup services ask the controller whether it is active.
   raft.addListener({
     handleCommit() {},
     handleSnapshot() {},
@@ -23,7 +23,10 @@ export function listenToMetadataLog(parts: AllParts): void {
   });
 }
 
-/** All parts that get each metadata image, in order. `image()` already returns the new image when the first one is called. */
+/**
+ * Passes each new metadata image to the parts of the broker, in order. `image()` already returns the new image when the first part is
+ * called.
+ */
 function listenToImages(parts: AllParts): void {
   const { loader, configs, servers, membership, catchUpGate } = parts;
   loader.onImage((image, delta) => {
@@ -31,7 +34,8 @@ function listenToImages(parts: AllParts): void {
     parts.clientLogins.applyCredentials(image.scramCredentials);
     parts.quotas.apply(image);
 
-    // Before the catch-up check, the backup and the features, because they use the replicas, whose roles start to change here.
+    // Update the replicas before the catch-up check, the backup and the features, because those parts use the replicas. The leader and
+    // follower roles start to change here.
     parts.replicaManager.apply(image, delta);
     for (const server of servers) server.updateLimits(readConnectionLimits(configs, image, server.listener.name));
     // Count ISR changes and elections only after this broker has registered. Before that, it replays old changes from the metadata log.
@@ -40,7 +44,8 @@ function listenToImages(parts: AllParts): void {
     parts.backup.update();
     parts.events.addMetadataChange(delta);
 
-    // Before the dead broker detector, because it connects to a broker that has just registered.
+    // Clear the reconnect backoff before the dead broker detector runs, because the detector connects to each broker that has just
+    // registered.
     clearBackoffOfRegisteredBrokers(parts.client, delta);
     parts.features.apply(image, delta);
 

@@ -1,8 +1,8 @@
 import type { MetadataImage } from '#metadata';
 
 /**
- * Caches the last result of a check that visits all partitions. Such a check takes many milliseconds, and everyone may request /readyz. The
- * check runs again for another image, or for other arguments. These must be JSON values.
+ * Caches the last result of a check that visits all partitions. Such a check takes many milliseconds, and anyone may request /readyz. The
+ * check runs again when the image or the arguments change. The arguments must be JSON values.
  */
 export function oncePerImage<Arguments extends unknown[], Result>(
   check: (image: MetadataImage, ...more: Arguments) => Result,

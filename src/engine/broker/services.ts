@@ -72,9 +72,9 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   /** Sends requests with the rights of this broker. */
   readonly client: () => Cluster;
   readonly firstOffsetOf?: FirstOffsetOf | undefined;
-  /** Replaces the memory limit of all groups and transactions in tests. */
+  /** In tests, replaces the memory limit for all groups and transactions. */
   readonly stateMemory?: StateMemory;
-  /** Replaces the schemas of the registry in tests. */
+  /** In tests, replaces the schemas that would come from the registry. */
   readonly schemaCodecs?: (() => Promise<SchemaCodecs>) | undefined;
 }
 
@@ -84,7 +84,7 @@ interface AllServices extends BrokerServices {
   readonly localLogs: Pick<LocalLogs, 'summarize' | 'salvage'>;
   /** The replication quota for records that this broker sends to followers (KIP-73). */
   readonly replicationThrottle: ReplicationThrottle;
-  /** Memory for responses. A request uses the share of its user. */
+  /** Memory for responses. Each user has a share of this memory, and a request is charged to its user's share. */
   readonly responses: MemoryAccount;
   readonly coordinators: Coordinators;
   readonly groups: GroupService;
@@ -99,7 +99,7 @@ interface AllServices extends BrokerServices {
   readonly clientMetrics: ClientMetrics;
 }
 
-/** The dependencies of a handler: these services, and the basic ones. */
+/** The dependencies of a handler: the services listed in `Name`, and the basic services that every handler gets. */
 export type Uses<Name extends keyof AllServices> = Pick<AllServices, Name | 'nodeId' | 'clock' | 'log' | 'configs' | 'image'>;
 
 export type AdminDependencies = Uses<'controller' | 'partitions' | 'localLogs' | 'logDirectory' | 'quotas' | 'deadBrokerDetector'>;

@@ -7,7 +7,10 @@ import { pluralize } from '#text';
 import { commandLine } from '#util';
 import { type InternalTopic, offsetsTopic, ownMinIsr, shareStateTopic, transactionsTopic } from './coordination/internal-topics.ts';
 
-/** Returns a warning for each shadowed startup setting, with the command that applies it. */
+/**
+ * Returns a warning for each startup setting that a stored value overrides. The warning contains the command that applies the startup
+ * value.
+ */
 export function explainShadowedSettings(image: MetadataImage, configs: EffectiveConfigs): string[] {
   return [
     ...selfStoredConfigs.flatMap((name) => explainClusterValue(name, image, configs)),
@@ -41,8 +44,8 @@ function* explainTopicValues(topic: InternalTopic, image: MetadataImage, configs
 
   const replicas = replicationFactorOf(partitions[0]!);
   const factor = wantedOf(topic.replicationFactor);
-  // Warn only about missing replicas that the cluster could add. A cluster that has grown has more replicas than its first settings say,
-  // and a small cluster cannot have more.
+  // Warn only if the topic has too few replicas and there are enough brokers to add more. Extra replicas are normal in a cluster that has
+  // grown. A cluster with too few brokers cannot add replicas.
   if (factor !== undefined && factor > replicas && factor <= image.brokers.all().length) {
     const command = commandLine`topic alter ${name} --replication-factor=${factor} --bootstrap-server=HOST:PORT`;
     yield describe(topic.replicationFactor, factor, `topic ${name} has ${pluralize(replicas, 'replica')}`, command);

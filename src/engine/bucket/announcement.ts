@@ -1,5 +1,6 @@
 /**
- * The announcement: an object that a waiting successor keeps rewriting with random bytes. Each change tells the owner that it still waits.
+ * The announcement is an object in the bucket by which a successor (a cluster that waits to take over the prefix) signals the current
+ * owner. The successor keeps rewriting the object with random bytes. Each change tells the owner that the successor is still waiting.
  */
 import type { Bucket } from './bucket.ts';
 import { isMissingObject } from './errors.ts';
@@ -11,7 +12,8 @@ export function writeAnnouncement({ store, random }: Bucket, prefixId: string): 
 }
 
 /**
- * @returns the content in hex; undefined if there is no announcement
+ * Reads the object by which a successor signals that it waits to take over the prefix.
+ * @returns the content in hex; undefined if the object does not exist
  * @throws ObjectStoreError
  */
 export async function readAnnouncement({ store }: Bucket, prefixId: string): Promise<string | undefined> {
@@ -23,7 +25,10 @@ export async function readAnnouncement({ store }: Bucket, prefixId: string): Pro
   }
 }
 
-/** Deleting is safe, because a successor that still waits writes its announcement again. @throws ObjectStoreError */
+/**
+ * Deletes the object by which a successor signals that it waits to take over the prefix. Deleting is safe, because a successor that is
+ * still waiting writes the object again. @throws ObjectStoreError
+ */
 export function deleteAnnouncement({ store }: Bucket, prefixId: string): Promise<void> {
   return store.delete(announcementName(prefixId));
 }

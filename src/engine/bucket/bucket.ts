@@ -14,13 +14,16 @@ export interface BucketAccess {
 }
 
 const parallelReads = 8;
-/** Number of extra names that a listing requests, so that a few foreign files do not cause a second request. */
+/** Number of extra names that a listing requests, so that a few files of other programs do not cause a second request. */
 const spareNames = 9;
 /** Extents of one pack are read with one request if at most this many bytes are between them. */
 const maxSkippedBytes = 128 * 1024;
-/** Lifetime of a probe object. If its broker was killed, a sweep deletes the probe after this time. */
+/**
+ * Lifetime of a probe object, which a broker writes to test the store. If the broker is killed and leaves the object behind, a sweep
+ * deletes it after this time.
+ */
 const probeLifetimeMs = 10 * 60_000;
-/** Maximum number of entries that are retried in a long run of missing entries. Only the newest are retried. */
+/** If many consecutive entries are missing, only this many of them are read again later, starting with the newest. */
 const maxRetriedEntries = 20;
 const maxRepairs = 5;
 
@@ -69,7 +72,7 @@ export class Bucket {
     await store.delete(name);
   }
 
-  /** Writes an object under a new name. Resolves only with proof that the store has the same bytes. */
+  /** Writes an object under a new name. Resolves only after it is verified that the store has the bytes that were sent. */
   async put(name: string, parts: readonly Buffer[], options?: { readonly ifAbsent: boolean }): Promise<void> {
     const { store } = this;
     await store.put(name, parts, options);
@@ -80,9 +83,9 @@ export class Bucket {
   }
 
   /**
-   * The sequence numbers of the stored entries or catalogs, newest first.
-   * @param options.below only lower ones
-   * @param options.limit does not count the files of other programs, such as `.DS_Store`
+   * Lists the sequence numbers of the stored entries or catalogs, newest first.
+   * @param options.below lists only sequence numbers below this value
+   * @param options.limit maximum number of results. Files of other programs, such as `.DS_Store`, do not count
    */
   async *listSequences(folder: 'entries' | 'catalogs', { below, limit }: { below?: number; limit?: number } = {}): AsyncIterable<number> {
     let after = below === undefined ? undefined : numberedName(folder, below);
@@ -117,13 +120,13 @@ export class Bucket {
 
   /** Reads the newest intact catalog, and the entries after it. Skips damaged objects, and lists them in {@link Catalog.unreadable}. */
   async loadCatalog(): Promise<Catalog> {
-    // Load again if something was unreadable, because a running cluster may delete a catalog and its entries while they are read. Its next
-    // catalog is then complete.
+    // Load the catalog again if an object was unreadable. A running cluster may have deleted the old catalog and its entries during the
+    // first load. In that case, the cluster has already stored a newer, complete catalog.
     const first = await this.#loadCatalog();
     return first.unreadable.size === 0 ? first : this.#loadCatalog();
   }
 
-  /** Returns the current catalog. Usually, it only has to apply the new entries to `known`. */
+  /** Returns the current catalog. Usually it is enough to apply the new entries to the `known` catalog. */
   async refreshCatalog(known: Catalog | undefined): Promise<Catalog> {
     if (known === undefined || (await this.isAnyReadable(known.unreadable.values()))) return this.loadCatalog();
     const head = await this.findHead();
@@ -142,7 +145,7 @@ export class Bucket {
     return false;
   }
 
-  /** Whether an object exists. A listing would cost ten times as much. */
+  /** Whether an object exists. Does not use a listing, which would cost ten times as much. */
   async has(name: string): Promise<boolean> {
     return Buffer.isBuffer(await this.#get(name, { position: 0, length: 1 }).catch(returnDamage));
   }
@@ -177,7 +180,8 @@ export class Bucket {
   }
 
   /**
-   * Skips a stored catalog that was written without an entry, if that entry is readable again. The previous catalog still exists, because
+   * Loads the newest usable catalog, and applies the later entries. A stored catalog lacks the entries that were unreadable when it was
+   * written. If such an entry is readable again, this method uses the previous catalog instead. The previous catalog still exists, because
    * no sweep has deleted it.
    */
   async #loadCatalog(): Promise<Catalog> {
@@ -251,8 +255,8 @@ export class Bucket {
   }
 
   /**
-   * Decodes a block, and cuts it at the end of the extent. After a truncation, the last extent of a log shares its block with the previous
-   * log, and ends before the block does.
+   * Decodes a block, and drops the batches after the end of the extent. Such batches exist after a truncation: the new log then shares a
+   * block with the previous log, but uses only the first part of that block.
    */
   #openExtent(block: Buffer, extent: Extent): Buffer | DamagedBackupError {
     try {
@@ -263,7 +267,7 @@ export class Bucket {
   }
 }
 
-/** The complete batches that end below an offset. */
+/** Returns the complete batches that end below an offset. */
 export function batchesBelow(records: Buffer, endOffset: bigint): Buffer {
   let end = 0;
   for (const { lastOffset, sizeInBytes } of batchesIn(records)) {

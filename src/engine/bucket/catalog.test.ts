@@ -34,7 +34,7 @@ test('an extent replaces the extents that it overlaps', () => {
   expect(finishSteps(catalog.measurePacks()).get('b')).toEqual({ bytes: 30, usedBytes: 10 });
 });
 
-test('an extent keeps its start if a later one overlaps only its end', () => {
+test('if a later extent overlaps only the end of an earlier extent, the earlier extent keeps its first part', () => {
   const catalog = apply(threeExtents(), { logs: [header(0n, 12n)], extents: [extent('c', 7n, 12n)] });
 
   expect([packsOf(catalog), findHole(catalog.log(1)!, header(0n, 12n))]).toEqual([['a', 'b', 'b', 'c'], undefined]);

@@ -24,7 +24,10 @@ export function extentIndexOf({ extents }: StoredLog, offset: bigint): number {
   return firstIndexWhere(extents.length, (index) => extents[index]!.endOffset > offset);
 }
 
-/** The consecutive extents for one read from `offset` on; empty at a hole. The first one can exceed `maxBytes`. */
+/**
+ * Returns the consecutive extents for one read that starts at `offset`. The result is empty if no extent covers the offset. The first
+ * extent can exceed `maxBytes`.
+ */
 export function nextExtents(
   log: StoredLog,
   offset: bigint,
@@ -55,9 +58,9 @@ export function findHole(log: StoredLog, { startOffset, endOffset }: { startOffs
 }
 
 /**
- * The index of where each log's records are in the bucket. It is the result of all entries so far, and does no I/O.
+ * Maps each log's records to their location in the bucket. The catalog is built by applying all entries so far, and does no I/O.
  * **Invariant: the catalog has an extent for each offset in each restore point from `oldestSequence` on.** A log only grows, so all restore
- * points share its extents. Merging replaces extents with others that have the same records.
+ * points share its extents. Merging replaces extents with other extents that have the same records.
  */
 export class Catalog {
   /** The last applied entry; undefined for an empty bucket. */
@@ -80,13 +83,16 @@ export class Catalog {
     return [...new Set(Array.from(this.unreadable.values(), ({ message }) => message))];
   }
 
-  /** The newest entry whose content is unknown; 0 if there is none. It may refer to any pack up to its sequence number. */
+  /**
+   * The sequence number of the newest entry that could not be read; 0 if there is none. That entry may refer to any pack with the same or a
+   * lower sequence number.
+   */
   get unknownSequence(): number {
     const entries = this.unreadable.values().filter(({ object }) => object.startsWith(folders.entries));
     return entries.reduce((newest, { sequence }) => Math.max(newest, sequence), 0);
   }
 
-  /** Restore points at regular intervals. The first one is the oldest restore point. */
+  /** A sample of the restore points, at regular time intervals. The first element is the oldest restore point. */
   get marks(): readonly PointReference[] {
     return this.#marks;
   }
@@ -112,7 +118,7 @@ export class Catalog {
   }
 
   /**
-   * Records objects that cannot be read. Later logs avoid the log ids that these objects may use, so the objects can still be applied if
+   * Remembers objects that cannot be read. New logs avoid the log ids that these objects may use. So the objects can still be applied if
    * they become readable again.
    */
   skip(objects: readonly UnreadableObject[]): void {
@@ -141,7 +147,10 @@ export class Catalog {
     return { ...this.head!, ...gaps, marks: this.#marks, ranges: [], logs, extents: logs.flatMap((log) => log.extents) };
   }
 
-  /** The oldest restore point that must stay if all points up to a wall-clock time may expire. */
+  /**
+   * Returns the sequence number of the oldest restore point to keep, given that all points up to the wall-clock time `expiredUpToMs` may
+   * expire.
+   */
   findOldestSequence(expiredUpToMs: number): number {
     return this.#marks.findLast(({ timeMs }) => timeMs <= expiredUpToMs)?.sequence ?? this.head?.oldestSequence ?? 0;
   }
@@ -183,8 +192,8 @@ export class Catalog {
   }
 
   /**
-   * Keeps later entries from reusing a log id or offsets of a damaged entry. Otherwise, the restore points of the damaged entry would get
-   * different records.
+   * Reserves the log id and offsets that a damaged entry has used, so that later entries do not reuse them. Otherwise, restore points that
+   * depend on the damaged entry would get different records.
    */
   #reserve({ logId, endOffset }: LogRange): void {
     this.#maxLogId = Math.max(this.#maxLogId, logId);
@@ -194,12 +203,12 @@ export class Catalog {
 
   #insert(extent: Extent, sequence: number): void {
     const log = this.#logs.get(extent.logId);
-    // The entry that has created the log is damaged.
+    // The log is unknown if the entry that created it is damaged.
     if (log === undefined) return;
     let first = extentIndexOf(log, extent.baseOffset);
     const overlapped = log.extents[first];
-    // Keep the start of an overlapped extent, which may be a merged one. The overlap occurs when an uploader that could not read an entry
-    // continues before the end of the log.
+    // Keep the first part of an overlapped extent, which may be a merged extent. An overlap occurs if an uploader could not read an entry,
+    // and therefore resumed uploading before the real end of the log.
     if (overlapped !== undefined && overlapped.baseOffset < extent.baseOffset)
       log.extents[first++] = { ...overlapped, endOffset: extent.baseOffset };
     let end = first;
@@ -216,8 +225,8 @@ export class Catalog {
 }
 
 /**
- * Whether a retired item is no longer needed by any restore point from `oldestSequence` on. @param retiredAt the entry that retired the
- * item; 0 if it is not retired
+ * Whether an item was retired early enough that no restore point from `oldestSequence` on needs it. @param retiredAt sequence number of the
+ * entry that retired the item; 0 if the item is still in use
  */
 function isOver(retiredAt: number, oldestSequence: number): boolean {
   return retiredAt > 0 && retiredAt <= oldestSequence;

@@ -1,7 +1,10 @@
 import { type Clock, type Timer, waitUpTo } from '#platform';
 import { Semaphore } from '#util';
 
-/** A new chunk is not evicted for this long, unless it was read to its end. Otherwise, many readers would only evict each other's chunks. */
+/**
+ * How long a new chunk is protected from eviction, unless it was read to its end. Without this protection, many concurrent readers would
+ * keep evicting each other's chunks.
+ */
 const protectedMs = 1000;
 /**
  * A queued download is dropped if no reader has asked for it for this long. Otherwise, each fetch of a slow consumer would download a chunk
@@ -9,7 +12,7 @@ const protectedMs = 1000;
  */
 const abandonedMs = 1000;
 const idleMs = 30_000;
-/** Minimum size that a chunk counts for in the cache, which limits the number of chunks. */
+/** Each chunk counts as at least this many bytes in the cache. This minimum limits the number of chunks. */
 const minChargedBytes = 32 * 1024;
 const parallelDownloads = 8;
 
@@ -22,7 +25,7 @@ export interface ChunkPlace {
 
 export interface Chunk extends ChunkPlace {
   readonly records: Buffer;
-  /** Where the last read has ended, so that the next one does not have to search. */
+  /** The offset and byte position at which the last read ended, so that the next read does not have to search. */
   next: { readonly offset: bigint; readonly position: number };
 }
 
@@ -37,11 +40,14 @@ interface Slot extends ChunkPlace {
   usedAt: number;
 }
 
-/** The downloaded batches of tiered partitions. The size limit includes running downloads, so further downloads wait in a queue. */
+/**
+ * Cache for the downloaded batches of tiered partitions. Running downloads count towards the size limit. A download that does not fit waits
+ * in a queue.
+ */
 export class ChunkCache {
   readonly #clock: Clock;
   readonly #maxBytes: number;
-  /** The least recently used slot comes first. */
+  /** The cache entries, least recently used first. */
   readonly #slots = new Set<Slot>();
   readonly #queue = new Semaphore(1);
   readonly #downloads = new Semaphore(parallelDownloads);
@@ -56,7 +62,7 @@ export class ChunkCache {
     this.#maxBytes = maxBytes;
   }
 
-  /** Returns the chunk with this offset, or the result of {@link add} for it. */
+  /** Returns the cached chunk that contains this offset. If the chunk is still being downloaded, returns the promise from {@link add}. */
   get(logId: number, offset: bigint): Chunk | Promise<Chunk | undefined> | undefined {
     const slot = this.#slots.values().find((each) => each.logId === logId && each.baseOffset <= offset && offset < each.endOffset);
     if (slot === undefined) return undefined;
@@ -76,8 +82,9 @@ export class ChunkCache {
   /**
    * Downloads a chunk when there is room for it.
    * @param download may return fewer offsets than `place` has
-   * @param mayAbandon whether the reader keeps calling {@link get} while it still wants the chunk
-   * @returns undefined if the chunk was abandoned
+   * @param mayAbandon whether the queued download may be dropped. If true, the reader must keep calling {@link get} while it still wants
+   * the chunk
+   * @returns undefined if the download was dropped
    */
   add(place: ChunkPlace, bytes: number, download: Download, mayAbandon: boolean): Promise<Chunk | undefined> {
     const charged = Math.max(bytes, minChargedBytes);
@@ -130,7 +137,10 @@ export class ChunkCache {
     }
   }
 
-  /** A chunk that exceeds the limit is admitted alone. */
+  /**
+   * Reserves room in the cache, and evicts chunks if necessary. A chunk that is larger than the whole cache is admitted once the cache is
+   * empty.
+   */
   async #reserve(bytes: number): Promise<void> {
     const fits = () => this.#usedBytes === 0 || this.#usedBytes + bytes <= this.#maxBytes;
     while (!fits()) {

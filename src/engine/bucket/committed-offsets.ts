@@ -15,13 +15,16 @@ export interface OffsetBeyondEnd {
   readonly endOffset: bigint;
 }
 
-/** A commit or a tombstone. `beyondEnd` is undefined if it is harmless. */
+/** An offset commit or a tombstone. `beyondEnd` is set only if the committed offset is beyond the end of its partition. */
 interface Commit {
   readonly key: string;
   readonly beyondEnd: OffsetBeyondEnd | undefined;
 }
 
-/** Replays `__consumer_offsets`. It keeps only the findings and the open transactions in memory. */
+/**
+ * Replays `__consumer_offsets` to find committed offsets that are beyond the end of their partition. Keeps only those offsets and the open
+ * transactions in memory.
+ */
 export async function findOffsetsBeyondEnd(point: RestorePoint, image: MetadataImage): Promise<OffsetBeyondEnd[]> {
   const partitions = point.partitions();
   const endOffsets = new Map(partitions.map((partition) => [partitionKey(partition), partition.endOffset]));
@@ -50,7 +53,7 @@ export async function findOffsetsBeyondEnd(point: RestorePoint, image: MetadataI
   return [...found.values()];
 }
 
-/** Undefined for the other records of a group. */
+/** Decodes an offset commit. Returns undefined for all other record types in `__consumer_offsets`. */
 function decodeCommit({ key, value }: LogRecord, image: MetadataImage, endOffsets: ReadonlyMap<string, bigint>): Commit | undefined {
   if (key?.readInt16BE(0) !== offsetCommitKeyVersion) return undefined;
   const { group, topic, partition } = decodeMessageAt(offsetCommitKey, 0, key, 2).value;

@@ -25,7 +25,7 @@ test.each([
   { change: 'adds a key', from: undefined, to: newKey },
   { change: 'changes the key', from: oldKey, to: newKey },
   { change: 'removes the key', from: oldKey, to: undefined },
-])('a copy that $change has all restore points, also those before a truncation', async ({ from, to }) => {
+])('a backup copy that $change has all restore points, including those from before a truncation', async ({ from, to }) => {
   const backup = new TestBackup({ ...(from && { key: from }), mergedExtents: 2, mergeIntervalMs: 1000 });
   await backup.write('abcd');
   const { sequence } = await backup.findPoint();
@@ -48,7 +48,7 @@ test.each([
   expect(source.catalog.head!.prefixId).toBe(backup.cluster.stored!.prefixId);
 });
 
-test('the copy of a running cluster has no entry, and the second run writes only the new packs', async () => {
+test('copying the backup of a running cluster writes no entry, and a second copy writes only the new packs', async () => {
   const backup = new TestBackup();
   await backup.write('ab');
   const { store, target, copy } = copier(backup, newKey);
@@ -73,7 +73,11 @@ test.each([
   { cluster: 'running', skewMs: -3_600_000, isComplete: false },
   { cluster: 'killed', skewMs: 3_600_000, isComplete: true },
   { cluster: 'killed', skewMs: -3_600_000, isComplete: true },
-])('a copy recognizes a $cluster cluster although its clock is off by $skewMs ms (B15)', async ({ cluster, skewMs, isComplete }) => {
+])('copying a backup recognizes a $cluster cluster, even if the local clock is off by $skewMs ms (B15)', async ({
+  cluster,
+  skewMs,
+  isComplete,
+}) => {
   const backup = new TestBackup();
   await backup.write('ab');
   if (cluster === 'killed') backup.uploader.close();
@@ -84,7 +88,7 @@ test.each([
   expect(await backup.world.finish(copyBackup(source, copier(backup, newKey).target))).toBe(isComplete);
 });
 
-test('sweeps, copies and verification ignore the announcement of a successor', async () => {
+test('sweeps, copies and verification ignore the object by which a successor signals that it waits to take over', async () => {
   const backup = new TestBackup({ sweepIntervalMs: 500 });
   await backup.write('a');
   const { prefixId } = backup.cluster.stored!;
@@ -99,7 +103,7 @@ test('sweeps, copies and verification ignore the announcement of a successor', a
   expect((await backup.world.finish(new Verification(await backup.open()).run())).damage).toEqual([]);
 });
 
-test('a prefix with another backup is refused', async () => {
+test('copying a backup fails if the target prefix already contains another backup', async () => {
   const [backup, other] = [new TestBackup(), new TestBackup()];
   await backup.write('ab');
   await other.write('x');

@@ -7,7 +7,7 @@ import { folders, numberOf, packName } from './names.ts';
 import { Silence, takeOverDelayMs } from './ownership.ts';
 import type { RestoreSource } from './restore-source.ts';
 
-/** Each running copy holds one pack in memory twice. */
+/** Number of packs that are copied in parallel. Each of these packs is in memory twice. */
 const parallelPacks = 4;
 const parallelEntries = 16;
 const pollIntervalMs = 1000;
@@ -17,13 +17,13 @@ export interface CopyOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called once. @param total bytes of all packs */
   observe?(total: number): Promise<{ at(done: number): void; end(): void }>;
-  /** Called once, before the wait for a cluster that has not released its prefix. */
+  /** Called once, before the copy starts to wait for a cluster that has not released its prefix. */
   onWait?(waitMs: number): void;
 }
 
 /**
- * Copies the packs that the target lacks. If the cluster has stopped, it also copies the restore points. Until then, the target has no entry,
- * so that no broker mistakes it for the whole backup.
+ * Copies the packs that the target lacks. If the cluster has stopped, also copies the entries with the restore points. While the cluster
+ * runs, the target gets no entry, so that no broker mistakes the partial copy for a complete backup.
  * @returns whether the copy is complete
  * @throws BucketError, DamagedBackupError, ObjectStoreError, the reason of the signal
  */
@@ -38,8 +38,8 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  // Use the wall clock only to skip the wait while the cluster seems to be running. It cannot prove that the cluster is silent, because
-  // clocks differ.
+  // Use the wall clock only to skip the wait while the cluster seems to be running. The wall clock cannot prove that the cluster has
+  // stopped writing, because the clocks of machines differ.
   const seemsRunning = !head.isReleased && Math.abs(bucket.clock.now() - head.writtenAtMs) < takeOverDelayMs(head);
   const silence = new Silence();
   const remainingMs = () => silence.remainingMs(bucket.clock.monotonic(), catalog);
@@ -66,7 +66,7 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     await source.renewLease();
   }
 
-  // The newest entry gets all logs and extents, so the other entries need only their restore points.
+  // Write all logs and extents into the newest entry, so that the copies of the other entries need to contain only their restore points.
   const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };
   await target.writeEntry({ ...(await bucket.readEntry(head.sequence)), ...items });
   await target.writeEntry({ ...whole, ...items }, 'catalogs');
@@ -81,9 +81,10 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
 }
 
 /**
- * Writes the blocks that are still needed. The name of the new pack depends on them and on the key, so a second run finds it.
+ * Copies the blocks of one pack that are still needed. The name of the new pack is derived from these blocks and the encryption key, so a
+ * repeated copy finds the existing pack.
  * @param extents all extents of one pack
- * @returns the extents with their new places
+ * @returns the extents with their new locations
  */
 async function copyPack(extents: readonly Extent[], from: Bucket, to: Bucket, existing: ReadonlySet<string>): Promise<Extent[]> {
   // After a truncation, two logs share a block.

@@ -4,7 +4,7 @@ import type { Entry, EntryHead, Extent, LogHeader } from './format.ts';
 import { PackWriter } from './pack-writer.ts';
 import type { PartitionId } from './source.ts';
 
-/** The oldest restore point advances in this many steps per retention time. */
+/** Number of steps in which the oldest restore point advances during one retention period. */
 const marksPerRetention = 256;
 
 /** Another entry already has this sequence number. Either another broker wrote it, or this broker did and the response was lost. */
@@ -25,7 +25,7 @@ export interface EntryContext
     | 'isSecure'
     | 'offsetsRetentionMinutes'
   > {
-  /** Wall-clock time without jumps into the future. */
+  /** The wall-clock time for retention. Unlike the system clock, it does not jump into the future. */
   readonly retentionNowMs: number;
 }
 
@@ -89,7 +89,8 @@ export class EntryWriter {
     const { timeMs, retentionMs } = head;
     const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
     const isPoint = problems?.length === 0;
-    // Cap the time of the mark. A mark in the future would prevent further marks, so later restore points would never expire.
+    // Cap the time of the mark (a restore point that is sampled for retention). A mark in the future would prevent further marks, so later
+    // restore points would never expire.
     const markMs = Math.min(timeMs, retentionNowMs);
     const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
     const entry: Entry = {

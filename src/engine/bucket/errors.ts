@@ -11,7 +11,7 @@ export class DamagedBackupError extends BucketError {
   override readonly name = 'DamagedBackupError';
 }
 
-/** Tiered records cannot be read now. Clients retry, and never skip them. */
+/** Tiered records cannot be read at the moment. Clients retry the fetch, and never skip these records. */
 export class TieredReadError extends KafkaError {
   constructor(message: string, options?: ErrorOptions) {
     super('KAFKA_STORAGE_ERROR', message, options);

@@ -9,12 +9,15 @@ export type Items = DecodedOf<typeof bucketEntryItems>;
 export type Entry = EntryHead & Items;
 export type PointReference = EntryHead['latestPoint'];
 export type LogRange = Items['ranges'][number];
-/** One history of a partition. A truncation, or a new upload after compaction, closes the log and starts a new log. */
+/**
+ * A log in the bucket: one version of a partition's records. The log is closed and a new log starts if the partition is truncated, or is
+ * uploaded again after compaction.
+ */
 export type LogHeader = Items['logs'][number];
 /** Consecutive record batches of one log, stored as one block of a pack. */
 export type Extent = Items['extents'][number];
 
-/** Larger frames would block the event loop for too long. */
+/** Maximum number of items in one compressed frame. Larger frames would block the event loop for too long. */
 const itemsPerFrame = 1000;
 
 /** Encodes an entry as compressed frames: the head, then the items. */

@@ -3,8 +3,8 @@ import { decodeText } from '#text';
 export const minKeyBytes = 32;
 
 /**
- * Decodes the content of a key file: raw bytes, hex or base64. Line breaks at the end never change the key.
- * @returns undefined for a key that is too short, and for other text, such as a password
+ * Decodes the content of a key file: raw bytes, hex or base64. Trailing line breaks never change the key.
+ * @returns undefined if the key is too short, or if the file contains other text, such as a password
  */
 export function decodeBucketKey(bytes: Buffer): Buffer | undefined {
   const key = decode(bytes);

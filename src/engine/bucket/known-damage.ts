@@ -7,7 +7,10 @@ import type { Extent } from './format.ts';
 export class KnownDamage {
   /** The errors, by the name of the object. */
   readonly objects = new Map<string, string>();
-  /** Describes the tiered records whose location is lost, because the entry that listed them is missing or damaged. */
+  /**
+   * Descriptions of the tiered records that can no longer be located in the bucket. Their location was stored in a bucket entry that is now
+   * missing or damaged.
+   */
   holes: readonly string[] = [];
   readonly #bucket: Bucket;
   readonly #log: Logger;
@@ -26,7 +29,10 @@ export class KnownDamage {
     return isNew;
   }
 
-  /** Replaces the missing objects with those that a sweep has reported. @returns whether any of them is newly missing */
+  /**
+   * Replaces the list of missing objects with the result of the latest sweep (the garbage collection of the bucket).
+   * @returns whether the list has an object that was not known to be missing before
+   */
   setMissing(missing: readonly string[]): boolean {
     const describe = (name: string) => `${this.#bucket.locate(name)} is missing`;
     const names = new Set(missing);
@@ -35,13 +41,19 @@ export class KnownDamage {
     return missing.filter((name) => this.add(name, describe(name))).length > 0;
   }
 
-  /** Whether a log has no hole and no damaged pack below an offset, as far as known. */
+  /**
+   * Whether a log in the bucket is intact below `endOffset`, as far as the uploader knows. Intact means that no offsets are missing, and
+   * that no records are in a damaged pack.
+   */
   isIntact(log: StoredLog, endOffset = log.endOffset): boolean {
     const isDamaged = ({ object, expiredAt, baseOffset }: Extent) => expiredAt === 0 && baseOffset < endOffset && this.objects.has(object);
     return !log.extents.some(isDamaged) && findHole(log, { startOffset: log.startOffset, endOffset }) === undefined;
   }
 
-  /** Whether a log is known to be complete below an offset, even if the catalog lacks a missing or damaged entry. */
+  /**
+   * Whether the bucket can be relied on to have all records of `log` below `endOffset`. Always true if the catalog was built from all
+   * bucket entries. If an entry was missing or damaged, the packs must have been listed, and {@link isIntact} must be true for the log.
+   */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));
   }

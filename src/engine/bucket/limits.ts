@@ -7,9 +7,9 @@ export interface BucketLimits {
   /** Number of small extents that are merged into one. */
   readonly mergedExtents: number;
   readonly packBytes: number;
-  /** A long upload writes an entry after this many bytes, so that a failure does not repeat all of it. */
+  /** A long upload writes an entry after this many bytes, so that a failure does not force the whole upload to start again. */
   readonly entryBytes: number;
-  /** A compacted log is uploaded again if its copy in the bucket exceeds twice its size by this many bytes. */
+  /** A compacted log is uploaded again if its copy in the bucket is larger than twice the log's current size plus this many bytes. */
   readonly compactionSlackBytes: number;
   readonly entriesPerCatalog: number;
   readonly mergeIntervalMs: number;

@@ -18,8 +18,8 @@ export function lastEpochOf({ epochs }: LogHeader): number {
 }
 
 /**
- * Whether a partition has a different history than its log in the bucket. After an unclean election, it can have other records up to the
- * same offset. @param lastEpoch the leader epoch of the partition's last record, or -1
+ * Whether a partition has diverged from its log in the bucket. After an unclean election, both can end at the same offset but contain
+ * different records. @param lastEpoch the leader epoch of the partition's last record, or -1
  */
 export function isOtherHistory(log: LogHeader, lastEpoch: number): boolean {
   return log.startOffset < log.endOffset && lastEpoch >= 0 && lastEpochOf(log) !== lastEpoch;
@@ -41,7 +41,10 @@ export function withStartOffset(log: LogHeader, startOffset: bigint): LogHeader 
   return { ...log, startOffset, endOffset: startOffset, epochs: [], openTransactions: [] };
 }
 
-/** Appends batches to a log. @param endOffset above the last batch only if compaction has removed the records in between */
+/**
+ * Appends batches to a log. @param endOffset the new end of the log. It is beyond the end of the last batch only if compaction has removed
+ * the records in between
+ */
 export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigint): { log: LogHeader; extent: NewExtent } {
   const epochs = new EpochCache(log.epochs);
   const transactions = new OpenTransactions(log.openTransactions);
@@ -71,7 +74,7 @@ export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigin
   };
 }
 
-/** The offset at which a log diverges from the leader's log, computed as a follower does (KIP-101). */
+/** Returns the offset at which a log in the bucket diverges from the leader's log. Uses the same algorithm as a follower (KIP-101). */
 export function divergenceOffset(log: LogHeader, leader: { readonly epoch: number; readonly endOffset: bigint }): bigint {
   const own = new EpochCache(log.epochs).endOffsetFor(leader.epoch, log.endOffset);
   return minOffset(own?.endOffset ?? log.endOffset, leader.endOffset);
@@ -100,7 +103,7 @@ export async function forkLog(
   return { log: { ...header, id, endOffset, epochs, openTransactions }, extents };
 }
 
-/** The transactions that have records below an offset, but no marker. */
+/** Finds the transactions that are open at an offset: they have records below the offset, but no marker below it. */
 async function findOpenTransactions(log: StoredLog, offset: bigint, bucket: Bucket): Promise<LogHeader['openTransactions']> {
   const extent = log.extents[extentIndexOf(log, offset)];
   const [records] = extent === undefined || extent.baseOffset > offset ? [] : await bucket.readExtents([extent]);
@@ -109,7 +112,8 @@ async function findOpenTransactions(log: StoredLog, offset: bigint, bucket: Buck
     for (const batch of batchesIn(batchesBelow(records, offset))) transactions.apply(batch);
     return transactions.list();
   }
-  // The offset is the end of the log, or its extent is damaged. The catalog lists all transactions except the committed ones.
+  // No extent can be read here, because the offset is the end of the log or its extent is damaged. So use the catalog, which lists open and
+  // aborted transactions, but not committed transactions.
   const aborted = log.extents
     .flatMap(({ abortedTransactions }) => abortedTransactions.filter(({ lastOffset }) => lastOffset >= offset))
     .map(({ producerId, firstOffset }) => ({ producerId, producerEpoch: -1, firstOffset }));

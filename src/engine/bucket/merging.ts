@@ -1,4 +1,4 @@
-/** Merges small extents, and moves the last extents out of packs that are mostly unused. Restore points do not change. */
+/** Merges small extents, and moves the remaining extents out of packs that are mostly unused. Merging does not change any restore point. */
 
 import { maxOffset } from '#protocol';
 import type { Steps } from '#util';
@@ -13,7 +13,10 @@ import { numberOf } from './names.ts';
 /** Consecutive extents of one log that are merged into one extent. */
 export type Run = readonly Extent[];
 
-/** Finds the runs to rewrite. Skips damaged packs, and packs whose extents an unreadable entry may have merged differently. */
+/**
+ * Finds the runs (consecutive extents) to rewrite. Skips damaged packs. Also skips packs that an unreadable entry may refer to, because
+ * that entry may have merged their extents differently.
+ */
 export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Steps<Run[]> {
   const packs = yield* catalog.measurePacks();
   const { unknownSequence } = catalog;
@@ -24,7 +27,8 @@ export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: Rea
     const groups = groupExtents(log, limits, isMovable);
     for (const [index, group] of groups.entries()) {
       const next = groups[index + 1]?.[0];
-      // A group can still get new extents of its level if it is the last group, or if lower levels follow it.
+      // A group of extents can still grow if it is the last group of an open log. It can also grow if small extents of a lower merge level
+      // follow it.
       const mayGrow = log.closedAt === 0 && (next === undefined || (next.level < group[0]!.level && next.bytes < limits.smallExtentBytes));
       if (group.length >= (mayGrow ? limits.mergedExtents : 2)) runs.push(group);
       else for (const extent of group) if (isSparse(extent) && isMovable(extent)) runs.push([extent]);
@@ -34,7 +38,10 @@ export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: Rea
   return runs;
 }
 
-/** Rewrites runs into an entry. @param onDamage called for a pack that cannot be read. Its run stays as it is */
+/**
+ * Rewrites each run of consecutive extents as one extent, and adds the result to an entry. @param onDamage called for a pack that cannot be
+ * read. The run that needs this pack stays unchanged
+ */
 export async function mergeRuns(
   runs: readonly Run[],
   bucket: Bucket,
@@ -69,12 +76,12 @@ export function bytesOf(extents: readonly Extent[]): number {
 }
 
 /**
- * Splits the extents of a log into groups that may be merged. Only extents of the same level are merged, so each record is copied only a
- * few times.
+ * Splits the extents of a log into groups that may be merged. Only extents of the same merge level are merged with each other, so each
+ * record is copied only a few times.
  */
 function groupExtents(log: StoredLog, limits: BucketLimits, isMovable: (extent: Extent) => boolean): Extent[][] {
-  // Do not merge a live extent that has deleted records. They would stay in the bucket, because they would keep sharing an extent with
-  // newer records.
+  // Do not merge an extent that is in use and contains deleted records. After a merge, the deleted records would share an extent with newer
+  // records, and so would stay in the bucket.
   const isMergeable = (extent: Extent) =>
     extent.bytes < limits.smallExtentBytes && isMovable(extent) && (extent.expiredAt > 0 || extent.baseOffset >= log.startOffset);
   const groups: Extent[][] = [];

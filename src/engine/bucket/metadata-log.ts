@@ -12,7 +12,7 @@ export function* encodeSnapshot(image: MetadataImage, offset: bigint): Generator
   const level = metadataVersionOf(image);
   const values = imageToRecords(image).map((record) => ({ value: encodeRecord(record, level) }));
   for (let baseOffset = offset; ; baseOffset += BigInt(recordsPerBatch)) {
-    // `take` would close the generator.
+    // Do not use the iterator's `take` method, because it would close the generator.
     const records = Array.from({ length: recordsPerBatch }, () => values.next().value).filter((record) => record !== undefined);
     if (records.length === 0) return;
     yield buildRecordBatch({ records, baseOffset, timestamp: image.timestamp, compression: 'gzip', compressionLevel: 1 });

@@ -1,6 +1,6 @@
 /**
- * The names of the objects in a bucket; see docs/internals/bucket.md. A name is never reused for different content, except the name of an
- * announcement.
+ * The names of the objects in a bucket; see docs/internals/bucket.md. A name is never reused for different content. The only exception is
+ * the object that a successor rewrites while it waits to take over.
  */
 
 export const folders = { entries: 'entries/', catalogs: 'catalogs/', packs: 'packs/', leases: 'leases/', probes: 'probes/' } as const;
@@ -8,7 +8,10 @@ export const folders = { entries: 'entries/', catalogs: 'catalogs/', packs: 'pac
 const digits = 12;
 const maxSequence = 10 ** digits - 1;
 
-/** A store lists names only in ascending order. These names count down, so that the newest object comes first. */
+/**
+ * Returns the object name of an entry or catalog. Object stores list names only in ascending order. The numbers in these names therefore
+ * count down, so that the newest object is listed first.
+ */
 export function numberedName(folder: 'entries' | 'catalogs', sequence: number): string {
   return folders[folder] + String(maxSequence - sequence).padStart(digits, '0');
 }
@@ -19,19 +22,22 @@ export function sequenceOfNumbered(name: string): number | undefined {
   return match === null ? undefined : maxSequence - Number(match[1]);
 }
 
-/** @param sequence the only entry that may add this pack to the catalog */
+/** @param sequence sequence number of the only entry that may add this pack to the catalog */
 export function packName(sequence: number, unique: Buffer): string {
   return `${folders.packs}${String(sequence).padStart(digits, '0')}-${unique.toString('hex')}`;
 }
 
-/** The name of an object that a sweep deletes if its writer does not. @param expiresAtMs wall-clock time */
+/**
+ * Returns the name of a temporary object. If the writer does not delete the object, a sweep deletes it after it has expired. @param
+ * expiresAtMs wall-clock time
+ */
 export function expiringName(folder: 'leases' | 'probes', expiresAtMs: number, unique: Buffer): string {
   return `${folders[folder]}${Math.ceil(expiresAtMs)}-${unique.toString('hex')}`;
 }
 
 /**
- * The name is fixed, so that an owner needs no listing. It contains the prefix id, so that no other cluster thinks the announcement is
- * meant for it.
+ * Returns the name of the object by which a successor signals that it waits to take over. The name is fixed, so that the owner can read the
+ * object without a listing. The name contains the prefix id, so that no other cluster reacts to the object.
  */
 export function announcementName(prefixId: string): string {
   return `successors/of-${Buffer.from(prefixId).toString('hex')}`;

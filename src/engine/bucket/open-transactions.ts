@@ -3,7 +3,7 @@ import type { Extent, LogHeader } from './format.ts';
 
 type OpenTransaction = LogHeader['openTransactions'][number];
 
-/** Follows the transactions in the batches of one log. */
+/** Tracks the open transactions while the batches of one log are read. */
 export class OpenTransactions {
   readonly #byProducer: Map<bigint, OpenTransaction>;
 
@@ -26,7 +26,8 @@ export class OpenTransactions {
       return undefined;
     }
     this.#byProducer.delete(producerId);
-    // An empty marker counts as no abort, because compaction removes the record of a marker only after all records of its transaction.
+    // Do not treat a marker batch without a record as an abort. Compaction removes the marker's record only after it has removed all
+    // records of the transaction.
     const [record] = batch.records();
     const isAbort = record !== undefined && readEndTransactionMarker(record)?.type === 'ABORT';
     return isAbort && open !== undefined ? { producerId, firstOffset: open.firstOffset, lastOffset: baseOffset } : undefined;

@@ -14,14 +14,17 @@ export interface DeletedTopic {
   readonly bytes: number;
   /** The last restore point with the topic. */
   readonly lastPoint: PointReference;
-  /** The point stays at least until this time, unless `bucket.retention.ms` is lowered. */
+  /** The restore point is kept at least until this time, unless `bucket.retention.ms` is lowered. */
   readonly keptUntilMs: number;
 }
 
 export interface BackupOverview {
   readonly oldestPoint: PointReference | undefined;
   readonly latestPoint: PointReference | undefined;
-  /** The last writer; undefined for an empty bucket. `takeOver` is the value for `bucket.take.over`. */
+  /**
+   * The cluster that wrote last; undefined for an empty bucket. `takeOver` is the value of `bucket.take.over` that takes over the prefix
+   * from this cluster.
+   */
   readonly owner: { readonly clusterId: string; readonly writtenAtMs: number; readonly takeOver: string } | undefined;
   /** Size of all packs, entries and catalogs. */
   readonly storedBytes: number;
@@ -83,7 +86,7 @@ async function findDeletedTopics(source: RestoreSource): Promise<DeletedTopic[]>
         return [{ topic: partitions[0]!.topic, topicId, bytes, lastPoint: { sequence, timeMs }, keptUntilMs }];
       });
     } catch (error) {
-      // No restore point has these topics.
+      // Return no topics, because no restore point contains them.
       if (error instanceof BucketError) return [];
       throw error;
     }

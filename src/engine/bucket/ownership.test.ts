@@ -91,7 +91,7 @@ describe('an owner (B17)', () => {
     expect(run(story)).toEqual(expected);
   });
 
-  test('ignores the response to a check from before its pause', () => {
+  test("ignores the result of a check for a successor if the owner's process was paused during the check", () => {
     const lease = new OwnerLease(0, idleIntervalMs);
     lease.startCheck(0);
 
@@ -100,7 +100,7 @@ describe('an owner (B17)', () => {
     expect([lease.state(200_000), lease.startCheck(200_000)]).toEqual(['checking', 'thorough']);
   });
 
-  test('is blind from 5 s after an unanswered check until the response', () => {
+  test('reports that it cannot detect a successor once a check has had no response for 5 s, until the response arrives', () => {
     const lease = new OwnerLease(0, idleIntervalMs);
     lease.startCheck(0);
     expect([lease.isBlind(4999), lease.isBlind(5000)]).toEqual([false, true]);
@@ -123,7 +123,7 @@ describe('an owner (B17)', () => {
     expect(lease.state(0)).toBe(expected);
   });
 
-  test('has a lease that ends 30 s before a take-over, and none after a release', () => {
+  test('has a lease that ends 30 s before a successor may take over, and has no lease after it releases the prefix', () => {
     expect([takeOverDelayMs(head) - leaseMsOf(head), leaseMsOf({ ...head, isReleased: true })]).toEqual([30_000, 0]);
   });
 });

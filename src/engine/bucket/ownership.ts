@@ -1,8 +1,11 @@
 /**
  * Decides which cluster may write to a prefix of the bucket; see "One writer" and "The lease" in docs/internals/bucket.md.
  *
- * The *owner* is the cluster that writes the entries. Each entry renews the owner's lease. A *successor* is a new cluster that waits to
- * take over, and announces itself in the bucket. Each entry is a conditional write, so two clusters never both write the same entry.
+ * A backup is a sequence of numbered objects, called *entries*. The *owner* is the cluster that writes the entries. Each new entry renews
+ * the owner's lease. Entries are created with conditional writes, so only one cluster can write a given entry.
+ *
+ * A *successor* is a new cluster that is waiting to take over the prefix. It signals this by writing an *announcement* object to the
+ * bucket.
  */
 import { commandLine } from '#util';
 import type { Bucket } from './bucket.ts';
@@ -12,37 +15,65 @@ import type { EntryHead } from './format.ts';
 import type { BackupSource, Ownership } from './source.ts';
 import { findTieredTopics } from './tiering.ts';
 
-/** A successor may take over after this many idle intervals without a new entry. Even an idle owner writes one entry per interval. */
+/**
+ * Another cluster may take over the prefix after the owner has written no entry for this many idle intervals (`bucket.idle.interval.ms`). A
+ * live owner writes at least one entry per interval, even if nothing changes.
+ */
 const silentIntervals = 2.5;
-/** The owner's lease, in idle intervals. The margin to {@link silentIntervals} covers clock drift and responses in flight. */
+/**
+ * The length of the owner's lease, as a multiple of `bucket.idle.interval.ms`. It is shorter than {@link silentIntervals}, to allow for
+ * clock drift and for responses in flight.
+ */
 const leaseIntervals = 2;
 const announcementsPerInterval = 4;
-/** How often per idle interval the owner looks for a successor. While a successor waits, the owner also renews its lease this often. */
+/**
+ * How many times per `bucket.idle.interval.ms` the owner checks whether another cluster is waiting to take over. While a cluster is
+ * waiting, the owner renews its lease at the same rate.
+ */
 const checksPerInterval = 2;
-/** A process counts as paused after a gap of one idle interval, but at least this long. A successor's gaps include its request latency. */
+/**
+ * A process assumes that it was paused if its periodic lease work has not run for longer than `bucket.idle.interval.ms`. These values are
+ * lower bounds for that threshold. The bound is higher for a successor (a cluster waiting to take over), because its measurement includes
+ * the latency of its bucket requests.
+ */
 const minPauseMs = { owner: 1200, successor: 2000 };
-/** A check of the bucket has failed if no attempt has succeeded within this time. */
+/**
+ * A broker regularly reads the bucket to detect a takeover, and retries failed reads. The check counts as failed if no read succeeds within
+ * this time.
+ */
 const checkTimeoutMs = 5000;
 const never = Number.NEGATIVE_INFINITY;
 const maxTokens = 20;
 
-/** The cluster id in the entries of a successor lease. The successor's real cluster does not exist yet. */
+/**
+ * The placeholder cluster id that a broker writes into bucket entries while it restores a backup. The restored cluster does not exist yet
+ * at that time.
+ */
 export const successorId = 'restore';
 
-/** The previous owner may still be alive. Retry, because the prefix can become available without an operator. */
+/**
+ * This cluster cannot write to the bucket prefix yet, because the previous owner may still be alive. The caller should retry, because the
+ * prefix can become available without an operator's help.
+ */
 export class OwnerAliveError extends BucketError {}
 
-/** How long the owner must write no entry before a successor may take over. */
+/** Returns how long the owner of a prefix must go without writing an entry before another cluster may take over. */
 export function takeOverDelayMs({ idleIntervalMs }: Pick<EntryHead, 'idleIntervalMs'>): number {
   return silentIntervals * idleIntervalMs;
 }
 
-/** The length of the lease that an entry grants, measured from the start of its write. No successor can take over during the lease. */
+/**
+ * Returns the length of the lease that the owner gets by writing a bucket entry. The lease runs from the moment the write starts. No other
+ * cluster can take over during the lease.
+ */
 export function leaseMsOf({ idleIntervalMs, isReleased }: Pick<EntryHead, 'idleIntervalMs' | 'isReleased'>): number {
   return isReleased ? 0 : leaseIntervals * idleIntervalMs;
 }
 
-/** The value of `bucket.take.over` that lets another cluster continue after exactly this entry. */
+/**
+ * Returns the value for the config `bucket.take.over` that permits another cluster to take over the prefix. The value is valid only while
+ * the given entry is the newest entry.
+ */
 export function takeOverToken({ writer, sequence }: Pick<EntryHead, 'writer' | 'sequence'>): string {
   return `${writer.clusterId}:${sequence}`;
 }
@@ -53,7 +84,10 @@ export function describeWriter({ writer }: EntryHead, ownClusterId?: string): st
   return writer.clusterId === ownClusterId ? 'another copy of this cluster' : `cluster ${writer.clusterId}`;
 }
 
-/** Whether the newest entry in a cluster's prefix is from a foreign writer, and is newer than the cluster's stored ownership. */
+/**
+ * Whether another cluster has taken over this cluster's prefix. True if the newest entry (`head`) has a writer token that this cluster does
+ * not know, and is newer than the last entry recorded in `known`.
+ */
 export function isTakenOver(known: Ownership | undefined, head: EntryHead): boolean {
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
@@ -78,8 +112,8 @@ export class Silence {
   #seen = { sequence: -1, at: 0 };
 
   /**
-   * Returns the time until the owner counts as dead; 0 if the owner already does, or has released the prefix. An unreadable entry also
-   * restarts the wait, because a live owner may have written it.
+   * Returns the time left until the owner of the prefix is considered dead. Returns 0 if that time has passed, or if the owner has released
+   * the prefix. Each new entry restarts the countdown. This includes an unreadable entry, because a live owner may have written it.
    */
   remainingMs(now: number, { head, unknownSequence }: Newest): number {
     const sequence = Math.max(head?.sequence ?? 0, unknownSequence);
@@ -90,11 +124,15 @@ export class Silence {
 }
 
 /**
- * Decides when a successor may take over. The owner's silence counts only while the successor keeps writing its announcement. These writes
- * prove that the bucket works, so a live owner could renew its lease and read the announcement. Times are monotonic.
+ * Decides when a successor (a new cluster) may take over a bucket prefix from its owner. The owner must have written no entry for some
+ * time. That time counts only while the successor regularly succeeds in writing its takeover announcement to the bucket. These writes prove
+ * that the bucket is available, so a live owner could have renewed its lease and seen the announcement. Times are monotonic.
  */
 export class SuccessorWait {
-  /** Undefined until the next successful announcement, which starts the count. */
+  /**
+   * Measures how long the owner has written no entry. Undefined at first and after {@link restart}, until the takeover announcement is
+   * written successfully.
+   */
   #silence: Silence | undefined;
   #announcedAt = never;
 
@@ -102,14 +140,17 @@ export class SuccessorWait {
     return this.#silence === undefined || now - this.#announcedAt >= idleIntervalMs / announcementsPerInterval;
   }
 
-  /** Records a successful write of the announcement. */
+  /** Records that this cluster has successfully written its takeover announcement to the bucket. */
   recordAnnouncement(now: number, idleIntervalMs: number): void {
     this.#noticePause(now, idleIntervalMs);
     this.#silence ??= new Silence();
     this.#announcedAt = now;
   }
 
-  /** Restarts the wait after a failed request, because an outage of the bucket may silence the owner too. */
+  /**
+   * Restarts the wait for the takeover. Call this after a bucket request has failed, because the same outage may have kept a live owner
+   * from writing.
+   */
   restart(): void {
     this.#silence = undefined;
   }
@@ -120,7 +161,10 @@ export class SuccessorWait {
     return (this.#silence ?? new Silence()).remainingMs(now, newest);
   }
 
-  /** Restarts the wait after a pause of this process or a hanging request. Either can hide an outage of the bucket. */
+  /**
+   * Restarts the wait for the takeover if the last successful announcement was too long ago. That happens if this process was paused, or if
+   * a request hung. In both cases, the bucket may have had an unnoticed outage.
+   */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
   }
@@ -139,25 +183,37 @@ export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | '
 type RecordedState = Extract<OwnerState, 'uncontested' | 'contested' | 'displaced'>;
 
 /**
- * Decides the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds. `LeaseKeeper` calls {@link state}
- * several times per idle interval, so a longer gap means that the process was paused.
+ * Decides the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds.
  *
- * A *check* reads the bucket to look for a *sign* of a successor. A sign is the content of an announcement, or a foreign writer's token.
+ * The class also detects that the process was paused. `LeaseKeeper` calls {@link state} several times per `bucket.idle.interval.ms`, so a
+ * longer gap between two calls means a pause.
+ *
+ * In a *check*, the broker reads the bucket to look for a successor: another cluster that wants to take over. A *sign* is a string that
+ * reveals a successor. It is either the content of the successor's announcement object, or the writer token of an entry from another
+ * cluster.
  */
 export class OwnerLease {
   #idleIntervalMs: number;
   #recorded: RecordedState = 'uncontested';
   #endsAt = never;
   #lastSign: string | undefined;
-  /** When the broker last saw a new sign, or regained its lease. Undefined unless the broker expects a successor. */
+  /**
+   * When the broker last saw activity from a successor (a cluster waiting to take over), or last regained an expired lease. The broker
+   * forgets the successor if this time is long enough ago. Undefined if no successor seems to be waiting.
+   */
   #quietSince: number | undefined;
   #awakeAt: number;
-  /** The latest attempt to check the bucket. */
+  /** The latest attempt to read the bucket in order to detect a takeover. */
   #attempt = { startedAt: never, isRunning: false };
-  /** The check in progress. A check stays open, across retries, until one attempt succeeds. */
+  /**
+   * The unfinished check of the bucket for a takeover, if any. Failed reads are retried as part of the same check, until one read succeeds.
+   */
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
-  /** @param sign the announcement that the broker has read before its start, if any */
+  /**
+   * @param sign the content of the bucket object with which another cluster announces a takeover, as read before this broker started.
+   * Undefined if there was no such object
+   */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
     this.#awakeAt = now;
@@ -165,7 +221,7 @@ export class OwnerLease {
     if (sign !== undefined) this.#quietSince = now;
   }
 
-  /** Whether a successor seems to be waiting. The controller stores this value as `Ownership.isContested`. */
+  /** Whether another cluster seems to be waiting to take over the bucket. The controller stores this value as `Ownership.isContested`. */
   get expectsSuccessor(): boolean {
     return this.#quietSince !== undefined;
   }
@@ -177,7 +233,10 @@ export class OwnerLease {
     return this.#openCheck?.isAfterPause && !this.isBlind(now) ? 'checking' : 'uncontested';
   }
 
-  /** Whether the open check has timed out. The broker then cannot notice a successor. */
+  /**
+   * Whether the broker has been trying to read the bucket for too long without success. Such a broker would not notice that another cluster
+   * is taking over.
+   */
   isBlind(now: number): boolean {
     return this.#openCheck !== undefined && now - this.#openCheck.since >= checkTimeoutMs;
   }
@@ -186,31 +245,39 @@ export class OwnerLease {
     return Math.max(0, this.#endsAt - now);
   }
 
-  /** Whether the uploader should write an entry now, even without changes. */
+  /** Whether the uploader should renew the lease now by writing a bucket entry, even if it has nothing to upload. */
   isRenewalDue(now: number): boolean {
     return this.expectsSuccessor && this.remainingMs(now) <= (leaseIntervals - 1 / checksPerInterval) * this.#idleIntervalMs;
   }
 
-  /** Applies the state and the idle interval from the metadata log. */
+  /** Updates this lease with two values from the metadata log: the recorded ownership state and `bucket.idle.interval.ms`. */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // Stop expecting the successor, because it has taken over. If this cluster owns a prefix again, it starts as uncontested.
+    // The other cluster has taken over, so it is no longer waiting. Forget it, so that this cluster starts in the state `uncontested` if it
+    // ever owns a prefix again.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
   }
 
-  /** Extends the lease. @param endsAt the start time of the last successful write, plus {@link leaseMsOf} for that entry */
+  /**
+   * Extends the lease.
+   * @param endsAt the new end of the lease: the time when the last successful write of an entry started, plus {@link leaseMsOf} for that
+   * entry
+   */
   renew(now: number, endsAt: number): void {
-    // Restart the quiet period after a lapse. The same outage may have kept the successor from announcing itself.
+    // If the lease had expired, restart the timeout after which this broker forgets a waiting successor. The bucket outage that made the
+    // lease expire may also have kept the successor from repeating its takeover announcement.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
 
   /**
-   * Starts an attempt to check the bucket. End the attempt with {@link finishCheck} or {@link failCheck}.
-   * @returns undefined if no attempt is due. `thorough`, after a pause or a failure, means that the caller must also read the newest entry.
-   * Only that entry shows whether a successor has taken over meanwhile
+   * Starts an attempt to check the bucket for a takeover by another cluster. The caller must end the attempt with {@link finishCheck} or
+   * {@link failCheck}.
+   * @returns undefined if no attempt is due. `routine` if the caller only needs to read the takeover announcement. `thorough` if the caller
+   * must also read the newest entry, because the process was paused or an attempt has failed. Only the newest entry shows whether a
+   * takeover has happened meanwhile
    */
   startCheck(now: number): 'routine' | 'thorough' | undefined {
     const { startedAt, isRunning } = this.#attempt;
@@ -221,7 +288,11 @@ export class OwnerLease {
     return isRoutine ? 'routine' : 'thorough';
   }
 
-  /** Ends a successful attempt. Forgets a successor whose sign has not changed during 2.5 idle intervals of unbroken lease. */
+  /**
+   * Records that an attempt to check the bucket for a takeover has succeeded. `sign` is the announcement or writer token of another
+   * cluster, if the attempt found any. The broker assumes that the other cluster is gone once `sign` has not changed for 2.5 times
+   * `bucket.idle.interval.ms`. The lease must have been valid for that whole time.
+   */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
     if (startedAt !== this.#attempt.startedAt) return;
@@ -240,7 +311,10 @@ export class OwnerLease {
     return Math.max(this.#idleIntervalMs, minPauseMs.owner);
   }
 
-  /** Opens a new check after a pause. Discards the running attempt, because its response may be from before the pause. */
+  /**
+   * Detects that this process was paused, and then requires a new check of the bucket for a takeover. The result of a bucket read that is
+   * still in flight will be ignored, because it may date from before the pause.
+   */
   #noticePause(now: number): void {
     if (now - this.#awakeAt > this.#pauseMs) {
       this.#openCheck = { since: now, isAfterPause: true };
@@ -251,8 +325,9 @@ export class OwnerLease {
 }
 
 /**
- * The right of one uploader to write entries. Before its first entry, the uploader stores a random token in the metadata log. Each entry
- * repeats the token. So the next controller recognizes its cluster's entries, even after a snapshot has replaced the metadata log.
+ * One uploader's right to write entries to the bucket. Before its first entry, the uploader stores a random token in the metadata log. It
+ * then puts that token into each entry. The token lets a later controller recognize the entries of its own cluster, even after a snapshot
+ * has replaced the old metadata batches.
  */
 export class Tenure {
   readonly #bucket: Bucket;
@@ -270,10 +345,11 @@ export class Tenure {
   }
 
   /**
-   * Checks that this cluster may write the next entry. If a foreign writer has taken over, records that in the metadata log.
+   * Checks that this cluster may write the next entry to the bucket. If another cluster has taken over the prefix, records the takeover in
+   * the metadata log.
    * @param takeOver the value of `bucket.take.over`
    * @param backedUpAtMs see {@link Ownership.backedUpAtMs}
-   * @throws OwnerAliveError if this cluster must first wait for the previous writer's silence
+   * @throws OwnerAliveError if this cluster must wait, because the previous writer may still be alive
    * @throws BucketError if the prefix has another owner, lacks this cluster's tiered records, or has lost its entries
    * @throws KafkaError if the metadata log cannot be read or written
    */
@@ -322,7 +398,8 @@ export class Tenure {
     }
     const [prefixId, writerToken] = [head?.prefixId || this.#newPrefixId, this.#token];
     if (known?.prefixId === prefixId && earlier[0] === writerToken && known.displacedBy === undefined) return { prefixId, writerToken };
-    // Keep the earlier tokens, because a write of an earlier uploader may still be in flight.
+    // Keep the tokens of earlier uploaders too. An entry from an earlier uploader may still be in flight, and this cluster must recognize
+    // that entry as its own.
     const tokens = [...new Set([writerToken, ...(isOwn ? [head.writerToken] : []), ...earlier])].slice(0, maxTokens);
     this.#isConfirmed = false;
     await saveOwnership({ ...known, prefixId, sequence: head?.sequence ?? 0, tokens, displacedBy: undefined });
@@ -330,8 +407,8 @@ export class Tenure {
   }
 
   /**
-   * Stores the sequence number of this uploader's first entry. The cluster then detects a stale copy of the bucket, which lacks that entry.
-   * Call this after each entry.
+   * Stores the sequence number of this uploader's first entry in the metadata log. The cluster can then detect a stale copy of the bucket,
+   * because such a copy lacks that entry. Call this after writing each entry; only the first successful call has an effect.
    * @throws KafkaError if the metadata log cannot be written
    */
   async confirm({ prefixId, sequence }: EntryHead): Promise<void> {
@@ -340,9 +417,10 @@ export class Tenure {
   }
 
   /**
-   * Whether this cluster has written an entry. The cluster id and the tokens are not enough, because a copy of the data directories has
-   * both. Such a copy can even reach the same metadata offsets and epochs. So the timestamp of the metadata batch must match too.
-   * @param known the stored ownership; undefined if that is for another prefix, or is newer than the entry
+   * Whether the given bucket entry was written by this cluster. Comparing the cluster id and the writer token is not enough, because a
+   * clone started from copied data directories has the same values. A clone can even reach the same metadata offsets and epochs. So the
+   * method also compares the timestamp of the metadata batch that the entry refers to.
+   * @param known the ownership from the metadata log. Undefined if that ownership is for another prefix, or is newer than the entry
    */
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
@@ -350,7 +428,8 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // Fall back to the token if a snapshot has replaced the batch. Exclude a displaced cluster, which may be a copy with the same token.
+    // If a snapshot has replaced the metadata batch, compare only the writer token. Do not trust the token if this cluster has already lost
+    // the prefix, because the new owner may be a clone with the same token.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;
   }

@@ -9,7 +9,7 @@ export type NewExtent = Omit<Extent, 'object' | 'position' | 'bytes' | 'objectBy
 /** Each running upload holds one pack in memory. */
 const maxRunningUploads = 2;
 
-/** Writes the extents of one entry into as few packs as possible, whatever their logs are. */
+/** Writes the extents of one entry into as few packs as possible. Extents of different logs can share a pack. */
 export class PackWriter {
   /** Size of all added extents. */
   bytes = 0;
@@ -35,7 +35,8 @@ export class PackWriter {
     const place = { object: pack.object, position: pack.bytes };
     const parts = seal.seal(records, place);
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-    // Copy a small slice, because it would keep its whole buffer in memory, such as a block of the tail cache.
+    // Copy the records if they are a small slice of a large buffer, such as a block of the log's in-memory cache. The slice would keep the
+    // whole buffer in memory.
     pack.parts.push(...(records.length < records.buffer.byteLength / 2 ? [Buffer.concat(parts)] : parts));
     pack.extents.push({ ...extent, ...place, bytes });
     pack.bytes += bytes;

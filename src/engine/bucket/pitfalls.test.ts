@@ -7,7 +7,7 @@ const busy = { mergedExtents: 3, entriesPerCatalog: 4, mergeIntervalMs: 1000, sw
 const damages = ['missing', 'damaged'] as const;
 const yearMs = 365 * 86_400_000;
 
-test('redpanda#9597: no name is used twice, despite lost responses, late requests, merges and new uploaders', async () => {
+test('redpanda#9597: no object name is used twice, despite lost responses, late requests, merges and new uploaders', async () => {
   const backup = new TestBackup({ ...busy, retentionMs: 3000 });
   const names: string[] = [];
   backup.server.onWritten = (name) => void names.push(name);
@@ -25,7 +25,7 @@ test('redpanda#9597: no name is used twice, despite lost responses, late request
   expect(await backup.read()).toBe('abcdefghijklmnopqrstu');
 });
 
-test('redpanda#8959: after a crash between a pack and its entry, the next uploader completes the backup without a new record', async () => {
+test('redpanda#8959: after a crash between writing a pack and its entry, an idle cluster still completes the backup', async () => {
   const backup = new TestBackup(busy);
   await backup.write('a');
   let abandoned = '';
@@ -74,7 +74,7 @@ test('litestream#224, #535, #805: the uploader reports that the first pack is mi
   expect((await (await backup.findPoint()).readMetadata()).image.topics.byName('orders')).toBeDefined();
 });
 
-test.each(damages)('litestream#224, #535, #805: the latest point does not need a %s first entry', async (how) => {
+test.each(damages)('litestream#224, #535, #805: the latest restore point is readable even if the first entry is %s', async (how) => {
   const backup = new TestBackup();
   await backup.write('abc');
 
@@ -100,7 +100,9 @@ test.each(
   expect(await backup.read()).toBe('abcdefghi');
 });
 
-test.each(damages)('a %s entry is reported, the last good point is offered, and the next uploader repairs the backup', async (how) => {
+test.each(
+  damages,
+)('a %s entry is reported, the last intact restore point is offered, and the next uploader repairs the backup', async (how) => {
   const backup = new TestBackup();
   await backup.write('abcd');
   const name = backup.damage(3, how);
@@ -127,7 +129,7 @@ test.each(['entries', 'catalogs'])('a running uploader notices that one of its %
   expect(await backup.read()).toBe('abcd');
 });
 
-test('the points after a damaged entry never get other records, because its log ids and offsets are not used again', async () => {
+test("restore points after a damaged entry never get wrong records, because the entry's log ids and offsets are not reused", async () => {
   const backup = new TestBackup();
   const { cluster } = backup;
   await backup.write('a');
@@ -147,7 +149,9 @@ test('the points after a damaged entry never get other records, because its log 
   expect([await backup.read(), await backup.read({}, 'second')]).toEqual(['ab', '2']);
 });
 
-test.each(damages)('the previous catalog replaces a %s one, and deletions continue when the damage has expired', async (how) => {
+test.each(
+  damages,
+)('if the newest catalog is %s, the previous catalog is used, and deletions resume after the damaged catalog has expired', async (how) => {
   const backup = new TestBackup({ ...busy, retentionMs: 2000 });
   await backup.write('abcdefghij');
   const name = backup.damage(backup.list('catalogs')[0]!, how);
@@ -160,7 +164,7 @@ test.each(damages)('the previous catalog replaces a %s one, and deletions contin
   expect(backup.uploader.status.damage).toEqual([]);
 });
 
-test('10 and 1,000 active partitions need the same number of PUT requests, and an idle cluster one per idle interval', async () => {
+test('10 and 1,000 active partitions need equally many PUT requests, and an idle cluster needs one PUT per idle interval', async () => {
   const countPuts = async (partitions: number) => {
     const backup = new TestBackup();
     backup.cluster.createTopic('wide', partitions);
@@ -182,7 +186,9 @@ test('10 and 1,000 active partitions need the same number of PUT requests, and a
 test.each([
   { direction: 'ahead', byMs: yearMs },
   { direction: 'back', byMs: -yearMs },
-])('a clock that jumps $direction by a year expires no point, and expiry continues after its correction', async ({ byMs }) => {
+])('if the clock jumps $direction by a year, no restore point expires, and expiry resumes after the clock is corrected', async ({
+  byMs,
+}) => {
   const backup = new TestBackup({ ...busy, retentionMs: 20_000 });
   await backup.write('ab');
 

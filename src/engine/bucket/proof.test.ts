@@ -11,7 +11,10 @@ describe('an entry that the store denies', () => {
     { sequence: 3, isUnlisted: false },
     { sequence: 3, isUnlisted: true },
     { sequence: 4, isUnlisted: false },
-  ])('protects its tiered records through catalogs and restarts, until it is back (%o)', async ({ sequence, isUnlisted }) => {
+  ])('keeps its tiered records in the bucket, despite new catalogs and restarts, until the entry is readable again (%o)', async ({
+    sequence,
+    isUnlisted,
+  }) => {
     const backup = new TestBackup({ ...busy, mergedExtents: 24 });
     await backup.write('abcd');
     backup.cluster.tier(4n);
@@ -29,7 +32,7 @@ describe('an entry that the store denies', () => {
     expect([await backup.read(), backup.uploader.status.damage]).toEqual(['abcdefghijklmnop', []]);
   });
 
-  test('stops the backup for a while if it is the newest one, because it may be from a successor', async () => {
+  test('stops the backup for a while if it is the newest entry, because a successor may have written it', async () => {
     const backup = new TestBackup();
     await backup.write('ab');
     backup.damage(2, 'damaged');
@@ -54,7 +57,7 @@ test.each([false, true])('no damaged upload stays in the backup (the store ignor
   expect([await backup.read(), (await backup.open()).catalog.damage]).toEqual(['abcdefghijklmnop', []]);
 });
 
-test('records of expired restore points are deleted from a full bucket, although nothing can be written', async () => {
+test('records of expired restore points are deleted from a full bucket, although the bucket accepts no writes', async () => {
   const backup = new TestBackup({ ...busy, retentionMs: 20_000, mergeIntervalMs: 600_000 });
   const hasSecret = () => backup.objects.values().some((bytes) => bytes.includes('secret'));
   await backup.write('a');
@@ -70,7 +73,7 @@ test('records of expired restore points are deleted from a full bucket, although
   expect(hasSecret()).toBe(false);
 });
 
-test('a sweep deletes abandoned probes, but not the probe of a starting broker', async () => {
+test('a sweep deletes abandoned probe objects, but not the probe object of a starting broker', async () => {
   const backup = new TestBackup(busy);
   const running = `probes/${Math.ceil(backup.nowMs) + 60_000}-ab`;
   for (const name of ['probes/1000-ab', 'probes/0123abcd', running]) backup.objects.set(name, Buffer.alloc(1));
@@ -81,7 +84,7 @@ test('a sweep deletes abandoned probes, but not the probe of a starting broker',
 });
 
 describe('a prefix', () => {
-  test('is released by the last cut, and a restored cluster then takes over at once', async () => {
+  test('is released by the final cut of a stopping cluster, so a restored cluster takes over at once', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.isStopping = true;
@@ -101,7 +104,7 @@ describe('a prefix', () => {
     expect(save.mock.calls.map(([ownership]) => isTakenOver(ownership, head))).toEqual([false, false]);
   });
 
-  test('that was taken over leaves its old owner displaced, with nothing uploaded', async () => {
+  test('that was taken over makes its old owner report that it is displaced and that none of its records are uploaded', async () => {
     const backup = new TestBackup(busy);
     await backup.write('a');
     backup.uploader.close();

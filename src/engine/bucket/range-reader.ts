@@ -3,7 +3,7 @@ import type { Bucket } from './bucket.ts';
 import { type Catalog, extentIndexOf, partitionKey } from './catalog.ts';
 import type { PartitionId } from './source.ts';
 
-/** Reads the batches with which a broker repairs damaged offsets. Only one read may run at a time. */
+/** Reads batches from the bucket, so that a broker can repair damaged parts of its logs. Only one read may run at a time. */
 export class RangeReader {
   readonly #bucket: Bucket;
   #catalog: Catalog | undefined;
@@ -13,8 +13,8 @@ export class RangeReader {
   }
 
   /**
-   * Yields the intact extents that overlap with a range, from the partition's newest log in the bucket first. Also searches closed logs,
-   * because the damage blocks the upload of a new log. The caller must compare the leader epochs.
+   * Yields the intact extents that overlap an offset range. Starts with the partition's newest log in the bucket. Also searches closed
+   * logs, because damage on the broker's disk blocks the upload of a new log. The caller must compare the leader epochs.
    * @throws ObjectStoreError, BucketError
    */
   async *read(range: PartitionId & OffsetRange): AsyncGenerator<OffsetRange & { readonly records: Buffer }> {

@@ -14,7 +14,8 @@ import { expiringName } from './names.ts';
 import { OpenTransactions } from './open-transactions.ts';
 
 /**
- * The length of a restore's lease, which stops the owner from deleting objects. A killed restore delays deletions for at most this long.
+ * Duration of a restore's lease, which stops the owner of the prefix from deleting objects. A killed restore delays deletions for at most
+ * this long.
  */
 const leaseMs = 30 * 60_000;
 const leaseTimeoutMs = 5000;
@@ -61,7 +62,7 @@ export class DamagedPointError extends DamagedBackupError {
   readonly logId: number;
   /** The records below this offset are intact. */
   readonly offset: bigint;
-  /** Undefined for the metadata, and for a log that the catalog lacks. */
+  /** The topic of the damaged log. Undefined if the log contains the metadata, or is missing from the catalog. */
   readonly topic: string | undefined;
 
   constructor(message: string, at: { sequence: number; logId: number; offset: bigint; topic?: string | undefined }) {
@@ -97,7 +98,7 @@ export class RestoreSource {
     }
   }
 
-  /** Reads without a lease, from a catalog that the caller has loaded. */
+  /** Creates a source from a catalog that the caller has loaded. The source takes no lease. */
   static of(bucket: Bucket, catalog: Catalog): RestoreSource {
     return new RestoreSource(bucket, catalog, undefined);
   }
@@ -118,7 +119,7 @@ export class RestoreSource {
     return latest === undefined || latest.sequence === 0 ? undefined : { oldest: this.#catalog.marks[0] ?? latest, latest };
   }
 
-  /** @throws BucketError if there is no such point. The message says which points there are */
+  /** @throws BucketError if there is no such restore point. The message describes the available restore points */
   async findPoint({ atMs = Number.POSITIVE_INFINITY, sequence = Number.POSITIVE_INFINITY, acceptsIncomplete }: PointChoice = {}) {
     const last = Math.min(sequence, this.#catalog.sequence);
     const entry = await this.#search(last, acceptsIncomplete === true, ({ timeMs }) => timeMs <= atMs);
@@ -139,7 +140,7 @@ export class RestoreSource {
     return entry && new RestorePoint(entry, this);
   }
 
-  /** The latest point before the damaged one that does not need the damaged records. */
+  /** Finds the latest restore point that is older than the damaged point and does not need the damaged records. */
   async findPointBefore({ sequence, logId, offset }: DamagedPointError): Promise<RestorePoint | undefined> {
     const isEarlier = ({ ranges }: Entry) => ranges.every((range) => range.logId !== logId || range.endOffset <= offset);
     const entry = await this.#search(sequence - 1, false, isEarlier);
@@ -185,7 +186,10 @@ export class RestoreSource {
     await releaseLease(this.bucket, lease);
   }
 
-  /** Finds the last point up to an entry for which a condition holds. The condition must hold for all earlier points too. */
+  /**
+   * Finds the latest restore point that meets a condition, up to the entry `last`. Uses binary search: if a point meets the condition, all
+   * earlier points must meet it too.
+   */
   async #search(last: number, acceptsIncomplete: boolean, holds: (point: Entry) => boolean): Promise<Entry | undefined> {
     let found: Entry | undefined;
     let low = Math.max(1, this.#catalog.head?.oldestSequence ?? 0);
@@ -226,7 +230,7 @@ export class RestorePoint {
   readonly clusterId: string;
   /** Why the point may be inconsistent. Empty unless {@link PointChoice.acceptsIncomplete} was set. */
   readonly problems: readonly string[];
-  /** Whether the cluster stopped cleanly at this point, and so acknowledged no later record. */
+  /** Whether the cluster shut down cleanly at this restore point. If so, it has acknowledged no later record. */
   readonly isFinal: boolean;
   /** Whether the clients of the cluster needed TLS, a login or ACLs. */
   readonly isSecure: boolean;
@@ -252,12 +256,12 @@ export class RestorePoint {
     this.#source = source;
   }
 
-  /** Includes the partitions of internal topics. */
+  /** Lists the partitions in this restore point, including those of internal topics. */
   partitions(): RestoredPartition[] {
     return this.#allLogs().filter(({ topicId }) => topicId !== metadataPartition.topicId);
   }
 
-  /** The metadata as the records of a snapshot, and as their image. */
+  /** Reads the metadata. Returns the records of its snapshot, and the image that is built from these records. */
   async readMetadata(): Promise<{ readonly records: MetadataRecord[]; readonly image: MetadataImage }> {
     const log = this.#allLogs().find(({ topicId }) => topicId === metadataPartition.topicId)!;
     const records = (await Array.fromAsync(this.readStored(log))).flatMap((batches) => [...decodeSnapshot(batches)]);
@@ -269,9 +273,8 @@ export class RestorePoint {
   }
 
   /**
-   * Reads the batches of a partition with their offsets and leader epochs, and ends its open transactions. A transaction commits if its
-   * coordinator had decided so, and otherwise aborts. The markers get the offsets from `endOffset` on.
-   *
+   * Reads the batches of a partition with their offsets and leader epochs, and adds markers that end its open transactions. A transaction
+   * is committed if its coordinator had decided to commit it, and is aborted otherwise. The markers get the offsets from `endOffset` on.
    * The first batch can start below `startOffset`. After compaction, offsets can be missing anywhere, even at the end.
    */
   async *read(partition: RestoredPartition): AsyncGenerator<Buffer> {
@@ -303,7 +306,7 @@ export class RestorePoint {
     yield Buffer.concat(markers);
   }
 
-  /** Reads the batches of a partition as the cluster had them. Several requests run ahead of the caller. */
+  /** Reads the batches of a partition unchanged, as the cluster had them. Prefetches with several parallel requests. */
   async *readStored({ logId, startOffset, endOffset }: LogRange): AsyncGenerator<Buffer> {
     const source = this.#source;
     const read = (from: bigint) => awaitLater(source.readFrom(this.sequence, logId, from, endOffset));
@@ -375,7 +378,8 @@ interface Lease {
 /** Writes a lease object. @returns undefined if the write fails or times out, because a restore must work with a read-only bucket */
 async function takeLease({ store, clock, random }: Bucket): Promise<Lease | undefined> {
   const name = expiringName('leases', clock.now() + leaseMs, random.bytes(8));
-  // Use a conditional write, because the store does not retry those. A read-only bucket then fails fast.
+  // Use a conditional write, because the store's client does not retry conditional writes. The write then fails fast if the bucket is
+  // read-only.
   const written = store.put(name, [Buffer.from('A restore is running.\n')], { ifAbsent: true });
   const lease = written.then(() => ({ name, renewAtMs: clock.now() + leaseMs / 3 }), ignoreError);
   return resultWithin(clock, leaseTimeoutMs, lease);

@@ -13,7 +13,9 @@ const modes = [
   { mode: 'encrypted', key },
 ];
 
-test.each(modes)('a $mode block returns its content, and contains it as plaintext only if there is no key', ({ key }) => {
+test.each(modes)('a $mode block decodes to its original content, and stores the content as plaintext only if there is no key', ({
+  key,
+}) => {
   expect(sealOf(key).open(blockOf(key), place)).toEqual(content);
   expect(blockOf(key).includes(content)).toBe(key === undefined);
 });
@@ -58,6 +60,6 @@ test.each([
   { written: key, read: otherKey, message: 'is encrypted with another key' },
   { written: key, read: undefined, message: 'is encrypted. Pass its key' },
   { written: undefined, read: key, message: 'is not encrypted' },
-])('a wrong key is not reported as damage: the backup $message', ({ written, read, message }) => {
+])('a wrong key is not reported as damage, but with an error that says the backup $message', ({ written, read, message }) => {
   expect(() => sealOf(read).open(blockOf(written), place)).toThrow(message);
 });

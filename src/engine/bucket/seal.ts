@@ -42,7 +42,7 @@ export class Seal {
     return headerBytes + checksumBytes + (this.#key === undefined ? 0 : nonceBytes + tagBytes);
   }
 
-  /** Eight bytes that depend on a text and on the id of the key. */
+  /** Returns an eight-byte hash of a text and the id of the encryption key. */
   fingerprint(text: string): Buffer {
     return createHash('sha256').update(this.#header).update(text).digest().subarray(0, 8);
   }
@@ -86,7 +86,9 @@ export class Seal {
     }
   }
 
-  /** Each object has its own key, because random nonces are safe only for 2^32 blocks per key. */
+  /**
+   * Returns the encryption key for one object. Each object has its own key, because random nonces are safe only for 2^32 blocks per key.
+   */
   #keyOf(object: string): KeyObject {
     if (this.#lastObjectKey?.object !== object) this.#lastObjectKey = { object, key: createSecretKey(this.#derive(object)) };
     return this.#lastObjectKey.key;

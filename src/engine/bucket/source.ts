@@ -14,13 +14,16 @@ export interface Ownership {
   readonly displacedBy?: string | undefined;
   /** The bucket has all of this cluster's records from before this wall-clock time. Set only with `displacedBy`, and only if known. */
   readonly backedUpAtMs?: number | undefined;
-  /** Whether a successor has announced itself. */
+  /** Whether another cluster (a successor) has signaled that it waits to take over the prefix. */
   readonly isContested?: boolean | undefined;
-  /** Set in a successor lease: the logs of the cluster start as copies of this restore point. */
+  /** Set only in a successor lease. It is the restore point from which the cluster's logs were copied. */
   readonly restoredPoint?: number | undefined;
 }
 
-/** Distinguishes an entry from entries with the same number in other buckets, including copies of this bucket. */
+/**
+ * Identifies an entry. It distinguishes entries that have the same sequence number but are in different buckets, even if one bucket is a
+ * copy of the other.
+ */
 export type EntryIdentity = Pick<EntryHead, 'sequence' | 'writtenAtMs' | 'writerToken'>;
 
 export interface PartitionId {
@@ -28,16 +31,16 @@ export interface PartitionId {
   readonly partition: number;
 }
 
-/** How much of a partition is in the bucket. Replicas keep all later records. */
+/** The part of a partition that is in the bucket. Replicas keep all later records on their disks. */
 export interface UploadedRange extends PartitionId {
   readonly endOffset: bigint;
-  /** Leader epoch of the last uploaded batch. It tells a replica whether the bucket has the same history. */
+  /** Leader epoch of the last uploaded batch. A replica uses it to check that its log has not diverged from the log in the bucket. */
   readonly lastEpoch: number;
   /** All transactions with records below this offset have their marker in the bucket. */
   readonly stableOffset: bigint;
 }
 
-/** The end of the records that a replica has only in the bucket. */
+/** The end of the offset range that a replica has deleted from its disk, and can read only from the bucket. */
 export interface RemoteEnd {
   /** The local log start offset. */
   readonly endOffset: bigint;
@@ -55,7 +58,7 @@ export interface CutPartition extends PartitionId {
   readonly lastEpoch: number;
   /** The size of a compacted log on the leader; undefined for other logs. */
   readonly compactedBytes: number | undefined;
-  /** Set if compaction on the leader has removed tombstones. They were below `endOffset`. */
+  /** Set if compaction on the leader has removed tombstones. All removed tombstones were below `endOffset`. */
   readonly purge?: { readonly endOffset: bigint; readonly leaderEpoch: number } | undefined;
   /** Set if the leader knows that the topic has remote.storage.enable. `partitionEpoch` is `Partition.tieringEpoch`. */
   readonly tiering?: { readonly partitionEpoch: number; readonly remote: RemoteEnd | undefined } | undefined;
@@ -67,9 +70,12 @@ export interface Cut {
   readonly timeMs: number;
   readonly image: MetadataImage;
   readonly partitions: readonly CutPartition[];
-  /** Why partitions are missing, or their offsets are not from the same instant. If empty, the cut can become a restore point. */
+  /**
+   * Problems of the cut: why partitions are missing, or why their offsets are not from the same instant. If the list is empty, the cut can
+   * become a restore point.
+   */
   readonly problems: readonly string[];
-  /** Whether a broker accepts records. */
+  /** Whether any broker still accepts records. */
   readonly isServing: boolean;
   /** Whether all brokers are stopping, and the cut has every record that they have acknowledged. */
   readonly isFinal: boolean;
@@ -101,7 +107,8 @@ export interface BackupSource {
   /** The committed metadata. */
   image(): MetadataImage;
   /**
-   * The committed batch of the metadata log that contains this offset. If a snapshot has replaced that batch, the first batch of the log.
+   * Returns the committed batch of the metadata log that contains this offset. If a snapshot has replaced that batch, returns the first
+   * batch of the log.
    */
   findMetadataBatch(offset: bigint): Promise<MetadataBatch | undefined>;
   /** What this cluster has stored about its prefix; undefined if it has never owned one. */
@@ -111,7 +118,10 @@ export interface BackupSource {
    * KafkaError
    */
   readonly saveOwnership: ((ownership: Ownership) => Promise<void>) | undefined;
-  /** Tells all brokers what is uploaded as of an entry. Partitions that are not in the list have nothing uploaded. */
+  /**
+   * Tells all brokers which offsets are uploaded, up to and including an entry. A partition that is not in the list has no uploaded
+   * records.
+   */
   announce(uploaded: readonly UploadedRange[], entry?: EntryIdentity): Promise<void>;
   /** Call {@link announce} first. */
   takeCut(): Promise<Cut>;

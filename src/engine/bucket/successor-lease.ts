@@ -1,4 +1,7 @@
-/** The successor lease: a broker with `--restore-if-empty` owns the prefix during its restore, before the new cluster exists. */
+/**
+ * The successor lease. A broker that starts with `--restore-if-empty` uses this lease to own the bucket prefix while it restores the
+ * backup. The restored cluster does not exist yet at that time.
+ */
 import type { Bucket } from './bucket.ts';
 import type { Entry, EntryHead } from './format.ts';
 import { successorId } from './ownership.ts';
@@ -8,19 +11,22 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** The fields that a lease entry repeats from the previous entry. */
+/** The fields that are copied from the previous bucket entry into an entry that only takes, renews or releases the lease. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
-/** Returns the base for the first entry of an empty prefix. The settings are placeholders until the new cluster writes its own entry. */
+/**
+ * Returns the `LeaseBase` for an empty prefix, which has no previous entry to copy from. The settings in it are placeholders, until the new
+ * cluster writes its first entry.
+ */
 export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseBase {
   const points = { latestPoint: { sequence: 0, timeMs: 0 }, oldestSequence: 0, timeMs: 0, retentionMs: 0 };
   return { sequence: 0, prefixId, idleIntervalMs, ...points, topicDefaults: [], isSecure: false, offsetsRetentionMinutes: 0 };
 }
 
 /**
- * Takes or renews the lease, by writing the next entry without changes.
- * @param releaseTo releases the prefix instead, in the name of this owner
- * @returns false if another writer has already written that entry
+ * Takes or renews the successor lease. To do so, writes the next bucket entry, with no changes to the backup.
+ * @param releaseTo if set, the entry releases the prefix instead, and names this owner as its writer
+ * @returns false if another writer has already written the next entry
  * @throws ObjectStoreError
  */
 export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerToken: string, releaseTo?: Owner): Promise<boolean> {
@@ -32,7 +38,8 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 
 /**
  * Renews or releases a successor lease.
- * @param releaseTo the previous owner. That cluster may continue its backup, because the successor has accepted no records
+ * @param releaseTo if set, the lease is released to this previous owner. The previous owner may then continue its backup, because the
+ * restoring broker has not accepted any records
  * @returns false if another writer has taken over
  * @throws ObjectStoreError, BucketError
  */

@@ -4,7 +4,7 @@ import { folders, numberedName, numberOf } from './names.ts';
 
 const parallelDeletions = 8;
 
-/** What a committed catalog needs. */
+/** Describes the objects that a committed catalog needs, and that a sweep must therefore keep. */
 export interface Needed {
   readonly sequence: number;
   readonly oldestSequence: number;
@@ -14,10 +14,10 @@ export interface Needed {
 }
 
 /**
- * Deletes unneeded objects. This is the only code that deletes a part of a backup. It can run concurrently with later uploads: a later
+ * Deletes unneeded objects. This is the only code that deletes a part of a backup. It can run concurrently with later uploads. A later
  * entry can only add packs with its own sequence number, and never brings back a pack that the catalog has dropped.
- * @param options.mayDelete true only if all entries are known. A pack that is not in `needed` is then either retired or was never added by
- * its entry
+ * @param options.mayDelete must be true only if all entries are known. Only then is it certain that a pack outside `needed` is no longer
+ * used, or was never added to the catalog
  * @param options.nowMs wall-clock time, for the expiry of leases
  * @returns the missing objects that the latest restore point needs, and all other missing packs
  */
@@ -37,8 +37,8 @@ export async function sweep(
   const isAbandoned = ({ name }: StoredObject) => (numberOf(name) ?? 0) <= nowMs;
   const probes = (await Array.fromAsync(store.list(folders.probes))).filter(isAbandoned);
   await clock.scheduler.forEach(probes, ({ name }) => store.delete(name), { parallel: parallelDeletions });
-  // Delete no part of the backup while a restore holds a lease. A lease that appears after this listing is no risk.
-  // That restore reads the catalog after taking its lease, so the restore needs only objects in `needed`.
+  // Delete no part of the backup while a restore holds a lease. A restore that takes its lease after this listing is safe too. It reads the
+  // catalog only after taking the lease, so it needs only objects in `needed`.
   for await (const { name } of store.list(folders.leases)) {
     const expiresAtMs = numberOf(name);
     if (expiresAtMs !== undefined && expiresAtMs > nowMs) return [...missing];
@@ -47,7 +47,8 @@ export async function sweep(
   if (!mayDelete) return [...missing];
   // Keep the second newest catalog and the entries after it, as a fallback if the newest catalog is damaged.
   const [, spare, ...older] = catalogs;
-  // Delete only catalogs older than the saved catalog, because later catalogs may lack an entry that is readable again.
+  // Delete only catalogs that are older than the catalog at `savedSequence`. Newer catalogs may lack an entry that was unreadable when they
+  // were written, but is readable again now.
   unneeded.push(...older.filter((sequence) => sequence < needed.savedSequence).map((sequence) => numberedName('catalogs', sequence)));
   if (spare !== undefined)
     for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.savedSequence, needed.oldestSequence) }))
@@ -56,7 +57,7 @@ export async function sweep(
   return [...missing];
 }
 
-/** A reader needs all entries after the newest catalog. */
+/** Finds the missing entries after the newest stored catalog. A reader needs all entries after that catalog. */
 async function findMissingEntries(bucket: Bucket, { sequence, savedSequence }: Needed): Promise<number[]> {
   const limit = sequence - savedSequence;
   if (limit <= 0) return [];

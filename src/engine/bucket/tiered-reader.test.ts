@@ -100,7 +100,7 @@ test('a sequential reader waits only for its first extent', async () => {
   expect(downloads.count).toBe(4);
 });
 
-test('many readers take turns within the size of the cache, and do not evict the extents that others are reading', async () => {
+test('many concurrent readers stay within the cache size, and do not evict extents that other readers are still using', async () => {
   const extents = sequence(0, 20).map((index) => ({ offsets: sequence(4 * index, 4) }));
   const { world, consume, downloads } = await setUp(extents, { valueBytes: 10 * kib, cacheBytes: 130 * kib });
 
@@ -111,7 +111,7 @@ test('many readers take turns within the size of the cache, and do not evict the
   expect(downloads.count).toBeLessThanOrEqual(24);
 });
 
-test('a consumer that has stopped fetching does not download all that it has asked for', async () => {
+test('queued downloads are dropped when their consumer has stopped fetching', async () => {
   const extents = sequence(0, 50).map((offset) => ({ offsets: [offset] }));
   const { world, reader, range, downloads } = await setUp(extents, { valueBytes: 40 * kib, cacheBytes: 130 * kib });
 
@@ -121,7 +121,7 @@ test('a consumer that has stopped fetching does not download all that it has ask
   expect(downloads.count).toBeLessThanOrEqual(6);
 });
 
-test('tiered records are not served if their history differs from the local log', async () => {
+test('tiered records are not served if the log in the bucket has diverged from the local log', async () => {
   const { world, consume, range } = await setUp([{ offsets: [0, 1] }]);
 
   await expect(world.finish(consume(0, 2, { ...range, lastEpoch: 2 }))).rejects.toMatchObject({
@@ -130,7 +130,7 @@ test('tiered records are not served if their history differs from the local log'
   });
 });
 
-test('searches by timestamp ignore deleted records and local ones', async () => {
+test('a search by timestamp ignores deleted records and records that are in the local log', async () => {
   const { world, reader, range } = await setUp([
     { offsets: [0, 1], timestamps: [90, 20] },
     { offsets: [2, 3], timestamps: [10, 30] },

@@ -12,7 +12,7 @@ import { bytesOf } from './merging.ts';
 import type { PartitionId, RemoteEnd } from './source.ts';
 import { reachesLocalLog } from './tiering.ts';
 
-/** Maximum number of extents in a chunk, because small extents need one request each. */
+/** Maximum number of extents in a chunk. The limit exists because each small extent needs its own request. */
 const maxExtentsPerChunk = 16;
 const maxRememberedFailures = 1000;
 
@@ -45,15 +45,18 @@ export interface TieredReaderOptions {
 }
 
 /**
- * Reads the records of tiered partitions that are no longer on the disk. The first such read loads the catalog. The reader refreshes a
- * catalog that does not reach the local log, or that refers to a deleted pack. All methods throw {@link TieredReadError}.
+ * Reads the records of tiered partitions that are no longer on the disk. The first read loads the catalog. The catalog is refreshed if it
+ * ends before the start of the local log, or if it refers to a deleted pack. All methods throw {@link TieredReadError}.
  */
 export class TieredReader {
   readonly #options: TieredReaderOptions;
   readonly #cache: ChunkCache;
   readonly #errorLines: LogLimiter;
   readonly #loads = new InFlight<void>();
-  /** The last failed loads, by partition and offset. Reads get the same error for a moment, so that clients cannot flood the bucket. */
+  /**
+   * Recent download errors, by partition and offset. For a short time, reads fail with the cached error, so that clients cannot flood the
+   * bucket with retries.
+   */
   readonly #failures = new BoundedMap<string, { error: unknown; until: number }>(maxRememberedFailures);
   readonly #refresh = new SingleFlight(async () => {
     this.#catalog = await this.#options.bucket.refreshCatalog(this.#catalog);
@@ -68,7 +71,8 @@ export class TieredReader {
 
   /**
    * Reads whole batches from the cache.
-   * @returns a promise for the end of their download, which never rejects; undefined if the range has no more batches
+   * @returns the batches if they are cached. Otherwise, a promise that resolves when their download has ended, and never rejects. Undefined
+   * if the range has no more batches
    */
   read(range: Range, request: ReadRequest): TieredBatches | Promise<void> | undefined {
     const log = this.#findLog(range);
@@ -121,7 +125,10 @@ export class TieredReader {
     this.#cache.close();
   }
 
-  /** The log of a range, if the known catalog is new enough: it has the same history, and the end of each transaction in the range. */
+  /**
+   * Returns the log in the bucket that contains a range. Returns undefined if the loaded catalog is outdated. The log must reach the local
+   * log without diverging from it, and must contain the end of each transaction in the range.
+   */
   #findLog(range: Range): StoredLog | undefined {
     const log = this.#catalog?.openLog(range);
     return reachesLocalLog(log, range) && uploadedRangeOf(log!).stableOffset >= range.endOffset ? log : undefined;
@@ -146,9 +153,9 @@ export class TieredReader {
     return this.#withLog(range, offset, async (log) => (await this.#join(log, range, offset, false))!);
   }
 
-  /** Joins or starts the download of an offset. @returns undefined only if `mayAbandon` is true */
+  /** Waits for the running download that contains an offset, or starts a new download. @returns undefined only if `mayAbandon` is true */
   async #join(log: StoredLog, range: Range, offset: bigint, mayAbandon: boolean): Promise<Chunk | undefined> {
-    // The download of another reader may be abandoned, or end before this offset.
+    // Check again after each wait, because another reader's download may be dropped, or may end before this offset.
     for (let known = this.#cache.get(log.id, offset); known !== undefined; known = this.#cache.get(log.id, offset)) {
       const chunk = await known;
       if (chunk === undefined ? mayAbandon : offset < chunk.endOffset) return chunk;
@@ -167,7 +174,10 @@ export class TieredReader {
     });
   }
 
-  /** Calls `act` with the log of a range. If something is missing, calls it again with a new catalog, because merging moves extents. */
+  /**
+   * Calls `act` with the log that contains a range. If data is missing, reloads the catalog and calls `act` again, because a merge may have
+   * moved the extents.
+   */
   async #withLog<Result>(range: Range, offset: bigint, act: (log: StoredLog) => Promise<Result>): Promise<Result> {
     try {
       const known = this.#findLog(range);
@@ -198,7 +208,7 @@ export class TieredReader {
     return nextExtents(log, offset, range.endOffset, this.#options.chunkBytes, maxExtentsPerChunk);
   }
 
-  /** The chunk ends before a damaged extent, so that the records before the damage stay readable. */
+  /** Downloads extents as one chunk. If an extent is damaged, the chunk ends before it, so that the earlier records stay readable. */
   #download(log: StoredLog, extents: readonly Extent[], mayAbandon: boolean): Promise<Chunk | undefined> {
     const place = { logId: log.id, baseOffset: extents[0]!.baseOffset, endOffset: extents.at(-1)!.endOffset };
     const download = async () => {

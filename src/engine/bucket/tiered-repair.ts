@@ -8,9 +8,10 @@ import type { PackWriter } from './pack-writer.ts';
 import type { BackupSource, CutPartition } from './source.ts';
 
 /**
- * Uploads the extents of damaged packs again, while the leader still has their records. Local retention would soon delete that last intact
- * copy. The uploader cannot start a new log instead, because only the bucket has the older records.
- * @param log must have the same history as the partition
+ * Repairs a tiered log in the bucket: fetches the records of damaged packs from the partition leader, and uploads them again. The leader
+ * has the last intact copy, and local retention will soon delete that copy. Uploading the whole partition again is not possible, because
+ * only the bucket has the older records.
+ * @param log the log in the bucket. It must not have diverged from the partition
  */
 export async function repairTieredLog(
   log: StoredLog,
@@ -27,7 +28,10 @@ export async function repairTieredLog(
   }
 }
 
-/** @returns undefined if the leader no longer has the same records */
+/**
+ * Fetches the records of an extent from the partition leader.
+ * @returns undefined if the leader no longer has the same records
+ */
 async function fetchExtent(log: StoredLog, extent: Extent, { leaderId }: CutPartition, source: BackupSource): Promise<Buffer | undefined> {
   const { topicId, partition } = log;
   const epochs = new EpochCache(log.epochs);

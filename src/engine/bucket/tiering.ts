@@ -1,4 +1,4 @@
-/** The decisions about tiered partitions that need the catalog. They do no I/O. See docs/internals/bucket.md. */
+/** Makes the decisions about tiered partitions that need the catalog. These functions do no I/O. See docs/internals/bucket.md. */
 import { hasRemoteStorage, type MetadataImage, notTiered, type TieredStart } from '#metadata';
 import { EpochCache, type LogConfig } from '#storage';
 import type { Steps } from '#util';
@@ -8,7 +8,7 @@ import { isOtherHistory } from './log-upload.ts';
 import { bytesOf } from './merging.ts';
 import type { Cut, CutPartition, RemoteEnd } from './source.ts';
 
-/** A new log start offset, with the reason for the log of the broker. */
+/** A new log start offset, and the reason that the broker logs for the change. */
 export interface PlannedStart extends TieredStart {
   readonly name: string;
   readonly reason: 'tiered' | 'retention.ms' | 'retention.bytes' | 'unclean election';
@@ -23,7 +23,7 @@ export interface TieringRound {
 
 export interface TieringRules {
   configOf(topic: string): Pick<LogConfig, 'cleanupPolicy' | 'retentionMs' | 'retentionBytes'>;
-  /** The time of the retention clock; undefined if no retention check is due. */
+  /** The current wall-clock time, as used for retention; undefined if no retention check is due. */
   readonly nowMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ export function findTieredTopics({ topics }: MetadataImage): string[] {
   return topics.all().flatMap(({ name, partitions }) => (partitions.some(isTiered) ? [name] : []));
 }
 
-/** Whether a log in the bucket reaches the local log of a replica, with the same history. */
+/** Whether a log in the bucket extends at least to the start of a replica's local log, and has not diverged from it. */
 export function reachesLocalLog(log: LogHeader | undefined, { endOffset, lastEpoch }: RemoteEnd): boolean {
   if (log === undefined || log.endOffset < endOffset) return false;
   return lastEpoch < 0 || (new EpochCache(log.epochs).epochOf(endOffset - 1n) ?? lastEpoch) === lastEpoch;
@@ -62,7 +62,8 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
   const log = catalog.openLog(reported);
   const { remote } = reported.tiering!;
   if (remote !== undefined && !reachesLocalLog(log, remote)) {
-    // Raise the start only on evidence of an unclean election, because a wrong or incomplete bucket must not delete anything.
+    // The bucket does not reach the local log. Raise the log start offset only if an unclean election explains the mismatch. A wrong or
+    // incomplete bucket must not cause any deletion.
     const isCatalogComplete = catalog.unknownSequence === 0;
     const isExplained = isCatalogComplete && showsUncleanElection(log, remote, uncleanLeaderEpoch);
     return isExplained ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
@@ -82,22 +83,28 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
   return isDamaged ? undefined : { offset: log?.startOffset ?? 0n, reason: 'tiered' };
 }
 
-/** Whether an unclean election explains why a log in the bucket does not reach the local log. */
+/** Whether an unclean election explains why a log in the bucket ends before the local log starts, or has diverged from it. */
 function showsUncleanElection(log: StoredLog | undefined, remote: RemoteEnd, uncleanLeaderEpoch: number): boolean {
   if (log === undefined) return false;
   const isElectionRecorded = uncleanLeaderEpoch >= 0;
-  // The log is long enough, so it can only fail to reach the local log by having other records at the same offset.
+  // If the log in the bucket is long enough and still does not match the local log, it must have different records at the same offset.
   const hasDiverged = log.endOffset >= remote.endOffset;
   return isElectionRecorded || hasDiverged;
 }
 
-/** Whether a log in the bucket ends with the same record as the leader. After a failed upload, it may have records that the leader lacks. */
+/**
+ * Whether a log in the bucket ends with the same record as the leader's log. After a failed upload, the log in the bucket may have records
+ * that the leader lacks.
+ */
 function endsLikeLeader(log: StoredLog | undefined, { endOffset, lastEpoch }: CutPartition): boolean {
   if (log === undefined) return endOffset === 0n;
   return log.endOffset === endOffset && !isOtherHistory(log, lastEpoch);
 }
 
-/** Applies retention.ms and retention.bytes. Each record counts once, and only if its upload is committed. */
+/**
+ * Finds the new log start offset according to retention.ms and retention.bytes. Each record counts once towards the size, and only if its
+ * upload is committed.
+ */
 function findRetainedStart(log: StoredLog, config: ReturnType<TieringRules['configOf']>, nowMs: number): Start | undefined {
   const { cleanupPolicy, retentionMs, retentionBytes } = config;
   const isUnlimited = retentionMs < 0 && retentionBytes < 0;

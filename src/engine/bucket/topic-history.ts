@@ -1,10 +1,10 @@
 import { BucketError } from './errors.ts';
 import type { RestorePoint, RestoreSource } from './restore-source.ts';
 
-/** One of the topics that have had the same name. */
+/** One incarnation of a topic. A topic that is deleted and created again with the same name has several incarnations. */
 export interface TopicIncarnation {
   readonly topicId: string;
-  /** The latest cut that has this topic. It can be incomplete. */
+  /** The latest cut that contains this topic. The cut can be incomplete. */
   readonly point: RestorePoint;
   readonly isDeleted: boolean;
   /** Approximate size of the topic's records in that point. */
@@ -17,7 +17,7 @@ export async function findIncarnations(source: RestoreSource, name: string): Pro
   const latest = await source.findPoint({ acceptsIncomplete: true });
   const incarnations: TopicIncarnation[] = [];
   for (const [topicId, own] of Map.groupBy(logs, ({ topicId }) => topicId)) {
-    // Only the last closed log shows when the topic was deleted, because truncation and compaction also close logs.
+    // Use the most recently closed log to find when the topic was deleted. Earlier logs may have been closed by truncation or compaction.
     const closedAt = own.reduce((last, log) => Math.max(last, log.closedAt || Number.POSITIVE_INFINITY), 0);
     const point =
       closedAt > latest.sequence

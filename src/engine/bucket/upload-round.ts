@@ -17,24 +17,33 @@ export interface UploadRoundOptions {
   readonly source: BackupSource;
   readonly catalog: Catalog;
   readonly limits: BucketLimits;
-  /** For each log with purged tombstones, the leader epoch in which its first records were uploaded, by log id. The round adds new logs. */
+  /**
+   * Maps a log id to the leader epoch in which the log's first records were uploaded. Contains only logs from which compaction has removed
+   * tombstones. The upload round adds the logs that it creates.
+   */
   readonly copiedInEpoch: Map<number, number>;
   /** Whether the metadata in the bucket differs from that of the cut. */
   readonly hasNewMetadata: boolean;
-  /** The restore point from which this cluster was restored, if it has not written an entry yet. */
+  /**
+   * The offset ranges of the restore point from which this cluster was restored. Applies only until the cluster has written its first
+   * entry.
+   */
   readonly restoredRanges: readonly LogRange[];
   /** Whether the bucket has the only copy of some records of a log. */
   isTiered(log: StoredLog): boolean;
   /**
-   * Whether a new log can share the extents of this log below an offset. An unreadable entry may have further extents, which the new log
-   * would never get.
+   * Whether a new log can share the extents of this log below an offset. Sharing is unsafe if an unreadable entry may contain more of these
+   * extents, because the new log would never get them.
    */
   mayShare(log: StoredLog, endOffset: bigint): boolean;
   /** The entry that collects the changes. */
   entry(): EntryWriter;
-  /** Writes that entry without a restore point, and starts the next one. */
+  /** Writes the current entry without a restore point, and starts the next entry. */
   commit(): Promise<void>;
-  /** Whether a successor could mistake a longer upload without an entry for silence. */
+  /**
+   * Whether an entry must be written now to renew the owner lease. During a long upload without entries, a successor could conclude that
+   * this cluster has stopped.
+   */
   isRenewalDue(): boolean;
   pause(): Promise<void> | undefined;
 }
@@ -101,7 +110,8 @@ export class UploadRound {
       return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
     }
     const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
-    // Do not change the log, so that the missing entry with these records still fits if it becomes readable again.
+    // If the catalog lacks some tiered records, leave the log unchanged. The missing entry with these records can then still be applied if
+    // it becomes readable again.
     const stored = this.#options.catalog.log(log.id);
     const hole = stored !== undefined && this.#options.isTiered(stored) ? findHole(stored, log) : undefined;
     if (hole !== undefined) {
@@ -115,8 +125,8 @@ export class UploadRound {
   }
 
   /**
-   * Starts a new log that shares the records of a closed log. After a take-over or an unclean election, a closed log may be the only place
-   * with the records that the leader has deleted from its disk.
+   * Starts a new log that shares the records of a closed log. The leader may have deleted tiered records from its disk. After a take-over
+   * or an unclean election, a closed log may hold the only copy of these records.
    */
   async #reopenTieredLog(partition: CutPartition): Promise<void> {
     const { bucket, catalog, source, entry, mayShare } = this.#options;
@@ -137,8 +147,8 @@ export class UploadRound {
   }
 
   /**
-   * Closes a log if the leader has removed tombstones above its end, because the log may still have the deleted values. That happens if an
-   * election interrupts a new upload, or if the cluster has run without the bucket.
+   * Closes a log in the bucket if the leader has removed tombstones that were never uploaded to it. Such a log may still contain the values
+   * that the tombstones deleted. This can happen if an election interrupts a re-upload, or if the cluster has run without the bucket.
    */
   #closeIfTombstonesAreMissing({ purge, ...partition }: CutPartition): void {
     const { entry, copiedInEpoch } = this.#options;
@@ -155,8 +165,8 @@ export class UploadRound {
   async #copyFrom(leaderId: number, partitions: readonly CutPartition[]): Promise<void> {
     const { source, limits, entry, commit } = this.#options;
     const pending = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
-    // A partition that needs several responses is fetched alone. Otherwise, the leader would read every other partition just to fill the
-    // last few bytes.
+    // Fetch a partition alone if it needs several responses. Otherwise, the leader would read all other partitions just to fill the last
+    // few bytes of each response.
     let unfinished: CutPartition | undefined;
     while (pending.size > 0) {
       const requested = unfinished === undefined ? pending.values().take(maxFetchedPartitions) : [unfinished];
@@ -201,7 +211,7 @@ export class UploadRound {
     const log = entry.openLog(partition)!;
     const { errorCode, divergingEpoch, logStartOffset, highWatermark } = fetched;
     if (divergingEpoch !== undefined) return this.#fork(partition, divergenceOffset(log, divergingEpoch));
-    // A leader without any record of the last epoch has lost its log.
+    // Treat OFFSET_OUT_OF_RANGE as a truncation here. A leader that has no record of the last uploaded epoch has lost its log.
     if (errorCode === 'OFFSET_OUT_OF_RANGE' && highWatermark >= 0n && logStartOffset <= log.endOffset)
       return this.#fork(partition, minOffset(highWatermark, log.endOffset - 1n));
     // Also fail if records were deleted since the cut, because a committed offset in the cut may still point to them.
@@ -212,7 +222,7 @@ export class UploadRound {
     const records = batchesBelow(fetched.records, partition.endOffset);
     const appended = appendBatches(log, records, records.length === 0 ? partition.endOffset : undefined);
     const isDone = appended.log.endOffset === partition.endOffset;
-    // This partition got only the remaining space of the response. The next fetch gives it a whole extent.
+    // This partition got only the remaining space in the response, so fetch it again. The next fetch has room for a whole extent.
     if (!isDone && !isFirst) return false;
     if (isDone && records.length > 0 && partition.lastEpoch >= 0 && lastEpochOf(appended.log) > partition.lastEpoch)
       this.#fail(partition, 'was truncated during the upload');
@@ -231,7 +241,7 @@ export class UploadRound {
     const { log, extents } = await forkLog(old, entry().newLogId(), offset, bucket);
     entry().close(old);
     entry().set(log, extents);
-    // The truncation may be newer than the cut.
+    // Report the partition as failed in this round, because it may have been truncated after the cut was taken.
     return this.#fail(partition, `was truncated to offset ${offset}`);
   }
 

@@ -7,7 +7,7 @@ import { TestBackup, TestCluster } from './testing.ts';
 const busy = { mergedExtents: 3, entriesPerCatalog: 4, mergeIntervalMs: 1000, sweepIntervalMs: 1000 };
 
 describe('restore points', () => {
-  test('a point is found by its time or its number, also in an encrypted bucket', async () => {
+  test('a restore point is found by its time or its sequence number, even in an encrypted bucket', async () => {
     const backup = new TestBackup({ key: Buffer.alloc(32, 1) });
     const points = [];
     for (const value of 'abcde') {
@@ -60,7 +60,7 @@ describe('restore points', () => {
     expect((await backup.findPoint({ sequence: sequence - 1 })).sequence).toBe(1);
   });
 
-  test('an open transaction delays compaction but not restore points, and a restore aborts it with a higher epoch', async () => {
+  test('an open transaction delays compaction but not restore points, and a restore aborts the transaction with a higher epoch', async () => {
     const backup = new TestBackup();
     backup.cluster.append('a');
     backup.cluster.append({ records: [{ value: 'b' }], producerId: 7n, producerEpoch: 3, baseSequence: 0, isTransactional: true });
@@ -73,7 +73,7 @@ describe('restore points', () => {
     expect(backup.cluster.uploaded).toMatchObject([{ endOffset: 4n, stableOffset: 1n }]);
   });
 
-  test('the extent with an abort marker lists its transaction', async () => {
+  test('an extent that contains an abort marker lists the aborted transaction', async () => {
     const backup = new TestBackup();
     const producer = { producerId: 7n, producerEpoch: 3 };
     backup.cluster.append({ records: [{ value: 'a' }], ...producer, baseSequence: 0, isTransactional: true });
@@ -95,7 +95,10 @@ describe('restore points', () => {
     { layout: 'an extent per batch', limits: { extentBytes: 1 } },
     { layout: 'merged extents', limits: { ...busy, mergedExtents: 2 } },
   ])('with $layout', ({ limits }) => {
-    test.each(['COMMIT', 'ABORT'] as const)('a transaction is open again after an unclean election truncates its %s', async (type) => {
+    test.each([
+      'COMMIT',
+      'ABORT',
+    ] as const)('a transaction is open again after an unclean election truncates its %s marker', async (type) => {
       const backup = new TestBackup(limits);
       const { cluster } = backup;
       const ended = { producerId: 6n, producerEpoch: 0 };
@@ -120,7 +123,7 @@ describe('restore points', () => {
 });
 
 describe('merging and deleting', () => {
-  test('merging joins small extents in levels, and changes no restore point', async () => {
+  test('merging combines small extents level by level, and changes no restore point', async () => {
     const backup = new TestBackup(busy);
     await backup.write('ab');
     const { sequence } = await backup.findPoint();
@@ -135,7 +138,7 @@ describe('merging and deleting', () => {
     expect([await backup.read({ sequence }), await backup.read()]).toEqual(['ab', 'abcdefghijk']);
   });
 
-  test('a restore without a lease follows the records that were merged meanwhile', async () => {
+  test('a restore without a lease still finds records that a merge has moved during the restore', async () => {
     const backup = new TestBackup(busy);
     await backup.write('ab');
     const [point, packs] = [await backup.findPoint(), backup.list('packs')];
@@ -160,7 +163,7 @@ describe('merging and deleting', () => {
     expect([...backup.objects.values()].some((bytes) => bytes.includes('secret'))).toBe(false);
   });
 
-  test('a sweep keeps the packs of later entries, two catalogs and foreign files, and deletes abandoned packs and leases', async () => {
+  test("a sweep deletes abandoned packs and leases, but keeps packs of later entries, two catalogs and other programs' files", async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 2000 });
     const kept = ['packs/000000000900-ab', 'packs/.DS_Store', 'entries/.DS_Store'];
     for (const name of [...kept, 'packs/000000000001-ab', 'leases/1000-ab']) backup.objects.set(name, Buffer.alloc(1));
@@ -175,7 +178,7 @@ describe('merging and deleting', () => {
   test.each([
     { place: 'before the entries', names: Array.from({ length: 12 }, (_, index) => `entries/._${index}`) },
     { place: 'between the entries', names: [`${numberedName('entries', 3)}.bak`] },
-  ])('foreign files $place hide no entry', async ({ names }) => {
+  ])('files that other programs have put $place do not hide any entry', async ({ names }) => {
     const backup = new TestBackup();
     await backup.write('abcd');
     for (const name of names) backup.objects.set(name, Buffer.alloc(1));
@@ -183,7 +186,7 @@ describe('merging and deleting', () => {
     expect([await backup.read(), (await backup.open()).catalog.damage]).toEqual(['abcd', []]);
   });
 
-  test('the tiered records of a missing entry stay in the bucket and count as damage, also after later catalogs', async () => {
+  test('if an entry is missing, its tiered records stay in the bucket and are reported as damage, even after newer catalogs', async () => {
     const backup = new TestBackup({ entriesPerCatalog: 6, sweepIntervalMs: 1000 });
     await backup.write('abcd');
     backup.cluster.tier(4n);
@@ -263,17 +266,17 @@ describe('compaction', () => {
     return { values: await backup.read(), fetched };
   }
 
-  test('an interrupted new upload continues with the same leader', async () => {
+  test('an interrupted re-upload of a compacted log resumes where it stopped if the leader is unchanged', async () => {
     expect(await interruptedUpload(0)).toEqual({ values: 'v-z', fetched: [2n, 3n] });
   });
 
-  test('an interrupted new upload starts again if the next leader has removed a tombstone, so that the value does not return', async () => {
+  test('an interrupted re-upload restarts if the next leader has removed a tombstone, so the deleted value does not reappear', async () => {
     expect(await interruptedUpload(1)).toEqual({ values: 'z', fetched: [0n] });
   });
 });
 
 describe('ownership', () => {
-  test('an uploader stops writing when the next controller has written', async () => {
+  test('an uploader stops writing once the uploader of the next controller has written an entry', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     const next = backup.cluster.copy();
@@ -288,7 +291,7 @@ describe('ownership', () => {
     expect(backup.uploader.status.problem).toContain('the bucket belongs to another copy of this cluster');
   });
 
-  test('the next controller continues at once if a snapshot has replaced the metadata of the last entry', async () => {
+  test('the next controller resumes the backup at once, even if a snapshot has replaced the metadata of the last entry', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.restart();
@@ -300,7 +303,7 @@ describe('ownership', () => {
     expect(await backup.read()).toBe('ab');
   });
 
-  test('another cluster is refused, and the error explains how to restore or take over', async () => {
+  test('another cluster cannot write to the prefix, and the error explains how to restore or take over', async () => {
     const backup = new TestBackup();
     await backup.write('a');
 
@@ -312,7 +315,7 @@ describe('ownership', () => {
     );
   });
 
-  test("litestream#781: a restored cluster continues the bucket's sequence numbers after the original has gone silent", async () => {
+  test("litestream#781: a restored cluster continues the bucket's sequence numbers after the original cluster stops writing", async () => {
     const backup = new TestBackup();
     await backup.write('abc');
     backup.uploader.close();
@@ -332,7 +335,7 @@ describe('ownership', () => {
   test.each([
     { isTiered: false },
     { isTiered: true },
-  ])('a copied data directory that takes over uploads its own records, although their epochs are the same (tiered: $isTiered)', async ({
+  ])('a copied data directory that takes over uploads its own records, even with equal leader epochs (tiered: $isTiered)', async ({
     isTiered,
   }) => {
     const backup = new TestBackup();
@@ -352,7 +355,7 @@ describe('ownership', () => {
     expect([await backup.read({ sequence: head.sequence }), await backup.read()]).toEqual(['abcd', 'abXYZ']);
   });
 
-  test('an original that takes its bucket back keeps its tiered records', async () => {
+  test('the original cluster keeps its tiered records when it takes its bucket back', async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 60_000 });
     const takeOver = async () => takeOverToken((await backup.open()).catalog.head!);
     await backup.write('abc');
@@ -369,7 +372,7 @@ describe('ownership', () => {
     expect([backup.uploader.status.problem, await backup.read()]).toEqual([undefined, 'abc']);
   });
 
-  test('the tiered records stay if a leader with a later local start follows an interrupted take-over', async () => {
+  test('tiered records are kept if a take-over is interrupted and the next leader has a higher local log start offset', async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 60_000 });
     await backup.write('abcd');
     backup.cluster.tier(1n);
@@ -386,7 +389,7 @@ describe('ownership', () => {
     expect([backup.uploader.status.problem, await backup.read()]).toEqual([undefined, 'abcd']);
   });
 
-  test('a restored copy never writes to the prefix of its running original', async () => {
+  test('a restored cluster never writes to the prefix while the original cluster is running', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     const takeOver = takeOverToken((await backup.open()).catalog.head!);
@@ -401,7 +404,7 @@ describe('ownership', () => {
     { log: 'the same epochs and offsets', hasSnapshot: false },
     { log: 'a snapshot in place of those offsets', hasSnapshot: true, ageMs: 3_600_000 },
     { log: 'a new snapshot in place of those offsets', hasSnapshot: true },
-  ])('a copied data directory never writes while its original does, although its metadata log has $log', async ({
+  ])("a copy of a data directory never writes while the original cluster writes, even if the copy's metadata log has $log", async ({
     hasSnapshot,
     ageMs = 0,
   }) => {

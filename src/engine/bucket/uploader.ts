@@ -19,10 +19,13 @@ import { reachesLocalLog, type TieringRound } from './tiering.ts';
 import { UploadRound } from './upload-round.ts';
 
 const maxListedProblems = 5;
-/** Number of retries that do not wait for a full interval. An election or a new topic makes a cut incomplete only for a moment. */
+/**
+ * Number of quick retries after an incomplete cut. They do not wait for a full upload interval, because an election or a new topic makes
+ * cuts incomplete only for a moment.
+ */
 const quickAttempts = 4;
 
-/** The `bucket.*` configs, and those that a restore point stores. They can change at any time. */
+/** The `bucket.*` configs, and the broker configs that are stored in each restore point. All of them can change at any time. */
 export interface UploaderSettings extends Pick<EntryHead, 'topicDefaults' | 'isSecure' | 'offsetsRetentionMinutes'> {
   readonly intervalMs: number;
   readonly idleIntervalMs: number;
@@ -35,14 +38,17 @@ export interface UploaderOptions {
   readonly source: BackupSource;
   readonly log: Logger;
   readonly limits: BucketLimits;
-  /** Each entry renews the lease of the cluster; see `OwnerLease`. `endsAt` is by `Clock.elapsed`. */
+  /** The owner lease of the cluster, which each written entry renews; see `OwnerLease`. `endsAt` is a `Clock.elapsed` time. */
   readonly lease?: { readonly isRenewalDue: boolean; renew(endsAt: number): void };
   settings(): UploaderSettings;
-  /** Wall-clock time that does not follow a jump into the future, which would expire all restore points. */
+  /**
+   * Returns the wall-clock time for retention. It ignores jumps of the system clock into the future, because such a jump would expire all
+   * restore points.
+   */
   retentionNow(): number;
   /** Whether the bucket has the only copy of some records of this log. Such a log is never uploaded again. */
   isTiered(log: StoredLog): boolean;
-  /** Called after each round, with all that it has committed. */
+  /** Called after each upload round, with everything that the round has committed. */
   afterRound?(round: TieringRound): Promise<void>;
 }
 
@@ -51,18 +57,21 @@ export interface UploaderStatus {
   readonly problem: string | undefined;
   /** Whether another attempt would fail too, until an operator acts. */
   readonly needsOperator: boolean;
-  /** Whether this cluster has released the prefix, and has not served since. */
+  /** Whether this cluster has released the prefix, and has accepted no records since. */
   readonly isReleased: boolean;
   /** Whether the latest restore point has all uploaded records, and the current metadata. */
   readonly isAtPoint: boolean;
   /** Describes missing and damaged objects. */
   readonly damage: readonly string[];
-  /** Wall-clock times; undefined without a restore point. */
+  /** Wall-clock times of the oldest and the latest restore point; undefined if there is no restore point. */
   readonly oldestPointMs: number | undefined;
   readonly latestPointMs: number | undefined;
-  /** The latest restore point has everything that was committed before this time. In an idle cluster, it is after `latestPointMs`. */
+  /**
+   * The latest restore point contains everything that was committed before this time. In an idle cluster, this time is later than
+   * `latestPointMs`.
+   */
   readonly currentAsOfMs: number | undefined;
-  /** Size of the packs. Expired ones count until the next merge. */
+  /** Total size of the packs. Expired packs are included until the next merge. */
   readonly storedBytes: number;
   /** Objects written since this uploader started. */
   readonly puts: { readonly backup: number; readonly merging: number };
@@ -70,8 +79,9 @@ export interface UploaderStatus {
 }
 
 /**
- * Backs up a cluster during one term of its controller. It is the only writer of the bucket, and everything in its memory can be lost at any
- * time. After any failure it reads the bucket again, because a write without a response may have taken effect. See docs/internals/bucket.md.
+ * Backs up a cluster during one term of its controller. The uploader is the only writer of the bucket. Its in-memory state can safely be
+ * lost at any time. After any failure, the uploader reads the bucket again, because a write without a response may have taken effect. See
+ * docs/internals/bucket.md.
  */
 export class Uploader {
   readonly #options: UploaderOptions;
@@ -80,7 +90,7 @@ export class Uploader {
   readonly #tenure: Tenure;
   readonly #damage: KnownDamage;
   #catalog: Catalog | undefined;
-  /** Undefined until the catalog is known to be current, and to belong to this cluster. */
+  /** The next entry to write. Undefined until the catalog is known to be current and to belong to this cluster. */
   #entry: EntryWriter | undefined;
   /** Undefined until the first write after the catalog was read. */
   #signature: Pick<EntryHead, 'prefixId' | 'writerToken'> | undefined;
@@ -92,19 +102,22 @@ export class Uploader {
   readonly #copiedInEpoch = new Map<number, number>();
   /** Whether the logs have not changed since the latest restore point. */
   #isAtPoint = false;
-  /** Whether a broker has accepted records since the last release. */
+  /** Whether any broker has accepted records since this cluster last released the prefix. */
   #hasServed = false;
   /** Callers of {@link uploadNow} that wait for the next upload. */
   #callers: PromiseWithResolvers<void> | undefined;
   #wakeUp: PromiseWithResolvers<void> | undefined;
-  /** Whether readers cannot rebuild the catalog, because a stored catalog or an entry after it is missing. */
+  /**
+   * True if a new catalog must be stored. This is the case if a stored catalog or a later entry is missing, so that readers cannot rebuild
+   * the catalog.
+   */
   #needsCatalog = false;
-  /** Set if the last sweep has found all packs of this catalog. */
+  /** The catalog for which the last sweep found all packs. Undefined if a pack was missing. */
   #completeCatalog: Catalog | undefined;
   #isProbed = false;
   #hasReported = false;
   #mergeAt = 0;
-  /** Infinite while a sweep is running. */
+  /** Time of the next sweep. Infinite while a sweep is running. */
   #sweepAt = 0;
   #freeAt = 0;
   #checkAt = 0;
@@ -162,7 +175,7 @@ export class Uploader {
         incomplete = problems.length === 0 ? 0 : incomplete + 1;
         const isQuick = incomplete > 0 && incomplete <= quickAttempts;
         if (!isQuick) this.#report(problems.length === 0 ? undefined : summarize(problems).join('; '));
-        // A broker that is stopping must learn that its records are in the bucket.
+        // Tell the brokers what is uploaded, because a stopping broker must learn that its records are in the bucket.
         if (callers !== undefined) await this.#announce();
         callers?.resolve();
         if (this.#signature !== undefined && this.#cut!.isServing) await this.#maintain(startedAt + intervalMs);
@@ -206,7 +219,8 @@ export class Uploader {
     const cut = await source.takeCut();
     this.#cut = cut;
     this.#hasServed ||= cut.isServing;
-    // Write no entry after a release, unless there are new records. An entry would take the prefix back while the last brokers stop.
+    // After the prefix was released, write no entry unless there are new records. An entry would take ownership of the prefix again while
+    // the last brokers are stopping.
     if (this.#isReleased && cut.partitions.every((each) => each.endOffset <= (catalog.openLog(each)?.endOffset ?? 0n))) return [];
     if (!this.#isProbed) await bucket.probe();
     this.#isProbed = true;
@@ -270,7 +284,7 @@ export class Uploader {
     }
   }
 
-  /** Reads what others have written, and checks that this cluster may continue. It writes nothing to the bucket. */
+  /** Reads what other uploaders have written, and checks that this cluster may continue the backup. Writes nothing to the bucket. */
   async #open(): Promise<Catalog> {
     const { bucket, source, settings, limits } = this.#options;
     if (this.#entry !== undefined && !(await bucket.isAnyReadable(this.#catalog!.unreadable.values()))) return this.#catalog!;
@@ -279,14 +293,14 @@ export class Uploader {
     this.#catalog = catalog;
     this.#isAtPoint = false;
     await this.#tenure.check(catalog, settings().takeOver, this.#currentAsOfMs).catch(async (error: unknown) => {
-      // Announce that nothing is uploaded, so that brokers no longer delete records because of earlier uploads.
+      // Tell the brokers that nothing is uploaded. They then stop deleting local records on the basis of earlier uploads.
       if (error instanceof BucketError) await source.announce([]);
       throw error;
     });
     // Do not reuse the sequence number of an unreadable entry.
     this.#entry = new EntryWriter(bucket, catalog, Math.max(catalog.sequence, catalog.unknownSequence) + 1, limits.packBytes);
-    // Upload all logs again after a forced take-over. A copy of the data directories has the same cluster id, and can have other records
-    // with the same offsets and leader epochs.
+    // Upload all logs again after a forced take-over. This cluster may be a copy of the previous owner's data directories. A copy has the
+    // same cluster id, but can have different records with the same offsets and leader epochs.
     if (catalog.head !== undefined && settings().takeOver === takeOverToken(catalog.head))
       for (const { id } of catalog.openLogs()) this.#outdatedLogs.add(id);
     this.#findDamagedLogs(catalog);
@@ -324,8 +338,8 @@ export class Uploader {
     const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();
     const startedAt = await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
-    // If the lease has ended, check that this entry is the newest. The conditional write alone does not prove that.
-    // A successor may have written the same sequence number, and deleted that entry since.
+    // If the owner lease has ended, check that this entry is the newest. A successful conditional write does not prove it: a successor may
+    // have written an entry with the same sequence number, and deleted that entry since.
     if (bucket.clock.elapsed() >= this.#leaseEndsAt && !isReleased && (await bucket.findHead()) > entry.sequence)
       throw new EntryConflictError(`entry ${entry.sequence} is not the newest`);
     this.#leaseEndsAt = startedAt + leaseMsOf(head);
@@ -337,7 +351,8 @@ export class Uploader {
     this.#storedBytes += entry.packs.bytes;
     if (isReleased) this.#hasServed = false;
     else await this.#tenure.confirm(catalog.head!);
-    // Save the first catalog at once. It is a second copy of the first entry, which every restore point needs.
+    // Save the first catalog at once. Every restore point needs the content of the first entry, and the first catalog is a second copy of
+    // that content.
     const isDue = catalog.savedSequence === 0 || catalog.sequence >= catalog.savedSequence + limits.entriesPerCatalog;
     if (!isDue && !this.#needsCatalog) return;
     await bucket.writeEntry(catalog.toEntry(), 'catalogs');
@@ -346,7 +361,7 @@ export class Uploader {
     this.#puts[purpose]++;
   }
 
-  /** Merges until the next upload is due, and starts a sweep. */
+  /** Merges extents until the next upload is due, and starts a sweep. */
   async #maintain(deadline: number): Promise<void> {
     const { bucket, limits } = this.#options;
     const { clock } = bucket;
@@ -368,8 +383,9 @@ export class Uploader {
   }
 
   /**
-   * Forgets unreadable objects once all restore points up to them have expired and a later point is complete. Only a sweep can show that a
-   * point is complete, because an unreadable entry may have merged packs that were deleted since.
+   * Forgets unreadable objects when they no longer matter: all restore points up to their sequence numbers have expired, and a later point
+   * is complete. Only a sweep can show that a point is complete. An unreadable entry may have merged packs that were deleted since, so the
+   * catalog alone is not enough.
    */
   #forgetExpiredDamage(catalog: Catalog): void {
     const end = Math.min(catalog.head!.oldestSequence, catalog.savedSequence);
@@ -393,15 +409,16 @@ export class Uploader {
     const { bucket, limits, log, retentionNow } = this.#options;
     this.#sweepAt = Number.POSITIVE_INFINITY;
     this.#damage.holes = this.#describeTieredHoles(catalog);
-    // The store may have lost the newest entries, and their numbers may have been reused. Their packs then look like orphans, but are still
-    // needed.
+    // Delete nothing if the catalog lacks tiered records. The store may have lost the newest entries, and their sequence numbers may have
+    // been reused. The packs of the lost entries then look like orphans, but are still needed.
     const lacksRecords = this.#cut!.partitions.some(
       (each) => each.tiering?.remote && !reachesLocalLog(catalog.openLog(each), each.tiering.remote),
     );
     const mayDelete = catalog.unreadable.size === 0 && !this.#needsCatalog && this.#damage.holes.length === 0 && !lacksRecords;
     const swept = sweep(bucket, needed, { mayDelete, nowMs: retentionNow() })
       .then((missing) => {
-        // The next merge finds the logs to upload again. Until then, new restore points need the missing packs too.
+        // Start the next merge at once, because it finds the logs to upload again. Until those logs are uploaded, new restore points also
+        // depend on the missing packs.
         if (this.#damage.setMissing(missing)) this.#mergeAt = 0;
         this.#completeCatalog = missing.some((name) => name.startsWith(folders.packs)) ? undefined : catalog;
         this.#needsCatalog ||= missing.some((name) => !name.startsWith(folders.packs));
@@ -412,7 +429,10 @@ export class Uploader {
     background(swept, log, 'delete expired objects of the backup');
   }
 
-  /** Frees space while writes fail. In a full bucket, restore points expire although no entry can record that. */
+  /**
+   * Deletes expired objects to free space while writes fail. If the bucket is full, restore points expire even though no entry can be
+   * written to record their expiry.
+   */
   async #sweepWithoutUpload({ failure }: ObjectStoreError): Promise<void> {
     const { bucket, settings, retentionNow } = this.#options;
     const catalog = this.#catalog!;
@@ -424,7 +444,10 @@ export class Uploader {
     this.#startSweep(catalog, await this.#findNeeded(catalog, catalog.findOldestSequence(expiredUpToMs)));
   }
 
-  /** Detects within an idle interval that somebody has emptied the bucket. Writes would not show that, because they still succeed. */
+  /**
+   * Whether the stored catalog has disappeared. This check detects within one idle interval that somebody has emptied the bucket. Writes
+   * cannot detect an emptied bucket, because they still succeed.
+   */
   async #hasLostCatalog({ savedSequence }: Catalog): Promise<boolean> {
     const { bucket, settings } = this.#options;
     const now = bucket.clock.monotonic();
@@ -433,7 +456,7 @@ export class Uploader {
     return !(await bucket.has(numberedName('catalogs', savedSequence)));
   }
 
-  /** Merges runs, and removes the merged ones from `runs`. */
+  /** Merges runs of consecutive extents, and removes each merged run from `runs`. */
   async #merge(runs: Run[], deadline: number): Promise<void> {
     const { bucket, limits } = this.#options;
     while (runs.length > 0) {
@@ -460,8 +483,8 @@ export class Uploader {
   }
 
   /**
-   * Finds the damaged logs to upload again, which makes the next restore point complete. A tiered log with a hole qualifies only if the
-   * leader still has those records.
+   * Finds the logs that are damaged in the bucket and must be uploaded again. The new upload makes the next restore point complete. A
+   * tiered log with a hole is uploaded again only if the leader still has the missing records.
    */
   #findDamagedLogs(catalog: Catalog): void {
     const { isTiered } = this.#options;

@@ -100,7 +100,7 @@ class TestBackup {
   }
 }
 
-test('an intact backup has no findings', async () => {
+test('verification finds no problem in an intact backup', async () => {
   const report = await (await TestBackup.create(5)).verify();
 
   expect(report).toMatchObject({
@@ -111,7 +111,7 @@ test('an intact backup has no findings', async () => {
   });
 });
 
-test('a change of any object is found, and the object is named', async () => {
+test('verification detects a change to any object, and names the object', async () => {
   const backup = await TestBackup.create(5);
 
   for (const name of backup.store.objects.keys()) {
@@ -121,7 +121,7 @@ test('a change of any object is found, and the object is named', async () => {
   }
 });
 
-test('the restore points that need a missing pack are lost, until its log is uploaded again', async () => {
+test('restore points that need a missing pack are reported as lost, until the affected log is uploaded again', async () => {
   const backup = await TestBackup.create(5);
   const object = backup.packOf(4);
   backup.store.objects.delete(object);
@@ -137,7 +137,7 @@ test('the restore points that need a missing pack are lost, until its log is upl
   expect(after).toMatchObject({ ...found, lastGoodPoint: { sequence: 6 }, neededPacks: [] });
 });
 
-test('a damaged pack of a tiered topic is marked, because it has the only copy of its records', async () => {
+test('a damaged pack of a tiered topic is flagged in the report, because the pack has the only copy of its records', async () => {
   const tiering = { resourceType: 2, resourceName: 'orders', name: 'remote.storage.enable', value: 'true' };
   const backup = await TestBackup.create(3, snapshotOf([...metadataRecords, { name: 'ConfigRecord', value: tiering }]));
   backup.flipByte(backup.packOf(3));
@@ -145,7 +145,7 @@ test('a damaged pack of a tiered topic is marked, because it has the only copy o
   expect((await backup.verify()).neededPacks).toEqual([{ object: backup.packOf(3), mayBeTiered: true }]);
 });
 
-test('a missing entry leaves a hole in all later points', async () => {
+test('a missing entry leaves a hole in all later restore points', async () => {
   const backup = await TestBackup.create(6);
   backup.store.objects.delete(numberedName('entries', 5));
 
@@ -161,7 +161,7 @@ test('a missing entry leaves a hole in all later points', async () => {
 test.each([
   { records: Buffer.from(batchAt(1n).toString('latin1').replace('paid', 'void'), 'latin1'), expected: 'offset 1 has a wrong CRC' },
   { records: Buffer.concat([1n, 1n, 2n].map(batchAt)), expected: 'offset 1 is out of order' },
-])('a batch that was wrong before its upload is found: $expected', async ({ records, expected }) => {
+])('verification finds a batch that was already invalid before its upload: $expected', async ({ records, expected }) => {
   const backup = await TestBackup.create(2);
   await backup.append(orders, records);
   await backup.commit();
@@ -169,7 +169,7 @@ test.each([
   expect(await backup.verify()).toMatchObject({ damage: [{ message: expect.stringContaining(expected) }], lastGoodPoint: { sequence: 2 } });
 });
 
-test('metadata that does not decode is damage', async () => {
+test('metadata that cannot be decoded is reported as damage', async () => {
   const { damage, lastGoodPoint } = await (await TestBackup.create(2, batchAt(0n))).verify();
 
   expect(damage).toMatchObject([{ message: expect.stringContaining('of point 2 cannot be read') }]);
@@ -197,7 +197,7 @@ test('only the last committed offset of a group is compared with the end of its 
   expect(offsetsBeyondEnd).toMatchObject([{ group: 'beyond', offset: 3n, endOffset: 2n }, { group: 'committed' }]);
 });
 
-test('packs that are merged and deleted during a verification do not count as damage, and their replacement is read', async () => {
+test('packs that are merged and deleted during a verification are not reported as damage, and the new packs are verified', async () => {
   const backup = await TestBackup.create(4);
   const [source, second] = [await backup.open(), await backup.open()];
   await mergeRuns([[...backup.catalog.openLog(orders)!.extents]], backup.bucket, backup.entry, () => expect.unreachable());
@@ -210,7 +210,10 @@ test('packs that are merged and deleted during a verification do not count as da
   expect((await new Verification(second).run()).damage).toMatchObject([{ object: backup.packOf(5) }]);
 });
 
-test.each(['packs', 'entries'])('a verification that was interrupted in its %s skips what it has read', async (phase) => {
+test.each([
+  'packs',
+  'entries',
+])('a verification that was interrupted while it read the %s resumes without reading the same objects again', async (phase) => {
   const backup = await TestBackup.create(40);
 
   const { checked, damage, lastGoodPoint } = await backup.verify({ from: await backup.interrupt(phase) });
@@ -230,7 +233,7 @@ test.each(['pack', 'entry'])('a resumed verification still reports a damaged %s 
   expect(await backup.verify()).toMatchObject(resumed);
 });
 
-test('the overview lists a deleted topic with its last point', async () => {
+test('the overview lists a deleted topic with the last restore point that contains it', async () => {
   const backup = await TestBackup.create(3);
   expect((await readOverview(await backup.open())).deletedTopics).toEqual([]);
   backup.entry.close(backup.catalog.openLog(orders)!);

@@ -1,4 +1,4 @@
-/** Reads a whole backup, and finds the restore points that would fail. */
+/** Reads a whole backup, and finds the restore points that cannot be restored. */
 import { hasRemoteStorage, type MetadataImage } from '#metadata';
 import { ObjectStoreError } from '#platform';
 import { batchesIn } from '#protocol';
@@ -11,15 +11,15 @@ import { bytesOf } from './merging.ts';
 import { numberedName, numberOf } from './names.ts';
 import { DamagedPointError, type RestoreSource } from './restore-source.ts';
 
-/** Each running read holds one pack in memory. */
+/** Number of packs that are read in parallel. Each running read holds one pack in memory. */
 const parallelPacks = 6;
 const parallelEntries = 16;
 
-/** How far a verification has come. Objects never change, so an intact one needs no second read. */
+/** The progress of a verification, from which it can resume. Objects never change, so an intact object need not be read again. */
 export interface VerifyPosition {
-  /** The packs of all lower sequence numbers are intact. */
+  /** All packs with a lower sequence number are intact. */
   readonly pack: number;
-  /** All lower entries are intact, and their restore points are complete. */
+  /** All entries with a lower sequence number are intact, and their restore points are complete. */
   readonly entry: number;
 }
 
@@ -39,22 +39,25 @@ export interface VerifyReport {
   /** What this run has read. */
   readonly checked: { readonly packs: number; readonly bytes: number; readonly entries: number; readonly points: number };
   readonly damage: readonly Damage[];
-  /** Runs of consecutive restore points that need damaged records. The point in a damaged entry is unknown, and not listed. */
+  /**
+   * Ranges of consecutive restore points that need damaged records. If an entry itself is damaged, its restore point is unknown and is not
+   * listed.
+   */
   readonly lostPoints: readonly { readonly first: PointReference; readonly last: PointReference; readonly count: number }[];
   readonly lastGoodPoint: PointReference | undefined;
   /**
-   * The damaged packs that new restore points need too. If such a pack is missing, the uploader uploads its logs again. It cannot do that
-   * for tiered topics, whose only copy may be in the pack.
+   * The damaged packs on which new restore points also depend. If such a pack is missing, the uploader uploads the pack's logs again.
+   * Tiered topics cannot be uploaded again, because the pack may hold the only copy of their records.
    */
   readonly neededPacks: readonly { readonly object: string; readonly mayBeTiered: boolean }[];
   /**
-   * The committed offsets beyond the end of their partition in the last good point. They do not count as damage, because clients may commit
-   * any offset.
+   * The committed offsets that are beyond the end of their partition, in the last intact restore point. They do not count as damage,
+   * because clients may commit any offset.
    */
   readonly offsetsBeyondEnd: readonly OffsetBeyondEnd[];
 }
 
-/** One verification. It holds the catalog and a few packs in memory, and can run beside the cluster that writes to the bucket. */
+/** One verification of a backup. It holds the catalog and a few packs in memory, and can run while the cluster writes to the bucket. */
 export class Verification {
   readonly #source: RestoreSource;
   readonly #options: VerifyOptions;
@@ -62,7 +65,7 @@ export class Verification {
   readonly #intactPacks = new Set<string>();
   readonly #damagedPacks = new Map<string, { readonly message: string; readonly positions: ReadonlySet<number> }>();
   readonly #damagedEntries = new Map<number, string>();
-  /** The messages of other damage, with the object. */
+  /** Maps the message of any other damage to the name of the damaged object. */
   readonly #otherDamage = new Map<string, string | undefined>();
   readonly #lostPoints: { first: PointReference; last: PointReference; count: number }[] = [];
   readonly #checked = { packs: 0, bytes: 0, entries: 0, points: 0 };
@@ -116,21 +119,22 @@ export class Verification {
     };
   }
 
-  /** Afterwards, each pack of the source's catalog is known to be intact or damaged. */
+  /** Checks all packs. Afterwards, each pack in the source's catalog is known to be either intact or damaged. */
   async #checkAllPacks(): Promise<void> {
     const source = this.#source;
     for (let packs = this.#listUncheckedPacks(); packs.length > 0; packs = this.#listUncheckedPacks()) {
       const known = this.#damagedPacks.size;
       await this.#checkPacks(packs);
       if (this.#damagedPacks.size === known) return;
-      // A sweep that began before the lease may have deleted packs that were merged. Their replacements are in the current catalog.
+      // Reload the catalog. A sweep that began before the lease was taken may have deleted packs that were merged. The current catalog
+      // lists the packs that replace them.
       await source.reloadCatalog();
       const needed = await source.bucket.clock.scheduler.run(source.catalog.measurePacks());
       for (const name of this.#damagedPacks.keys()) if (!needed.has(name)) this.#damagedPacks.delete(name);
     }
   }
 
-  /** Oldest first, with their extents. */
+  /** Lists the packs that were not checked yet, oldest first, each with its extents. */
   #listUncheckedPacks(): [name: string, extents: Extent[]][] {
     const isUnchecked = ({ object }: Extent) =>
       numberOf(object)! >= this.#from.pack && !this.#intactPacks.has(object) && !this.#damagedPacks.has(object);
@@ -166,7 +170,10 @@ export class Verification {
     else this.#damagedPacks.set(name, { message, positions });
   }
 
-  /** @returns the first entry that a restore point needs, or that replaces a damaged catalog */
+  /**
+   * Checks the two newest stored catalogs. @returns the sequence number of the oldest entry that is needed, either for a restore point or
+   * to rebuild a damaged catalog
+   */
   async #checkCatalogs(): Promise<number> {
     const { bucket, catalog } = this.#source;
     const list = async () => (await Array.fromAsync(bucket.listSequences('catalogs'))).slice(0, 2);
@@ -182,7 +189,8 @@ export class Verification {
   async #checkEntries(firstNeeded: number): Promise<void> {
     const { bucket, catalog } = this.#source;
     const first = Math.max(firstNeeded, Math.min(this.#nextEntry, catalog.head?.latestPoint.sequence ?? 0));
-    // Ask the bucket for the newest entry if there is damage, because the catalog does not include damaged entries at the end.
+    // If there is damage, get the newest sequence number from the bucket. The catalog's sequence number is too low if the newest entries
+    // are damaged.
     const last = catalog.damage.length === 0 ? catalog.sequence : await bucket.findHead();
     const count = Math.max(0, last - first + 1);
     const intactLogs = new Map([...catalog.logs()].map((log) => [log.id, this.#keepIntactRanges(log)]));
@@ -204,11 +212,11 @@ export class Verification {
       progress?.end();
     }
     if (this.#damagedEntries.size === 0) return;
-    // Entries may have expired since the catalog was read. A sweep keeps those from the spare catalog on.
+    // Ignore damaged entries that have expired since the catalog was read. A sweep keeps all entries from the second newest catalog on.
     const [, spare = 0] = await Array.fromAsync(bucket.listSequences('catalogs'));
     const kept = Math.min(spare, (await bucket.loadCatalog()).head?.oldestSequence ?? 0);
     for (const sequence of this.#damagedEntries.keys()) if (sequence < kept) this.#damagedEntries.delete(sequence);
-    // A resumed run has skipped the good points before the damage.
+    // A resumed verification has skipped the intact restore points before the damage, so it does not know the last intact point yet.
     if (this.#lastGoodPoint === undefined && first > firstNeeded) {
       this.#nextEntry = 0;
       this.#lostPoints.length = 0;
@@ -218,7 +226,8 @@ export class Verification {
   }
 
   /**
-   * Returns the log with one extent for each range of intact records. {@link findHole} then needs only a few steps for any restore point.
+   * Returns a simplified log with one extent for each range of intact records. With so few extents, {@link findHole} is fast for any
+   * restore point.
    */
   #keepIntactRanges(log: StoredLog): StoredLog {
     const extents: Extent[] = [];
@@ -290,7 +299,10 @@ export class Verification {
   }
 }
 
-/** Finds batches that were already invalid before their upload. The seal proves only that an extent has not changed since. */
+/**
+ * Finds batches that were already invalid before their upload. The checksum of a block proves only that the extent has not changed since
+ * the upload.
+ */
 function findBadBatch(records: Buffer, extent: Extent, location: string): string | undefined {
   const describe = (problem: string) => `${location} is damaged at byte ${extent.position}: ${problem}`;
   let endOffset: bigint | undefined;

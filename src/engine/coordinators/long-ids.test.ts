@@ -34,7 +34,7 @@ function findUnsafeCollections(act: () => void): string[] {
   return [...places];
 }
 
-test('the search for unsafe collections finds a native map', () => {
+test('the test helper findUnsafeCollections detects a native Map with long ids as keys', () => {
   expect(findUnsafeCollections(() => new Map(ids.map((id) => [id, 1])))).toHaveLength(1);
 });
 
@@ -55,7 +55,7 @@ test.each<{ what: string; send: (groups: TestCoordinator, id: string) => unknown
     send: (groups, id) => typeof new TestStreamThread(groups, id, { userEndpoint: { host: id, port: 1 } }).heartbeat(),
     result: 'object',
   },
-])('long ids of $what are never keys of a native map', ({ send, result }) => {
+])('long ids of $what are never used as keys of a native Map', ({ send, result }) => {
   const groups = new TestCoordinator();
 
   const places = findUnsafeCollections(() => {
@@ -67,7 +67,7 @@ test.each<{ what: string; send: (groups: TestCoordinator, id: string) => unknown
   expect(places).toEqual([]);
 });
 
-test('long transactional ids are never keys of a native map', () => {
+test('long transactional ids are never used as keys of a native Map', () => {
   const transactions = new TestTransactionCoordinator();
 
   const places = findUnsafeCollections(() => {

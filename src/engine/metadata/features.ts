@@ -1,6 +1,9 @@
 import { metadataVersionFeature, supportedMetadataVersions } from './image/metadata-versions.ts';
 
-/** Feature for eligible leader replicas (KIP-966): replicas that leave an ISR below min.insync.replicas can still become leader. */
+/**
+ * Feature for eligible leader replicas (KIP-966). If an ISR shrinks below min.insync.replicas, the replicas that leave it can still become
+ * leader.
+ */
 export const eligibleLeaderReplicasFeature = 'eligible.leader.replicas.version';
 
 /**

@@ -87,7 +87,7 @@ test('a large batch that was prepared in steps creates the same metadata image',
   expect([...snapshotRecords(prepared.image)]).toEqual([...snapshotRecords(unprepared.image)]);
 });
 
-test('a large snapshot is loaded in many turns of the event loop, and nobody sees an incomplete metadata image (R11)', async () => {
+test('a large snapshot is loaded over many event loop iterations, and an incomplete metadata image is never visible (R11)', async () => {
   const { loader: metadata, world, clock } = createLoader();
   metadata.handleCommit(createBatch(0, [topicRecord('deleted', 9999)]));
   const records = Array.from({ length: 5_000 }, (_, index) => encodeRecord(topicRecord(`topic-${index}`, index), 30));
@@ -177,7 +177,7 @@ test('malformed records of the metadata log are skipped, even in a snapshot', ()
   expect(metadata.image.topics.all().map(({ name }) => name)).toEqual(['a']);
 });
 
-test('the metadata loader throws for a record of a newer version, and for a record that contradicts the metadata', () => {
+test('the metadata loader throws if a record was written by a newer version, or contradicts the metadata', () => {
   const { loader: metadata } = createLoader();
   const unknown = { ...createBatch(0, []), lastOffset: 0n, records: [{ offset: 0n, value: Buffer.from('017f00', 'hex') }] };
 

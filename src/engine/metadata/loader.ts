@@ -174,7 +174,8 @@ export class MetadataLoader {
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
       const message = `the ${record.name} at offset ${offset} of the metadata log cannot be applied: ${error.message}`;
-      // A restored voter can reuse an epoch, so that this log mixes two histories.
+      // A likely cause is a voter that was restored from a backup. Such a voter can reuse a leader epoch, so this log can contain records
+      // from two diverged logs.
       const advice = 'If a voter was restored, and the other brokers are ready, move the data directory away, and start with a new one';
       throw new AssertionError({ message: `${message}. ${advice}` });
     }

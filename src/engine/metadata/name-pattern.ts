@@ -3,7 +3,10 @@ import { compileClientRe2, expandedSizeOf, lastAlternationOf } from '#util';
 
 /** Maximum length of a regular expression that is compiled in one step. */
 const maxPatternLength = 1024;
-/** Maximum length of a regular expression that is split. V8 hashes a string above 16,383 characters only by its length. */
+/**
+ * Maximum length of a regular expression that may be split into parts. The limit exists because V8 hashes strings above 16,383 characters
+ * only by their length.
+ */
 const maxSplitLength = 16_000;
 /**
  * Maximum size of a regular expression after its repetitions are expanded: `(ab){100}` has the size 200. The time to match a name is

@@ -5,7 +5,10 @@ import type { Leadership, VoterChanges } from './voter-changes.ts';
 import { isSameReplica, replicaKeyString } from './voters.ts';
 
 const addressSearchIntervalMs = 250;
-/** Minimum time between two searches for the address of the same observer. The first search can fail on a stale connection. */
+/**
+ * Minimum time between two attempts to find the address of the same observer. Retries are needed because the first attempt can fail on a
+ * stale connection.
+ */
 const addressSearchRetryMs = 1000;
 
 /**

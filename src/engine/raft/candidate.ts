@@ -18,7 +18,7 @@ export class Candidate implements RaftState {
   #electionDeadline: number;
   #isLost = false;
 
-  /** @param resumed the previous round in this epoch; see {@link canResumeWith} */
+  /** @param resumed the candidate state of the previous round, if the election continues in the same epoch; see {@link canResumeWith} */
   constructor(context: RaftContext, resumed: Candidate | undefined) {
     this.#context = context;
     this.#epoch = context.election.epoch;
@@ -36,8 +36,8 @@ export class Candidate implements RaftState {
   }
 
   /**
-   * Whether the election can continue with these voters in the same epoch after a timeout. By then, a voter with a slow disk has persisted
-   * its vote. In each new epoch, its vote would be too late again.
+   * Whether an election that has timed out can continue with these voters in the same epoch. Continuing helps a voter with a slow disk,
+   * which has persisted its vote by now. In a new epoch, that voter would have to persist a new vote, and would be too late again.
    */
   canResumeWith(voters: readonly Voter[]): boolean {
     const { epoch, leaderId } = this.#context.election;

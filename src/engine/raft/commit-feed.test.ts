@@ -56,7 +56,7 @@ test('a large batch is delivered after the listener has prepared it, and all bat
   expect(events.slice(2)).toEqual(['prepare 1', 'commit 1 with 2000 records', 'prepare 2001', 'commit 2001 with 1 records']);
 });
 
-test('many small batches are delivered in several turns of the event loop, unless a snapshot replaces them', async () => {
+test('many small batches are delivered over several event loop iterations, unless a snapshot replaces them', async () => {
   const batches = Array.from({ length: 500 }, (_, index) => buildRecordBatch({ baseOffset: BigInt(index), records: [{ value: 'x' }] }));
   bytes = Buffer.concat(batches);
   feed.push({ type: 'commit', upTo: 500n });

@@ -32,7 +32,7 @@ export interface RaftListener {
   prepareCommit?(batch: CommittedRecords): Steps<void>;
   /** Called for each committed batch of metadata records. Control batches are skipped, so the offsets have gaps. */
   handleCommit(batch: CommittedRecords): void;
-  /** Like {@link prepareCommit}, before {@link handleSnapshot}. */
+  /** Does the slow work for a snapshot before {@link handleSnapshot} is called, as {@link prepareCommit} does for a batch. */
   prepareSnapshot?(snapshot: DeliveredSnapshot): Steps<void>;
   /** Called with a snapshot. The listener must replace all state that it has built from earlier records with the snapshot. */
   handleSnapshot(snapshot: DeliveredSnapshot): void;
@@ -94,7 +94,9 @@ export class CommitFeed {
     this.#closed = true;
   }
 
-  /** Delivers the queued commits, snapshots and leader changes. Does so synchronously, unless it must read a file or pause. */
+  /**
+   * Delivers the queued commits, snapshots and leader changes. Runs synchronously, unless it must read a file or yield to the event loop.
+   */
   run(): void {
     if (!this.#running) void this.#deliverQueued();
   }
@@ -121,11 +123,11 @@ export class CommitFeed {
       if (item.type === 'snapshot') yield* this.#deliverSnapshot(item.snapshot);
       else for (const listener of this.#listeners) listener.handleLeaderChange({ leaderId: item.leaderId, leaderEpoch: item.leaderEpoch });
     }
-    // The queue is still empty, because there was no pause since the loop checked the queue.
+    // The queue is still empty, because no other code has run since the loop checked the queue.
     this.#running = false;
   }
 
-  /** Reads the next committed batches and delivers them. Stops if a snapshot replaces the log during a pause. */
+  /** Reads the next committed batches and delivers them. Stops if a snapshot replaces the log while this task is suspended. */
   *#deliverNextBatches(upTo: bigint): Task<void> {
     const snapshotCount = this.#snapshotCount;
     const isWanted = () => !this.#closed && snapshotCount === this.#snapshotCount;

@@ -41,7 +41,10 @@ export class RaftContext {
   readonly peers: readonly Address[];
   readonly trust = new EpochTrust(this);
   now = 0;
-  /** The latest leader that has resigned. Other brokers may still name it in their responses, but this node no longer follows it. */
+  /**
+   * The most recent leader that has resigned. Responses from other brokers may still name it as the leader, but this node no longer follows
+   * it.
+   */
   resignedLeader: { readonly id: number; readonly epoch: number } | undefined;
   clusterId: string | undefined;
   highWatermark: bigint;
@@ -49,7 +52,10 @@ export class RaftContext {
   initialVotersCommitted: boolean;
   /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote (R13). Undefined if the log is intact. */
   repairTarget: EpochEnd | undefined;
-  /** The voter set at the start, while the election is deferred; see {@link RaftConfig.defersAsOnlyVoter}. */
+  /**
+   * The voter set that this node had when it began to defer its election. The deferral lasts while this is the latest voter set; see {@link
+   * RaftConfig.defersAsOnlyVoter}.
+   */
   deferringVoters: readonly Voter[] | undefined;
   transitionTo!: StateTransitions;
   current!: RaftState;
@@ -94,7 +100,10 @@ export class RaftContext {
     return this.#election;
   }
 
-  /** The leader of this node's epoch. Undefined while this node observes the leader of an earlier epoch, see Follower. */
+  /**
+   * The leader of this node's current epoch. Undefined while this node fetches as an observer from the leader of an earlier epoch; see
+   * Follower.
+   */
   get leader(): KnownLeader | undefined {
     const { leader } = this.current;
     return leader?.id === this.#election.leaderId ? leader : undefined;
@@ -124,10 +133,10 @@ export class RaftContext {
   }
 
   /**
-   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs, because a voter that was
-   * restored from a backup has forgotten its votes. Such a voter could otherwise elect a second leader for an epoch that this node has
-   * missed. Logs would then have different records with the same offset and epoch, and no follower could detect that they have diverged
-   * (R5).
+   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs. The reason is that this
+   * node may have missed some epochs, and a voter that was restored from a backup has forgotten its votes in them. That voter could elect
+   * this node as a second leader of such an epoch. Logs would then have different records with the same offset and epoch, and no follower
+   * could detect that they have diverged (R5).
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;
@@ -166,12 +175,18 @@ export class RaftContext {
     return this.config.formsCluster && this.clusterId === undefined && this.log.endOffset === 0n;
   }
 
-  /** Whether this node is a voter, but must not start an election yet. It still votes. A new voter set from a leader ends the wait. */
+  /**
+   * Whether this node is a voter, but must not start an election yet. The node still votes for others. The deferral ends when the node
+   * receives a new voter set from a leader.
+   */
   get isElectionDeferred(): boolean {
     return this.deferringVoters === this.voters.latest;
   }
 
-  /** Whether `replica`, the receiver named in a request, is this node. Broker id -1 and the zero directory id match every node. */
+  /**
+   * Whether `replica`, the receiver that a request names, is this node. Broker id -1 and the all-zero directory id are wildcards that match
+   * every node.
+   */
   isThisReplica(replica: ReplicaKey): boolean {
     if (replica.id !== -1 && replica.id !== this.self.id) return false;
     return replica.directoryId === zeroDirectoryId || replica.directoryId === this.self.directoryId;
@@ -240,7 +255,7 @@ export class RaftContext {
     return 1 + this.random.below(Math.max(1, maxMs));
   }
 
-  /** Called when this node has a leader. */
+  /** Resets the count of lost elections. Called when this node has a leader. */
   electionEnded(): void {
     this.#lostElections = 0;
   }
@@ -275,7 +290,7 @@ export class RaftContext {
     this.emit({ type: 'repaired' });
   }
 
-  /** Appends batches from the log of another node. This log must be a prefix of that log. */
+  /** Appends batches that were copied from the log of another node. The local log must be a prefix of the other node's log. */
   appendCopied(batches: readonly BatchInfo[], bytes: Buffer): void {
     let { endOffset, lastEpoch } = this.log;
     for (const batch of batches) {

@@ -84,8 +84,8 @@ function readVotersRecord(value: Buffer, offset: bigint): VotersRecord {
 }
 
 function decodeVoter({ endpoints, voterDirectoryId, voterId }: VotersRecord['voters'][number]): Voter {
-  // Give a voter without an endpoint an address to which connections fail, as if the voter were down. An exception would stop this broker
-  // at every start.
+  // If a voter has no endpoint, use an address to which connections fail, so that the voter appears to be down. Throwing an exception
+  // instead would stop this broker at every start.
   const { host, port } = endpoints.find(({ name }) => name === listenerName) ?? endpoints[0] ?? { host: '', port: 0 };
   return { id: voterId, directoryId: voterDirectoryId, address: { host, port } };
 }

@@ -19,7 +19,8 @@ export function deliverLog(
       failed: reject,
     });
     feed.add(listener);
-    // Listeners receive records and leader changes in order, so they receive this leader change after all records.
+    // Use a leader change to detect the end of the delivery. Listeners receive records and leader changes in order, so this leader change
+    // arrives after all records.
     feed.add({ handleCommit() {}, handleSnapshot() {}, handleLeaderChange: () => resolve() });
     if (loaded !== undefined) feed.push({ type: 'snapshot', snapshot: loaded });
     feed.push({ type: 'commit', upTo: log.logEndOffset });

@@ -85,7 +85,7 @@ test('a non-voter can raise the epoch of a leaderless voter by at most 10,000 at
   expect(node.core.epoch).toBeLessThanOrEqual(11_001);
 });
 
-test('after a period in which non-voters are heard, the voters get 4 s for their own election (R15)', () => {
+test('after a period in which a node accepts election requests of non-voters, it accepts only those of voters for 4 s (R15)', () => {
   const node = runAlone(new TestNode(), 4000);
   node.request(vote(2));
 
@@ -94,7 +94,7 @@ test('after a period in which non-voters are heard, the voters get 4 s for their
   expect(runAlone(node, 100).request(vote(3)).response).toMatchObject({ granted: true, epoch: 3 });
 });
 
-test('a node leaves a non-voter that has claimed an epoch when a voter announces that it leads this epoch', () => {
+test('a node that follows a non-voter switches to a voter that sends BeginQuorumEpoch for the same epoch', () => {
   const node = runAlone(new TestNode(), 4000);
   node.request(begin(2));
 
@@ -128,7 +128,7 @@ test('a broker with an empty log joins a cluster in any epoch', () => {
   expect(node.core).toMatchObject({ epoch: 50_000_000, leader: { id: 2 } });
 });
 
-test('an observer in a later epoch copies the log of the leader, and keeps its own epoch (R3)', () => {
+test('an observer whose epoch is later than the leader’s copies the leader’s log, and keeps its own epoch (R3)', () => {
   const node = runAlone(new TestNode({ id: 4, election: { epoch: 900 } }), 100);
 
   respond(node, 2, 2);
@@ -151,7 +151,7 @@ test.each([
   expect(node.log.endOffset).toBe(2n);
 });
 
-test('a leader serves an observer in a later epoch, but does not count that fetch after the observer has become a voter (R8)', () => {
+test('a leader serves an observer in a later epoch, but commits ignore that fetch even if the observer becomes a voter (R8)', () => {
   const node = new TestNode({ batches: [batch(0n, 1, [1, 2])] });
   node.lead(2);
   node.request(fetchAtEnd(node, 2, 2));

@@ -9,23 +9,34 @@ import { findVoter, isSameReplica } from './voters.ts';
 
 /** Long-term limit for the growth of the epoch. At this rate, the int32 epochs last for more than six years. */
 const epochsPerSecond = 10;
-/** How far voters can raise the epoch at once. This is more epochs than a cluster uses while a node is down. */
+/**
+ * The largest epoch increase that voters can cause at once. The limit is higher than the number of epochs that a cluster uses while a node
+ * is down.
+ */
 const voterBurstEpochs = 1_000_000;
-/** How far unknown voters can raise the epoch at once: enough for ten restarts of the quorum, see RaftContext.nextEpoch. */
+/**
+ * The largest epoch increase that unknown voters can cause at once. The limit is enough for ten restarts of the quorum; see
+ * RaftContext.nextEpoch.
+ */
 const unknownVoterBurstEpochs = 10_000;
-/** How long the known voters get to elect a leader before unknown voters are heard, in election timeouts. */
+/**
+ * How long the known voters get to elect a leader before this node accepts election requests of unknown voters. The unit is one election
+ * timeout.
+ */
 const votersTurnTimeouts = 4;
-/** How long unknown voters are then heard, in election timeouts. One election must fit into this time. */
+/**
+ * How long this node accepts election requests of unknown voters after the known voters have failed to elect a leader. The unit is one
+ * election timeout. One election must fit into this period.
+ */
 const unknownTurnTimeouts = 2;
 
 type TrustContext = NodeView & { readonly formation: ClusterFormation };
 
 /**
  * Decides which requests and responses may change the epoch, the vote or the leader of this node (R15).
- *
- * The voters in this node's log are always heard. Every other sender is an unknown voter: an attacker, or a new voter that may need this
- * node's vote (KIP-853). So unknown voters get a short turn whenever the known voters fail to elect a leader. See
- * docs/internals/raft.md, "Requests of non-voters".
+ * This node always accepts messages of the voters in its log. Every other sender is an unknown voter: an attacker, or a new voter that may
+ * need this node's vote (KIP-853). So this node accepts messages of unknown voters only for a short period, whenever the known voters fail
+ * to elect a leader. See docs/internals/raft.md, "Requests of non-voters".
  */
 export class EpochTrust {
   readonly #context: TrustContext;
@@ -40,7 +51,10 @@ export class EpochTrust {
     this.#context = context;
   }
 
-  /** Call this before each event. If the process was paused, the pause then counts as time with a live leader. */
+  /**
+   * Records the current time if this node has a live leader or has entered a new epoch. Call this before each event, so that a pause of the
+   * process does not count as time without a leader.
+   */
   observeProgress(): void {
     const { current, election, now } = this.#context;
     const hasLiveLeader = !current.grantsPreVote;
@@ -50,8 +64,9 @@ export class EpochTrust {
   }
 
   /**
-   * Decides on a request of the current or a later epoch. If the result is NONE, the caller may act on the request and enter its epoch.
-   * @returns INCONSISTENT_VOTER_SET if the sender is not heard now, INVALID_REQUEST if the epoch is too far ahead
+   * Decides whether this node accepts an election request of the current or a later epoch. If the result is NONE, the caller may act on the
+   * request and enter the epoch of the request.
+   * @returns INCONSISTENT_VOTER_SET if this node does not accept requests of this sender now, INVALID_REQUEST if the epoch is too far ahead
    */
   admitRequest(request: ElectionRequest): Extract<ErrorName, 'NONE' | 'INCONSISTENT_VOTER_SET' | 'INVALID_REQUEST'> {
     const { config, election, now } = this.#context;
@@ -60,7 +75,8 @@ export class EpochTrust {
     const epochs = isKnown ? this.#voterEpochs : this.#unknownVoterEpochs;
     const step = request.epoch - election.epoch;
     if (step > epochs.available(epochsPerSecond, now)) return 'INVALID_REQUEST';
-    // An unknown voter's pre-vote changes nothing. The turn starts with its vote request, which reaches all lagging nodes at once.
+    // A pre-vote of an unknown voter changes no state. The period in which unknown voters are accepted starts only with the real vote
+    // request. That request reaches all lagging nodes at the same time.
     if (!isKnown && request.type === 'vote' && request.preVote) return 'NONE';
     epochs.take(step, epochsPerSecond, now);
     if (!isKnown && now >= this.#unknownTurnEndsAt) this.#unknownTurnEndsAt = now + unknownTurnTimeouts * config.electionTimeoutMs;
@@ -68,9 +84,9 @@ export class EpochTrust {
   }
 
   /**
-   * Decides on a response of the current or a later epoch.
-   * @returns the epoch that this node may enter, which is lower than that of the response if it is too far ahead; undefined to ignore the
-   * epoch and the leader in the response
+   * Decides whether this node accepts the epoch and the leader in a response of the current or a later epoch.
+   * @returns the epoch that this node may enter. If the epoch in the response is too far ahead, the result is a lower epoch. Undefined if
+   * this node must ignore the epoch and the leader in the response
    */
   admitResponse(response: RaftResponse & ResponseBase, from: Address): number | undefined {
     const { election, now, voters } = this.#context;
@@ -92,7 +108,7 @@ export class EpochTrust {
       if (this.#isForming) return findVoter(voters.latest, candidate) !== undefined || formation.hasFoundReplica(candidate);
       return this.#isKnownBroker(candidate.id);
     }
-    // A leader can end its own epoch, even after its removal from the voters.
+    // Accept EndQuorumEpoch from the leader of the current epoch, even if that leader was removed from the voter set.
     if (request.type === 'endQuorumEpoch' && request.epoch === election.epoch && request.leaderId === leader?.id) return true;
     return this.#isKnownBroker(request.leaderId);
   }
@@ -112,12 +128,12 @@ export class EpochTrust {
   #isFromKnownAddress(response: RaftResponse & ResponseBase, from: Address): boolean {
     const { election, formation, voters } = this.#context;
     if (voters.latest.some(({ address }) => isSameAddress(address, from))) return true;
-    // The previous voter set has the address of a leader that has just removed itself.
+    // Check the previous voter set too, because it contains the address of a leader that has just removed itself from the voters.
     const wasVoter = voters.previous.some(({ address }) => isSameAddress(address, from));
     if (wasVoter && response.epoch <= election.epoch) return true;
     if (!wasVoter && !formation.addresses.some((address) => isSameAddress(address, from))) return false;
-    // A removed voter or a broker in `--peers` may be an observer in a later epoch than the voters. It is an unknown voter, unless it
-    // is a voter that has moved or it names the leader.
+    // A removed voter or a broker in `--peers` may be an observer whose epoch is later than that of the voters. So treat such a sender as
+    // an unknown voter. There are two exceptions: the sender is a voter that has moved to this address, or its response names the leader.
     const isRequestedVoter = response.type === 'vote' && response.error !== 'INVALID_VOTER_KEY';
     return isRequestedVoter || response.leaderId >= 0 || this.#isUnknownVotersTurn;
   }
@@ -128,10 +144,14 @@ export class EpochTrust {
     return this.#isUnknownVotersTurn;
   }
 
-  /** Whether the unknown voters' turn is running or can start. */
+  /**
+   * Whether this node accepts messages of unknown voters now. True if the period for unknown voters is running, or if a new such period can
+   * start.
+   */
   get #isUnknownVotersTurn(): boolean {
     const { config, isElectionDeferred, now, self, voters } = this.#context;
-    // The only voter elects itself, and no voter change can be committed without it. Only a stale log can lack a change.
+    // If this node is the only voter, reject unknown voters: it elects itself, and no voter change can be committed without it. The
+    // exception is a deferred election, because the log may then be stale and lack a voter change.
     if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isElectionDeferred) return false;
     if (now < this.#unknownTurnEndsAt) return true;
     return now >= Math.max(this.#lastProgressAt, this.#unknownTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;

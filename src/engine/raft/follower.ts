@@ -15,9 +15,8 @@ const reconnectDelayMs = 5;
 /**
  * The follower state: fetches records from the leader, appends them to its own log and flushes the log. The fetch offset tells the leader
  * that this node has flushed all earlier records.
- *
- * An observer can be in a later epoch than its leader, because non-voters cannot raise the epoch of the voters. Such a leader may be stale.
- * So the observer accepts nothing that could replace records of a later leader.
+ * An observer can be in a later epoch than its leader, because non-voters cannot raise the epoch of the voters. A leader in an earlier
+ * epoch may be stale. So the observer ignores any response of such a leader that could replace records of a later leader.
  */
 export class Follower implements RaftState {
   readonly name = 'follower';
@@ -98,8 +97,8 @@ export class Follower implements RaftState {
     else this.#scheduleFetchRetry();
     this.#isReconnecting = true;
     if (!refused) return;
-    // The connection was refused: the leader process has probably stopped. Start a pre-vote soon instead of waiting for the fetch timeout.
-    // The first remaining voter waits for one backoff, so that the other voters can detect the failure too.
+    // The connection was refused, so the leader process has probably stopped. Start a pre-vote soon instead of waiting for the fetch
+    // timeout. Even the voter that goes first waits for one backoff period, so that the other voters can detect the failure too.
     const { config, now, self, voters } = this.#context;
     const position = voters.latest.filter(({ id }) => id !== this.leader.id).findIndex((voter) => isSameReplica(voter, self));
     const preVoteAt = now + config.retryBackoffMs + this.#context.successorBackoffMs(position);
@@ -128,7 +127,10 @@ export class Follower implements RaftState {
     this.#discardSnapshot();
   }
 
-  /** Whether the response is from the leader of an earlier epoch, and this log has records that a later leader has written or committed. */
+  /**
+   * Whether the response comes from a stale leader. A leader is stale if its epoch is earlier than this node's, and this node has records
+   * that a later leader has written or committed.
+   */
   #isFromStaleLeader(response: RaftResponse & ResponseBase): boolean {
     const { election, highWatermark, log } = this.#context;
     if (response.epoch >= election.epoch) return false;
@@ -213,7 +215,8 @@ export class Follower implements RaftState {
       this.#flushBeforeNextFetch();
       return;
     }
-    // If a restored voter has reused an epoch, only the batch boundaries show that the logs have diverged.
+    // Check that the first fetched batch does not start below the log end offset. A voter that was restored from a backup may have reused
+    // an epoch. In that case, only the batch boundaries show that the logs have diverged.
     const { baseOffset = context.log.endOffset } = response.batches?.[0] ?? {};
     if (baseOffset < context.log.endOffset) {
       context.emit({ type: 'fatal', message: explainLostMetadata(this.leader.id, baseOffset) });

@@ -20,7 +20,10 @@ const peerTimeoutMs = 1000;
  * election, so that the broker with the lowest id starts the first election.
  */
 const formationElectionTimeoutMs = 100;
-/** How long a broker waits for discovered peers to discover it too. Their `--peers` may lack this broker. */
+/**
+ * How long this broker waits until the peers that it has found also find this broker. The wait is limited, because their `--peers` may not
+ * list this broker.
+ */
 const mutualDiscoveryGraceMs = 400;
 /** How long stale DNS may resolve the name of a peer to this broker's own address. DNS caches usually expire within this time. */
 const staleDnsMs = 30_000;
@@ -105,7 +108,7 @@ export class ClusterFormation implements RequestSender {
     return this.#persisted?.founded === true;
   }
 
-  /** The addresses at which no new broker has responded recently. */
+  /** The peer addresses at which no broker without a cluster has responded to discovery recently. */
   get silentAddresses(): readonly Address[] {
     return this.#peers.filter(({ lastResponseAt }) => this.#context.now - lastResponseAt > peerTimeoutMs).map(({ address }) => address);
   }
@@ -145,7 +148,8 @@ export class ClusterFormation implements RequestSender {
     const initialVoters = this.initialVoters();
     if (initialVoters.length < majorityOf(this.brokerCount)) return Number.POSITIVE_INFINITY;
     const { config, now, self } = this.#context;
-    // Wait for stale DNS to expire. A broker that finds only itself may have taken over the IP address of the peer that it should join.
+    // Delay the election until stale DNS entries have expired. If a broker finds only itself, it may have taken over the IP address of its
+    // peer. The broker should then join that peer.
     if (this.brokerCount === 1 && this.#peers.some(({ address }) => isOtherName(address, self.address)))
       return this.#startedAt + staleDnsMs;
     // Brokers with a higher id wait longer, so that brokers that find each other at the same moment do not split the vote.
@@ -263,13 +267,17 @@ export class ClusterFormation implements RequestSender {
       context.emit({ type: 'persistClusterId', clusterId: context.clusterId });
     }
     if (this.#persisted !== undefined) {
-      // Only the --peers of an initial voter say which voters the cluster should have. Those of a broker that has joined later do not.
+      // Only an initial voter uses its --peers to decide which voters the cluster should have. A broker that has joined later does not use
+      // its --peers for this.
       const isBootstrapVoter = initial?.some((voter) => isSameReplica(voter, context.self)) ?? false;
       this.#persist(isBootstrapVoter && this.#canAddVoters() ? { named: this.addresses, founded: true } : undefined);
     }
   }
 
-  /** Whether the leader can add more brokers: some in `--peers` are not voters yet, and there are fewer than `maxVoters` voters. */
+  /**
+   * Whether the leader can add more voters. True if some brokers in `--peers` are not voters yet, and there are fewer than `maxVoters`
+   * voters.
+   */
   #canAddVoters(): boolean {
     return this.#context.voters.recorded.length < Math.min(this.brokerCount, this.#context.config.maxVoters);
   }

@@ -20,7 +20,10 @@ import { findVoter, isSameReplica, replicaKeyString, sortById } from './voters.t
 
 /** Initial interval of the BeginQuorumEpoch requests to a voter that is not fetching. The interval increases later in the epoch. */
 const initialBeginQuorumEpochIntervalMs = 100;
-/** Maximum extra wait for slow voters. The limit is needed because a long network partition also delays votes. */
+/**
+ * Maximum extra time that the leader waits for the fetches of slow voters. The extra time depends on how late the votes arrived. It needs a
+ * limit, because a long network partition also delays votes.
+ */
 const maxGraceMs = 30_000;
 
 interface WaitingFetch {
@@ -45,11 +48,17 @@ export class Leader implements RaftState {
   readonly #waitingFetches = new Map<number, WaitingFetch>();
   readonly #nextBeginQuorumEpochAt = new Map<string, number>();
   readonly #beginQuorumEpochPending = new Set<string>();
-  /** Extra time to wait for the fetches of a majority. It drops to 0 when a fast commit shows that the majority needs no slow voter. */
+  /**
+   * Extra time that the leader waits for fetches from a majority before it resigns. The value drops to 0 after a fast commit, which shows
+   * that a majority exists without the slow voters.
+   */
   #graceMs: number;
   #appendedAt: number;
 
-  /** @param voteDelayMs how late the votes arrived. A slow voter may need as long for its other writes, and does not fetch during them */
+  /**
+   * @param voteDelayMs how late the votes for this leader arrived. A voter that was slow to persist its vote may be as slow in later
+   * writes, and does not fetch while it writes
+   */
   constructor(context: RaftContext, voteDelayMs: number) {
     this.#context = context;
     const { address, directoryId, id } = context.self;
@@ -231,7 +240,8 @@ export class Leader implements RaftState {
     for (const voter of voters.latest) {
       const progress = this.progress.of(voter);
       if (isSameReplica(voter, self)) offsets.push(log.flushedOffset);
-      // A new voter may have fetched in a later epoch while it was an observer. That fetch acknowledges nothing.
+      // Ignore a fetch that was sent in a later epoch than the leader's, because such a fetch acknowledges no records. A new voter may have
+      // sent it while it was still an observer.
       else if (progress?.endOffset !== undefined && progress.epoch === context.election.epoch) offsets.push(progress.endOffset);
     }
     offsets.sort((a, b) => (a > b ? -1 : a < b ? 1 : 0));

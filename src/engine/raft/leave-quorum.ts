@@ -7,8 +7,8 @@ import { forgetElection } from './quorum-state.ts';
 import { writeRepair } from './repair-file.ts';
 
 /**
- * Quarantines the metadata log and starts an empty one, which finds its leader through `addresses`. Call it before Raft is opened, and give
- * the directory a new id. After a crash, call it again.
+ * Quarantines the metadata log and creates an empty log. The node later searches for its leader at `addresses`. Call this function before
+ * Raft is opened, and give the data directory a new directory id. After a crash, call this function again.
  */
 export async function leaveQuorum(disk: Disk, logDirectory: LogDirectory, addresses: readonly Address[], reason: string): Promise<void> {
   const root = logDirectory.path;

@@ -3,7 +3,10 @@ import { decodeMetadataRecord, type MetadataRecordName } from '#protocol/stored/
 import type { Log } from '#storage';
 import { ClusterMismatchError } from './cluster-mismatch-error.ts';
 
-/** Types of the records that a controller writes while brokers shut down. The next controller makes all these decisions again. */
+/**
+ * Types of the records that a controller writes while brokers shut down. If these records are lost, the next controller makes the same
+ * decisions again.
+ */
 const shutdownRecords: readonly MetadataRecordName[] = ['BrokerRegistrationChangeRecord', 'PartitionChangeRecord', 'NoOpRecord'];
 
 /** Builds the error message for a leader that lacks committed metadata. Only a restore can cause this (R10). */
@@ -16,8 +19,9 @@ export function explainLostMetadata(leaderId: number, offset: bigint): string {
 }
 
 /**
- * Checks a truncation below the high watermark of an earlier run. If the broker that stopped last is restored, the other brokers can lose
- * the last records of the shutdown. This loss is harmless.
+ * Checks whether the log may be truncated below the high watermark from an earlier run of this broker. If the broker that stopped last is
+ * restored from a backup, the other brokers may have to truncate records that were written during the shutdown. Losing these records is
+ * harmless.
  * @throws ClusterMismatchError if the truncation would remove any other committed record
  */
 export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {

@@ -17,7 +17,10 @@ export class LostVoters {
     else this.#keys.delete(replicaKeyString(voter));
   }
 
-  /** Notes the directory id with which a broker runs. Observers hold no elections, so this is their only way to learn of a new disk. */
+  /**
+   * Records the directory id that a broker currently uses. An observer sends no vote requests, so only this call tells it that a voter has
+   * a new disk.
+   */
   noteReplica(voters: readonly Voter[], { id, directoryId }: ReplicaKey): void {
     const voter = voters.find((voter) => voter.id === id);
     if (voter === undefined) return;

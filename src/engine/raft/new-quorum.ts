@@ -5,7 +5,10 @@ import { writeElection } from './quorum-state.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import type { ReplicaKey } from './types.ts';
 
-/** Placeholder address that refuses all connections. The voters then find each other in `--peers`, and record their real addresses. */
+/**
+ * Placeholder for the address of a voter. Every connection to this address is refused. The voters then find each other through `--peers`,
+ * and record their real addresses.
+ */
 export const unknownAddress = { host: 'localhost', port: 0 } as const;
 
 const epoch = 1;

@@ -187,7 +187,7 @@ class MetadataLogOpener {
       { error: failure.message, epoch: repairTarget.epoch },
       'the metadata log is corrupt; copying it from the leader. Until the copy is complete, this broker does not vote, so the other voters must elect a leader without it',
     );
-    // The next step renames the directory with quorum-state, so save the epoch and vote in metadata-election.json first.
+    // Save the epoch and vote in metadata-election.json first, because the next step renames the directory that contains quorum-state.
     if (election.epoch > 0 && disk.stat(directory) !== undefined) await writeElection(this.#electionFiles, election);
     await writeRepair(disk, logDirectory.path, { repairTarget, settingAside: true, formation });
     return this.#startWithEmptyLog(election, repairTarget, formation);

@@ -50,7 +50,8 @@ export class Prospective implements RaftState {
     // pre-vote.
     if (this.leader === undefined || request.type !== 'vote' || !refused) return;
     this.#votes.countRefusedConnection(request.voter);
-    // Another voter may not have noticed yet that the leader has stopped. Ask it again after the next refused fetch.
+    // End the pre-vote if it is lost. The voter that denied it may not have noticed yet that the leader has stopped. This node asks that
+    // voter again after the leader has refused the next fetch connection.
     if (this.#votes.isLost) this.#endPreVote(this.#context.electionDeadline());
   }
 

@@ -11,8 +11,8 @@ type ReplicaDescription = PartitionDescription['currentVoters'][number];
 
 /**
  * Builds the DescribeQuorum response. The leader describes all voters and observers; other brokers respond with NOT_LEADER_OR_FOLLOWER.
- * Before the cluster is formed, brokers use DescribeQuorum for peer discovery. In this phase, all brokers are observers, and the
- * private field `discovery` tells this broker and its peers apart.
+ * Before the cluster is formed, brokers use DescribeQuorum for peer discovery. In this phase, the response lists all brokers as observers.
+ * The private field `discovery` then shows which entry is this broker and which entries are its peers.
  */
 export function describeQuorum(
   request: DescribeQuorumRequest,

@@ -66,7 +66,10 @@ export async function writeElection({ disk, directory, root }: ElectionFiles, el
   await writeJsonWithChecksum(disk, `${root}/${ownFiles.electionCopy}`, state);
 }
 
-/** Deletes the copy of `quorum-state`. Only a replica that also gives up its directory id may forget its votes (R2). */
+/**
+ * Deletes `metadata-election.json`, the copy of `quorum-state`. The replica then forgets its votes, which is safe only if it also gets a
+ * new directory id (R2).
+ */
 export function forgetElection({ disk, root }: ElectionFiles): Promise<void> {
   return removeFile(disk, root, ownFiles.electionCopy);
 }

@@ -135,7 +135,7 @@ test('a voter without a leader starts a new epoch only after a majority has gran
   expect(sent(won, 'vote')[0]?.request).toMatchObject({ epoch: 2, preVote: false });
 });
 
-test('the first leader after a restart skips the next epochs, in which a restored voter may have forgotten its votes (R5)', () => {
+test('the first leader after a restart skips some epochs, because a restored voter may have forgotten its votes in them (R5)', () => {
   const node = new TestNode({ skippedEpochs: 500 });
 
   node.lead(2);
@@ -175,7 +175,7 @@ test('if the leader refuses connections, the other voters request pre-votes one 
   expect(second).toBeLessThanOrEqual(200);
 });
 
-test('if a voter still follows a leader that refuses connections, the node soon asks this voter for a pre-vote again', () => {
+test('if the leader refuses connections but another voter still follows it, a node soon asks that voter for a pre-vote again', () => {
   const { node } = follower();
   const denied = timeOfPreVote(node);
   const [toLeader, toVoter] = node.sent('vote');
@@ -187,7 +187,7 @@ test('if a voter still follows a leader that refuses connections, the node soon 
   expect(timeOfPreVote(node) - denied).toBeLessThanOrEqual(100);
 });
 
-test('a candidate repeats a lost election soon if one voter has denied its vote and the other one is down', () => {
+test('a candidate soon retries an election that it lost because one voter denied its vote and the other voter was down', () => {
   const { node } = follower();
   timeOfPreVote(node);
   const [, toVoter] = node.sent('vote');
@@ -276,7 +276,7 @@ function winNextPreVote(node: TestNode): void {
 test.each([
   { answer: 'late', newEpochs: 0 },
   { answer: 'denied', newEpochs: 1 },
-])('after a $answer vote, the next round of a candidate raises the epoch by $newEpochs', ({ answer, newEpochs }) => {
+])('if a vote was $answer, the candidate’s next election attempt raises the epoch by $newEpochs', ({ answer, newEpochs }) => {
   const node = new TestNode();
   winNextPreVote(node);
   const { epoch } = node.core;
@@ -290,7 +290,7 @@ test.each([
 test.each([
   { commitMs: 10, waitsLonger: false },
   { commitMs: 2000, waitsLonger: true },
-])('after late votes and a commit that takes $commitMs ms, the leader’s wait for fetches is extended: $waitsLonger', ({
+])('if votes were late and a commit takes $commitMs ms, the leader waits longer for fetches before it resigns: $waitsLonger', ({
   commitMs,
   waitsLonger,
 }) => {
@@ -493,7 +493,7 @@ test('a broker persists the cluster id before it persists that the cluster is fo
   expect(kept).toEqual(['persistClusterId', 'persistFormation']);
 });
 
-test('a broker that has begun to form a cluster alone finishes forming it, although it restarts with peers (C7)', () => {
+test('a broker that has begun to form a cluster alone finishes forming it, even if it restarts with --peers (C7)', () => {
   const node = new TestNode({ batches: [batch(0n, 1, [1])], clusterId: undefined, peers: [2, 3] });
 
   node.step({ type: 'tick' });

@@ -64,7 +64,8 @@ export class RaftNode {
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
     context.now = now;
-    // A broker saves its peers before it votes. Without that file, it was forming a cluster alone, and must finish.
+    // A broker saves its peers in `formation.json` before it votes. If that file is missing, and this broker is the only voter but has no
+    // cluster id, it was forming a cluster alone. It must finish forming that cluster.
     const isBootstrappingAlone =
       formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
     context.formation = new ClusterFormation(context, isBootstrappingAlone ? { named: [], founded: false } : formation, now);
@@ -224,7 +225,10 @@ export class RaftNode {
     if (context.now >= this.#state.deadline()) this.#state.tick();
   }
 
-  /** Appends an observer's batches while the election is deferred, as if they came late from their leaders. Never acknowledges or truncates. */
+  /**
+   * Appends batches that were read from an observer's log, while this node's election is deferred. Treats the batches as if their leaders
+   * had sent them late. Never acknowledges the batches, and never truncates the log.
+   */
   #adopt({ after, batches, bytes }: Extract<RaftEvent, { type: 'adopt' }>): void {
     const context = this.#context;
     const { endOffset, lastEpoch } = context.log;
@@ -260,7 +264,8 @@ export class RaftNode {
     const leader =
       leaderId >= 0 && leaderId !== context.self.id && leaderAddress !== undefined ? { id: leaderId, address: leaderAddress } : undefined;
     if (epoch < own) {
-      // The leader of an earlier epoch serves a fetch only if this node is not one of its voters.
+      // A successful fetch from the leader of an earlier epoch shows that this node is an observer there. Such a leader does not serve its
+      // voters if they are in a later epoch.
       const isServed = response.type === 'fetch' && error === 'NONE' && epoch >= context.log.lastEpoch;
       if (isServed && leader !== undefined && this.#state.name === 'unattached') this.#becomeFollower(epoch, leader);
       return;
@@ -321,7 +326,7 @@ export class RaftNode {
       this.#becomeUnattached(epoch);
       return;
     }
-    // A node keeps its epoch and vote when it observes the leader of an earlier epoch (R3).
+    // Keep the current epoch and vote if this node follows the leader of an earlier epoch as an observer (R3).
     if (epoch >= this.epoch) this.#context.persistElection({ epoch, leaderId: leader.id, votedFor: this.#votedForIn(epoch) });
     this.#context.electionEnded();
     const follower = new Follower(this.#context, leader, this.#context.election.votedFor);

@@ -110,7 +110,7 @@ export class Raft {
   /** Why the last request to a peer failed, by `host:port`. The entry of a peer is removed when the peer responds again. */
   readonly #unreachablePeers = new Map<string, string>();
   readonly #lostVoters = new LostVoters();
-  /** Total duration of the slow writes of the election state. */
+  /** Total time that this node has spent in slow writes of its election state (epoch, vote and leader). */
   #stalledMs = 0;
   #processing = false;
   #started = false;
@@ -260,8 +260,8 @@ export class Raft {
   }
 
   /**
-   * Whether the listeners have received the whole log, including a record of the current leader. That record comes after all records that
-   * earlier leaders have committed.
+   * Whether the listeners have received the whole log, including a record of the current leader. If so, the listeners also have all records
+   * that earlier leaders have committed.
    */
   get hasCaughtUp(): boolean {
     const { leaderId, leaderEpoch } = this.leader;
@@ -300,7 +300,10 @@ export class Raft {
     return { lastEpoch: this.#view.lastEpoch, committed: { epoch, endOffset } };
   }
 
-  /** Whether this log lacks records that another node knows to be committed. @param committed from its {@link position} */
+  /**
+   * Whether this log lacks records that another node knows to be committed. @param committed the `committed` field of the other node's
+   * {@link position}
+   */
   lacks({ epoch, endOffset }: EpochEnd): boolean {
     if (endOffset <= this.#view.startOffset) return false;
     const own = this.#view.endOffsetForEpoch(epoch);
@@ -335,17 +338,21 @@ export class Raft {
     if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
       return Buffer.alloc(0);
     const { records } = await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 });
-    // A restored voter may have reused the epoch. Its log can then end in the middle of a batch of this log.
+    // Check that the first batch starts exactly at the end of the other log. A voter that was restored from a backup may have reused the
+    // epoch. Its log can then end in the middle of a batch of this log.
     const [first] = batchesIn(records);
     return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }
 
-  /** Appends the result of an observer's {@link readAfter}, if the election is still deferred and no leader is known. */
+  /**
+   * Appends the batches that an observer has read from its log with {@link readAfter}. Does nothing unless this node's election is still
+   * deferred and no leader is known.
+   */
   adopt(after: EpochEnd, bytes: Buffer): void {
     this.#dispatch({ type: 'adopt', after, batches: readBatchInfos(batchesIn(bytes)), bytes });
   }
 
-  /** Notes which data directory a broker of this cluster runs with; see {@link lostVoters}. */
+  /** Records the directory id that a broker of this cluster currently uses; see {@link lostVoters}. */
   noteReplica(replica: ReplicaKey): void {
     this.#lostVoters.noteReplica(this.voters, replica);
   }
@@ -355,7 +362,10 @@ export class Raft {
     await deliverLog(this.#log, { loaded: await this.#snapshots.loadLatest() }, listener, { clock: this.#clock, log: this.#logger });
   }
 
-  /** Whether this broker is a bootstrap voter, and still waits for an address in `--peers` that was silent when the cluster was formed. */
+  /**
+   * Whether this broker is a bootstrap voter that still waits for a missing broker. A missing broker is one in `--peers` that did not
+   * respond when the cluster was formed.
+   */
   get isBootstrapping(): boolean {
     return this.#node.formation.addsLateBrokers;
   }
@@ -365,12 +375,12 @@ export class Raft {
     return this.#node.hasInitialVoters;
   }
 
-  /** The addresses for which this broker waits before it forms a cluster. */
+  /** The peer addresses that have not responded recently. This broker waits for them before it forms a cluster. */
   get silentAddresses(): readonly Address[] {
     return this.#node.formation.silentAddresses;
   }
 
-  /** The latest voter set in the log, with the awaited voters. */
+  /** The latest voter set in the log. Also contains voters that were removed but will be added again automatically. */
   get recordedVoters(): readonly Voter[] {
     return this.#node.recordedVoters;
   }
@@ -501,8 +511,8 @@ export class Raft {
   }
 
   /**
-   * Tells an observer that this node is the leader, and ignores the result. An observer that was down while all voters were replaced cannot
-   * find the leader by itself.
+   * Tells an observer that this node is the leader, and ignores the response. An observer cannot find the leader by itself if all voters
+   * were replaced while the observer was down.
    */
   announceLeader({ id, directoryId, address }: Voter): void {
     if (this.#node.leaderState === undefined || this.#hidesEpoch) return;
@@ -669,8 +679,8 @@ export class Raft {
   }
 
   /**
-   * The clock of RaftNode. It excludes the time of slow writes of the election state. Such a write would otherwise use up the timeout of a
-   * request before the request is sent.
+   * Returns the current time for RaftNode, minus the time spent in slow writes of the election state. Otherwise, a slow write could use up
+   * the timeout of a request before the request is sent.
    */
   #now(): number {
     return this.#clock.monotonic() - this.#stalledMs;
@@ -704,7 +714,8 @@ export class Raft {
       },
       (error: unknown) => {
         if (!isSameAddress(to, unknownAddress)) this.#unreachablePeers.set(formatAddress(to), (error as Error).message);
-        // The broker had no cluster id when the connection was verified, and has joined another cluster since.
+        // Reconnect to a peer that reports another cluster id. That peer had no cluster id when the connection was verified, and has joined
+        // another cluster since then.
         if (error instanceof KafkaError && error.errorName === 'INCONSISTENT_CLUSTER_ID') this.#options.client.renewConnections(peer);
         const refused = error instanceof NetworkError && error.code === 'ECONNREFUSED';
         this.#logger.debug({ to, type: request.type, error: (error as Error).message }, 'a Raft request to another broker failed');

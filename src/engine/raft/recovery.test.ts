@@ -5,7 +5,7 @@ import { metadataTopicName, openMetadataLog } from './metadata-log.ts';
 import { recoverRaftState } from './recovery.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 
-test('a log that was replaced with a snapshot has the epoch of the snapshot, even if a crash kept the old leader epochs', async () => {
+test('a log that was replaced with a snapshot gets the snapshot’s epoch, even if a crash left the old leader epochs on disk', async () => {
   const world = startWorld();
   const path = `/data/${metadataTopicName}-0`;
   const before = await openDirectory(world);
@@ -25,7 +25,7 @@ test('a log that was replaced with a snapshot has the epoch of the snapshot, eve
   expect([log.logStartOffset, log.logEndOffset, log.lastEpoch]).toEqual([26n, 26n, undefined]);
 });
 
-test('after a failed fsync of a downloaded snapshot, a restarted broker downloads the whole snapshot again, so it survives a power failure', async () => {
+test('if the fsync of a snapshot download fails, a restart downloads it all again, so the snapshot survives a power failure', async () => {
   const id = { endOffset: 30n, epoch: 2 };
   const path = `/data/${metadataTopicName}-0`;
   const world = startWorld();

@@ -10,7 +10,10 @@ export interface RepairState {
   readonly repairTarget: EpochEnd;
   /** Whether the broker must still move the corrupt log to the quarantine. */
   readonly settingAside: boolean;
-  /** The content of `formation.json`. The broker must write that file again, because the file moves to the quarantine with the log. */
+  /**
+   * The content of `formation.json`, saved here because that file moves to the quarantine together with the corrupt log. The broker must
+   * then write the file again.
+   */
   readonly formation: FormationState | undefined;
 }
 

@@ -4,7 +4,7 @@ import type { EpochEnd, LogView } from './types.ts';
 export interface LeaderStatus {
   readonly epoch: number;
   readonly highWatermark: bigint;
-  /** Whether the leader had no records beyond this follower's flushed log. */
+  /** Whether this follower had already flushed all records that the leader had at the time of the Fetch response. */
   readonly hasNoMoreRecords: boolean;
 }
 

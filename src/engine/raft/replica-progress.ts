@@ -6,7 +6,9 @@ export interface Progress {
   readonly replica: ReplicaKey;
   /** All records below this offset are durable on the replica. Undefined until its first valid fetch in this epoch. */
   endOffset: bigint | undefined;
-  /** The replica's epoch at that fetch. A replica in a later epoch than the leader may have voted for another leader. */
+  /**
+   * The epoch in the replica's last valid fetch. If this epoch is later than the leader's, the replica may have voted for another leader.
+   */
   epoch: number;
   /** Monotonic time of the last fetch. */
   lastFetchMs: number;
@@ -70,8 +72,8 @@ export class ReplicaProgress {
   }
 
   /**
-   * Returns the latest time since which at least `needed` voters other than `self` have fetched. A voter that has not fetched from this
-   * leader yet counts as if it had fetched at `since`, the time of the leader's election.
+   * Returns the latest time T such that at least `needed` voters other than `self` have fetched at or after T. `since` is the time of the
+   * leader's election. A voter that has not fetched from this leader yet counts as if it had fetched at `since`.
    */
   lastQuorumFetchAt(voters: readonly Voter[], self: ReplicaKey, needed: number, since: number): number {
     if (needed <= 0) return Number.POSITIVE_INFINITY;

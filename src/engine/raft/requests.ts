@@ -74,7 +74,7 @@ function handleElectionRequest(context: RaftContext, requestId: number, request:
   const error = context.trust.admitRequest(request);
   if (error === 'INCONSISTENT_VOTER_SET') {
     context.formation.discoverNow();
-    // A denied vote is not an error. AutoJoin relies on this response to find a replica that does not know the leader yet.
+    // Deny a vote request without an error code. AutoJoin relies on such a response to find a replica that does not know the leader yet.
     respondWithoutData(context, requestId, request, request.type === 'vote' ? 'NONE' : error);
   } else if (error !== 'NONE') respondWithoutData(context, requestId, request, error);
   else if (request.type === 'vote') handleVote(context, requestId, request);
@@ -109,7 +109,8 @@ function handleVote(context: RaftContext, requestId: number, request: VoteMessag
 function handleBeginQuorumEpoch(context: RaftContext, requestId: number, request: BeginQuorumEpochMessage): void {
   const { leaderAddress, leaderId } = request;
   const known = request.epoch === context.election.epoch ? context.election.leaderId : -1;
-  // An epoch has only one leader. But if the known leader is no voter, its claim may have been false.
+  // Reject a second leader for the same epoch, because an epoch has only one leader. The exception is a known leader that is not a voter:
+  // it may have falsely declared itself the leader.
   const isOther = known !== leaderId && context.voters.latest.some(({ id }) => id === known);
   if (isOther || leaderId === context.self.id || leaderAddress === undefined) {
     respondWithoutData(context, requestId, request, 'INVALID_REQUEST');

@@ -16,7 +16,8 @@ export class Resigned implements RaftState {
   constructor(context: RaftContext, forever: boolean) {
     this.#context = context;
     this.votedFor = { id: context.self.id, directoryId: context.self.directoryId };
-    // A removed leader is an observer, and is not notified of the election. It must find the new leader before its broker session expires.
+    // A leader that was removed from the voters is an observer, so the next leader does not notify it. This node must find the next leader
+    // by itself before its broker session expires.
     const deadline = context.canStartElection ? context.electionDeadline() : context.now + context.config.retryBackoffMs;
     this.#electionDeadline = forever ? Number.POSITIVE_INFINITY : deadline;
   }

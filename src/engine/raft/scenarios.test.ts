@@ -103,7 +103,7 @@ test('after a leader has removed itself from the voters, it and the other observ
   for (const { leader } of [old, observer.raft]) expect([leader.leaderId > 0, leader.leaderEpoch]).toEqual([true, leaderEpoch + 1]);
 });
 
-test('an observer that was down while all its voters were replaced follows the leader that announces itself', async () => {
+test('an observer that was down while all voters were replaced follows the new leader when that leader contacts it', async () => {
   const hosts = new TestHosts(137);
   const { raft: first } = await hosts.start('b1', []);
   await hosts.start('b2', ['b1']);

@@ -2,8 +2,8 @@ import { type Disk, readTextIfExists } from '#platform';
 import { crc32c } from '#protocol';
 
 /**
- * Advice for an operator who cannot restore a state file. The advice keeps the data directory, which may have the only copy of some
- * records.
+ * Text for error messages: advice for an operator who cannot restore a state file. The advice does not delete the data directory, which may
+ * have the only copy of some records.
  */
 export const newDirectoryAdvice =
   'Or, if the other brokers have a controller and an in-sync replica of each partition, move the data directory away, and start with a new one.';

@@ -21,7 +21,7 @@ test('a second call of completeDownload during the verification of a snapshot re
   expect([follower.ids, disk.list('/follower').length]).toEqual([[id], 1]);
 });
 
-test('a large snapshot is read in many turns of the event loop', async () => {
+test('a large snapshot is read over many iterations of the event loop', async () => {
   const id = { endOffset: 9000n, epoch: 2 };
   const world = new SimulatedWorld({ seed: 1 });
   const { disk, clock } = simulatedPlatform(world, 'one');
@@ -39,7 +39,7 @@ test('a large snapshot is read in many turns of the event loop', async () => {
   expect(turns).toBeGreaterThan(50);
 });
 
-test('a download whose file has disappeared is not complete, and does not fail', async () => {
+test('completeDownload returns undefined instead of throwing if the file of the download has disappeared', async () => {
   const id = { endOffset: 30n, epoch: 2 };
   const world = new SimulatedWorld({ seed: 1 });
   const { disk } = simulatedPlatform(world, 'one');

@@ -42,7 +42,10 @@ export class SnapshotStore {
   readonly #finishing = new InFlight<SnapshotContent | undefined>();
   #ids: SnapshotId[];
 
-  /** @param clock if set, its scheduler decodes snapshots, so that they do not block the event loop of a running broker */
+  /**
+   * @param clock if set, snapshots are decoded in steps by the scheduler of this clock, so that decoding does not block the event loop of a
+   * running broker
+   */
   constructor(disk: Disk, directory: string, log: Logger, clock?: Clock) {
     this.#disk = disk;
     this.#clock = clock;
@@ -135,8 +138,8 @@ export class SnapshotStore {
   /** Writes a fetched chunk to the temporary file. */
   writeDownloadedChunk(id: SnapshotId, position: number, bytes: Buffer): void {
     const path = `${this.#path(id)}.part`;
-    // An earlier download of this snapshot may have completed meanwhile, and renamed or deleted the file. The current download then starts
-    // again.
+    // Skip the chunk if the temporary file is gone. An earlier download of the same snapshot may have completed in the meantime, and
+    // renamed or deleted the file. The current download then starts again.
     if (position > 0 && this.#disk.stat(path) === undefined) return;
     const file = this.#disk.open(path, position === 0 ? 'create' : 'write');
     try {
@@ -241,7 +244,10 @@ export class SnapshotStore {
   }
 }
 
-/** Encodes a snapshot file, one record at a time. Yields each batch when it is complete, else undefined. Offsets start at 0, as in Kafka. */
+/**
+ * Encodes a snapshot file, one record per step. A step yields a batch if that batch is now complete, and undefined otherwise. Offsets start
+ * at 0, as in Kafka.
+ */
 function* encodeSnapshot(
   id: SnapshotId,
   lastContainedLogTimestamp: number,

@@ -56,9 +56,9 @@ export class StoppedQuorum {
   }
 
   /**
-   * Passes the most complete metadata log to a listener, and leaves the other logs unchanged. This method therefore also accepts the
-   * outdated directories of former brokers.
-   * @throws like {@link open}
+   * Passes the most complete metadata log to a listener, and does not change the other logs. Because the logs need not become identical,
+   * this method also accepts the outdated directories of former brokers.
+   * @throws the same errors as {@link open}
    */
   static async read(options: StoppedQuorumOptions, listener: RaftListener): Promise<{ readonly voterIds: readonly number[] }> {
     const quorum = await StoppedQuorum.#open(options, (opened) => opened.deliver(listener));
@@ -130,7 +130,8 @@ export class StoppedQuorum {
     const timestamp = this.#platform.clock.now();
     const batches = [buildRaftBatch(control, timestamp, epoch)];
     if (records.length > 0) batches.push(buildRecordBatch({ records: records.map((value) => ({ value })), timestamp }));
-    // Store the epoch on all voters before any log uses it. Otherwise, a later leader could reuse it for other records after a crash.
+    // Store the new epoch on all voters before any log contains a record of that epoch. Otherwise, after a crash, a later leader could
+    // reuse the epoch for other records.
     for (const { files } of this.#voters) await writeElection(files, { epoch, leaderId: -1, votedFor: undefined });
     for (const { log } of this.#voters) {
       for (const batch of batches) log.append(Buffer.from(batch), { leaderEpoch: epoch, origin: 'raft-leader' });
@@ -189,7 +190,7 @@ export class StoppedQuorum {
   }
 }
 
-/** Whether a log has a later epoch, or more records of the same epoch. */
+/** Whether log `a` is more complete than log `b`: its last epoch is later, or it has the same last epoch and more records. */
 function isMoreComplete(a: Log, b: Log): boolean {
   const [epochA, epochB] = [a.lastEpoch ?? -1, b.lastEpoch ?? -1];
   return epochA > epochB || (epochA === epochB && a.logEndOffset > b.logEndOffset);

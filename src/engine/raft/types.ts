@@ -245,9 +245,12 @@ export type RaftEvent =
   | { readonly type: 'snapshotReady'; readonly snapshot: SnapshotId; readonly voters: readonly Voter[] }
   /** A fetched snapshot was corrupt and has been deleted. */
   | { readonly type: 'snapshotCorrupt'; readonly snapshot: SnapshotId }
-  /** Ends a deferred election; see {@link RaftConfig.defersAsOnlyVoter} and {@link RaftConfig.defersAmongVoters}. */
+  /**
+   * Allows a node whose election is deferred to start elections; see {@link RaftConfig.defersAsOnlyVoter} and {@link
+   * RaftConfig.defersAmongVoters}.
+   */
   | { readonly type: 'allowElection' }
-  /** An observer has these batches after the records that end at `after`. */
+  /** Batches from an observer's log that this node should append. They directly follow the log position `after`. */
   | { readonly type: 'adopt'; readonly after: EpochEnd; readonly batches: readonly BatchInfo[]; readonly bytes: Buffer }
   /** Gives up leadership. If `shutdown` is true, the node also leaves the quorum. */
   | { readonly type: 'resign'; readonly epoch: number | undefined; readonly shutdown: boolean };
@@ -277,8 +280,8 @@ export type RaftEffect =
   | { readonly type: 'respond'; readonly requestId: number; readonly response: RaftResponse }
   | { readonly type: 'highWatermark'; readonly offset: bigint }
   /**
-   * The leader has changed; `leaderId` is -1 if there is no leader. If this node is the new leader, the effect follows only after its whole
-   * log is committed.
+   * Reports a leader change; `leaderId` is -1 if there is no leader. If this node is the new leader, RaftNode returns this effect only
+   * after the node's whole log is committed.
    */
   | { readonly type: 'leaderChange'; readonly leaderId: number; readonly epoch: number }
   | { readonly type: 'writeSnapshot'; readonly snapshot: SnapshotId; readonly position: number; readonly bytes: Buffer }
@@ -318,9 +321,9 @@ export interface RaftConfig {
   /** Interval of the discovery requests to each peer before the broker belongs to a cluster. */
   readonly discoveryIntervalMs: number;
   /**
-   * How long a broker that has found a majority of `--peers` waits for the silent addresses before it forms a cluster. A broker at such an
-   * address may have a cluster already. The wait restarts each time another broker is found. With Infinity, a cluster forms only when all
-   * addresses respond.
+   * How long a broker waits for the remaining addresses in `--peers` after it has found a majority, before it forms a cluster. The wait is
+   * needed because a broker at a remaining address may have a cluster already. The wait restarts each time another broker is found. With
+   * Infinity, a cluster forms only when all addresses respond.
    */
   readonly formationGraceMs: number;
   /**
@@ -328,13 +331,22 @@ export interface RaftConfig {
    * down when the cluster was formed. Operators can add more voters.
    */
   readonly maxVoters: number;
-  /** Minimum number of epochs that the first candidacy after a restart skips. It skips up to twice as many; see RaftContext.nextEpoch. */
+  /**
+   * Minimum number of epochs that a node skips in its first election after a restart. The maximum is twice this number; see
+   * RaftContext.nextEpoch.
+   */
   readonly skippedEpochs: number;
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;
-  /** Whether a restarted only voter defers its election until `allowElection`. Its log may be a backup from before other voters joined. */
+  /**
+   * Whether a node that restarts as the only voter defers its election until `allowElection`. The reason is that its log may be a backup
+   * from before other voters joined.
+   */
   readonly defersAsOnlyVoter: boolean;
-  /** Whether one of several voters defers its election too. All logs may be restored from backups, and the latest log must win. */
+  /**
+   * Whether a restarted node also defers its election if it is one of several voters. The reason is that all logs may have been restored
+   * from backups, and the node with the most recent log must be elected.
+   */
   readonly defersAmongVoters: boolean;
 }
 

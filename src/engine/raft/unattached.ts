@@ -14,7 +14,10 @@ export class Unattached implements RaftState {
   readonly #electionAt: number;
   #nextSearchAt: number;
   #searching = false;
-  /** The leader of an earlier epoch that the last response has named. This node may be an observer of that leader. */
+  /**
+   * The leader that the last response has named, if that leader is in an earlier epoch than this node. This node may be able to follow that
+   * leader as an observer.
+   */
   #earlierLeader: Peer | undefined;
 
   constructor(context: RaftContext, votedFor: ReplicaKey | undefined, electionAt: number) {
@@ -46,7 +49,8 @@ export class Unattached implements RaftState {
   }
 
   handleResponse(_request: RaftRequest, response: RaftResponse): void {
-    // If the response contained the leader of this epoch or a later one, this node is already in the follower state.
+    // Only a leader of an earlier epoch needs handling here. If the response had named the leader of this epoch or a later one, this node
+    // would already be a follower.
     const namesEarlierLeader = response.type === 'fetch' && response.epoch < this.#context.election.epoch;
     this.#earlierLeader =
       namesEarlierLeader && this.#earlierLeader === undefined && response.leaderAddress !== undefined

@@ -11,7 +11,7 @@ export class FollowerProgress {
   logStartOffset = -1n;
   /** Broker epoch in the follower's latest fetch; -1 before its first fetch. */
   brokerEpoch = -1n;
-  /** Whether the follower, at its latest fetch, had all records that the leader had at the fetch before. */
+  /** Whether the follower's latest fetch offset has reached the log end offset that the leader had at the follower's previous fetch. */
   keepsPace = false;
   /** Monotonic time at which the follower last had all records of the leader. */
   #caughtUpAt: number;
@@ -37,7 +37,8 @@ export class FollowerProgress {
     now: number,
   ): void {
     if (fetch.fetchOffset >= leaderLogEndOffset) this.#caughtUpAt = now;
-    // The follower now has all records that the leader had at the previous fetch, so it counts as caught up at that time.
+    // The follower now has all records that the leader had at the follower's previous fetch. So the follower counts as caught up at the
+    // time of that previous fetch.
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAt > this.#caughtUpAt) this.#caughtUpAt = this.#fetchedAt;
     this.keepsPace = this.#leaderEndAtFetch >= 0n && fetch.fetchOffset >= this.#leaderEndAtFetch;
     this.#fetchedAt = now;

@@ -24,7 +24,10 @@ export interface FollowedLeader {
 }
 
 export interface FollowerOptions extends FollowedLeader {
-  /** Records from this offset on were never committed unless the leader has them. Without this proof, truncated records are quarantined. */
+  /**
+   * If the leader lacks a record at or above this offset, that record is known to be uncommitted. If undefined, any truncated record may
+   * have been committed, so truncated records are quarantined.
+   */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
   readonly logger: Logger;
@@ -50,9 +53,15 @@ export class Follower {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly #uncleanLeaderEpoch: number;
-  /** Stays `none` until the leader responds in this epoch, because the metadata may be stale after a restart. */
+  /**
+   * How far this follower has got with its leader. The value stays `none` until the leader responds in this epoch, because the metadata may
+   * be stale after a restart.
+   */
   contact: Contact = 'none';
-  /** The offset in this log at which the leader's log ends. Set from the first diverging response until the truncation; otherwise -1. */
+  /**
+   * The end offset of the leader's log, if that log is a prefix of this log. The value is set when a fetch response first reports the
+   * divergence, and lasts until the truncation. At all other times it is -1.
+   */
   commonEndOffset = -1n;
   #hasKeptStart = false;
   readonly #uncommittedFrom: bigint | undefined;
@@ -133,8 +142,8 @@ export class Follower {
   async truncate(epochEnd: EpochEnd, { isInGap, logStartOffset }: { isInGap: boolean; logStartOffset: bigint }): Promise<void> {
     this.#assertIsFollowing();
     const log = this.#log;
-    // An empty log can diverge only in its tiered records. Use the leader's log start offset, because this log has no leader epochs that
-    // locate the divergence.
+    // If the local log is empty, the divergence must be in the tiered records in the bucket. Use the leader's log start offset then,
+    // because an empty log has no leader epochs to locate the divergence.
     const offset = log.logStartOffset === log.logEndOffset ? logStartOffset : truncationOffset(log, epochEnd);
     // Throw, so that the fetcher backs off and warns. Otherwise the next fetch would get the same response.
     if (offset >= log.logEndOffset)
@@ -213,8 +222,8 @@ export class Follower {
   }
 
   /**
-   * Prepares for a log start offset that the leader has only guessed. Keeps the earlier records, and remembers the guess. If this replica
-   * leads next, its followers must keep their earlier records too (C3).
+   * Prepares this log for a log start offset that the leader has only guessed. Quarantines the records below that offset, and stores that
+   * the offset is a guess. If this replica becomes the next leader, its followers must also keep their records below that offset (C3).
    */
   async adoptGuessedStart(leaderLogStartOffset: bigint): Promise<void> {
     const { logStartOffset: from, logEndOffset } = this.#log;
@@ -249,8 +258,8 @@ export class Follower {
 }
 
 /**
- * Shortens an empty first batch so that it starts at the log end offset. In a salvaged log, one empty batch replaces all batches of a
- * damaged range. So the log of a follower can end in the middle of that batch.
+ * Shortens an empty first batch so that it starts at the log end offset. When a corrupt log is salvaged, one empty batch replaces all
+ * batches of a damaged offset range. So the log of a follower can end in the middle of that empty batch.
  */
 function trimEmptyBatch(records: Buffer, logEndOffset: bigint): Buffer {
   if (records.length < recordBatchHeaderSize) return records;

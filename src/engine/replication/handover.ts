@@ -1,16 +1,19 @@
 /**
- * A planned change of the leader, as the old leader sees it. Does no I/O.
- *
- * Invariant: the leader proposes only a successor that has all its records, and acknowledges no uncommitted record afterwards (P17).
+ * A handover is a planned change of a partition's leader. This file has the state machine of the old leader, and does no I/O.
+ * Invariant: the leader proposes a successor to the controller only if the successor has all of the leader's records. After the proposal,
+ * the leader acknowledges no uncommitted record (P17).
  */
 
-/** How long a handover refuses records before it gives up or stops waiting for other followers. */
+/**
+ * How long a leader rejects writes during a handover. After this time, the leader abandons the attempt, or continues without waiting for
+ * the followers other than the successor.
+ */
 const maxPauseMs = 500;
-/** How long an optional handover waits for its successor to be nearly caught up. */
+/** How long the leader waits for its successor to nearly catch up, if the handover has the urgency `optional`. */
 const maxWaitMs = 3000;
 /**
- * A required handover may pause writes for this fraction of the time that it has waited. The pause grows, so the handover ends even if its
- * successor always lags.
+ * During a required handover, the leader may pause writes for this fraction of the time that it has already waited. The allowed pause
+ * therefore grows, so the handover completes even if the successor always lags.
  */
 const pauseShareOfWait = 0.2;
 
@@ -23,9 +26,12 @@ export type Urgency = 'optional' | 'required' | 'stop';
 
 export interface HandoverFacts {
   readonly urgency: Urgency;
-  /** How long the successor has lacked records. */
+  /** How long the successor (the next leader) has been lagging behind this leader. */
   readonly lagMs: number;
-  /** Whether the successor has all records, and no other ISR change is pending. */
+  /**
+   * Whether the leader can propose its successor to the controller. True if the successor has all records, and no other ISR change is
+   * pending.
+   */
   readonly canPropose: boolean;
   /** Whether all in-sync replicas have all records, so that no write waits. */
   readonly isDrained: boolean;
@@ -52,14 +58,17 @@ export class Handover {
     return this.#state;
   }
 
-  /** Whether writes are paused because the handover is about to end. A refused producer should get its error only after the handover. */
+  /**
+   * Whether the leader is pausing writes because the handover is about to end. If so, the error for a rejected produce request should be
+   * delayed until the handover has ended.
+   */
   isPausing(now: number): boolean {
     return now < this.#pauseEndsAt;
   }
 
   /**
-   * Whether the leader must refuse records. If the controller does not respond in time, the leader accepts records again, but acknowledges
-   * them only after their commit.
+   * Whether the leader must reject writes because of the handover. If the controller does not respond in time, the leader accepts writes
+   * again. It then acknowledges records only after they are committed.
    */
   refusesRecords(now: number): boolean {
     return this.#state === 'draining' || this.isPausing(now);
@@ -77,7 +86,8 @@ export class Handover {
     if (this.#state === 'waiting' && urgency === 'optional' && waitedMs > maxWaitMs) this.#state = 'cancelled';
     if (this.#state !== 'draining') return;
     const isLate = !this.isPausing(now);
-    // A third replica or the leader's own disk may be slow. The successor then has the records, but the waiting producers must retry.
+    // After the pause in writes has expired, the handover may proceed although some in-sync replica lacks records. A third replica or the
+    // leader's own disk may be slow. The successor has the records, but the waiting producers must retry.
     const isDue = isDrained ? urgency !== 'stop' : isLate && !(urgency === 'optional' && hasWaitingProducers);
     if (canPropose && isDue) this.#state = 'proposed';
     else if (isLate && urgency !== 'stop') this.#state = urgency === 'optional' ? 'cancelled' : 'waiting';

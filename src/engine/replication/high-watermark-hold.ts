@@ -3,11 +3,11 @@ interface HeldPartition {
 }
 
 /**
- * Briefly freezes the high watermarks of all leaders on a broker. If all brokers do so at the same time, their high watermarks are those of
- * one instant. Appends, fsyncs and replication continue.
+ * Briefly freezes the high watermarks of all partitions that this broker leads. If all brokers do so at the same time, the high watermarks
+ * of the whole cluster describe the same instant. Appends, fsyncs and replication continue.
  */
 export class HighWatermarkHold {
-  /** Undefined while nothing is held. */
+  /** The partitions whose high watermarks wait to advance. Undefined while the high watermarks are not frozen. */
   #deferred: Set<HeldPartition> | undefined;
 
   hold(): void {
@@ -19,7 +19,11 @@ export class HighWatermarkHold {
     return this.#deferred?.add(partition) !== undefined;
   }
 
-  /** @returns the partitions whose high watermarks were deferred. The caller must notify them of the release */
+  /**
+   * Unfreezes the high watermarks.
+   * @returns the partitions whose high watermarks were kept from advancing. The caller must tell these partitions that they can advance
+   * again
+   */
   release(): Iterable<HeldPartition> {
     const deferred = this.#deferred ?? [];
     this.#deferred = undefined;

@@ -34,7 +34,7 @@ test('a follower that has caught up joins the ISR when the controller has accept
   expect([partition.leader!.isr, partition.leader!.proposal]).toEqual([[1, 2], undefined]);
 });
 
-test('an ISR change without a response is retried, while the old and new ISR both limit the high watermark (KAFKA-9672)', async () => {
+test('an unanswered ISR change is retried, and meanwhile both the old and the new ISR limit the high watermark (KAFKA-9672)', async () => {
   const { host, partition, controller } = await startLeader();
   controller.fail = new NetworkError('ECONNRESET', 'gone');
 

@@ -20,7 +20,10 @@ export interface IsrProposal {
   /** Partition epoch of the ISR that this proposal replaces. */
   readonly partitionEpoch: number;
   readonly isr: readonly InSyncReplica[];
-  /** Set if the proposal ends a handover instead of changing the ISR. The value is the next leader, or -1 to cancel the handover. */
+  /**
+   * Set if the proposal ends a handover (a planned leader change) instead of changing the ISR. The value is the broker id of the next
+   * leader, or -1 to cancel the handover.
+   */
   readonly successor?: number;
   /** Set if the leader steps down for a replica with a longer log. */
   readonly lacksRecords?: boolean;

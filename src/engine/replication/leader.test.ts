@@ -201,7 +201,12 @@ describe('ISR shrinkage', () => {
     { when: 'the followers are fenced', context: { mayJoinIsr: () => false } },
     { when: 'the followers alone are too few', context: { minInsyncReplicas: () => 3 } },
     { when: 'a follower has never fetched', fetched: [2] },
-  ])('the leader of an idle partition steps down for $expected when $when', ({ context, watchedMs = 5000, fetched = [2, 3], expected }) => {
+  ])('the leader of an idle partition with silent followers proposes the ISR $expected when $when', ({
+    context,
+    watchedMs = 5000,
+    fetched = [2, 3],
+    expected,
+  }) => {
     const leader = createLeader({ isr: [1, 2, 3] }, context);
     for (const id of fetched) recordFetch(leader, id, 0n, log({}));
 

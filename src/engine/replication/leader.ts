@@ -23,9 +23,9 @@ export interface FollowerFetch {
   /** Leader epoch of the last record before `fetchOffset`; -1 if there is none. */
   readonly lastFetchedEpoch: number;
   readonly logStartOffset: bigint;
-  /** The high watermark of the follower. Above `fetchOffset` if the request does not contain it (KIP-1166). */
+  /** The high watermark of the follower (KIP-1166). If the request does not contain a high watermark, the value is above `fetchOffset`. */
   readonly highWatermark?: bigint;
-  /** The follower has all records of the leader below this offset, although its log has diverged. */
+  /** The follower's log has diverged from the leader's log, but contains all of the leader's records below this offset. */
   readonly commonEndOffset?: bigint | undefined;
   /**
    * The follower's fetch session. Each request in a session counts as a fetch of all partitions in the session, although it contains only
@@ -41,19 +41,22 @@ export interface LeaderContext {
   brokerEpoch(): bigint;
   /**
    * Whether a follower may join the ISR: it must be registered, unfenced and not shutting down (KIP-841, KAFKA-14617).
-   * @param brokerEpoch default: that of its registration
+   * @param brokerEpoch default: the broker epoch in the follower's registration
    */
   mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
   /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
   hasBrokerSession(): boolean;
   /** See `ReplicaManager.handOverAll`. */
   isStopping?(): boolean;
-  /** Whether a partition with this ISR needs a follower with a slow disk; undefined if the follower's disk is not slow. */
+  /**
+   * For a follower with a slow disk, returns whether a partition with this ISR needs that follower. Returns undefined if the follower's
+   * disk is not slow.
+   */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
   minInsyncReplicas(partition: number): number;
   readonly replicaLagTimeMaxMs: number;
-  /** A follower that has not fetched for this long is silent. */
+  /** A follower counts as silent if it has not fetched for this long. */
   readonly maxSilenceMs: number;
 }
 
@@ -83,13 +86,16 @@ export class Leader {
   readonly #isr: IsrState;
   readonly #followers = new Map<number, FollowerProgress>();
   readonly #uncleanLeaderEpoch: number;
-  /** A follower with a more recent log, and the time of its last fetch; see {@link considerReplacement}. */
+  /**
+   * The follower for which this leader should step down, because the follower's log is more recent. `at` is the time of its last fetch. See
+   * {@link considerReplacement}.
+   */
   #replacement: (InSyncReplica & { readonly at: number }) | undefined;
-  /** False after the controller has rejected an ISR without this leader. */
+  /** Whether this leader may propose an ISR that excludes itself. False after the controller has rejected such a proposal. */
   #mayStepDown = true;
-  /** Start of the period in which all followers have been silent towards this leader, although the controller hears from them. */
+  /** The time since which no follower has fetched from this leader, although the controller still hears from the followers. */
   #unreachableSince: number | undefined;
-  /** The metadata that asks for a handover. */
+  /** The partition metadata that requests a handover (a planned leader change). */
   #plan: Leadership | undefined;
   #handover: Handover | undefined;
 
@@ -129,7 +135,10 @@ export class Leader {
     return this.#isr.isr.length >= this.#context.minInsyncReplicas(this.#partition);
   }
 
-  /** The follower for which this leader is about to step down. Its fetches fail, because it must not truncate its log. */
+  /**
+   * The id of the follower for which this leader is about to step down. The leader fails the fetches of that follower, so that the follower
+   * does not truncate its log.
+   */
   get replacementId(): number | undefined {
     return this.#replacement?.brokerId;
   }
@@ -139,7 +148,10 @@ export class Leader {
     return this.#unreachableSince !== undefined;
   }
 
-  /** Whether this leader can commit records without the controller: its ISR is large enough, and no member is silent. */
+  /**
+   * Whether this leader can commit records without help from the controller. True if the ISR is large enough, and all in-sync followers
+   * have fetched recently.
+   */
   canCommit(now: number): boolean {
     return this.hasEnoughReplicas && this.#isr.maximalIsr.every((id) => !this.#isSilent(id, now));
   }
@@ -168,8 +180,8 @@ export class Leader {
 
   /** Applies the controller's response to an ISR change. @returns whether the ISR changed */
   applyAcceptedIsr(committed: CommittedIsr): boolean {
-    // With the new partition epoch, the controller rejects any late proposal of this handover. The metadata says whether another handover
-    // is needed.
+    // Forget the handover if the partition epoch has increased, because the controller now rejects any late proposal of this handover. The
+    // metadata will show whether another handover is needed.
     if (committed.partitionEpoch > this.partitionEpoch && this.proposal?.successor !== undefined) this.#plan = this.#handover = undefined;
     return this.#isr.applyCommittedIsr(committed);
   }
@@ -193,10 +205,10 @@ export class Leader {
   }
 
   /**
-   * Decides whether to step down for a follower whose log is more recent. A log that was restored from a disk snapshot lacks records, and
-   * only a comparison can show that. The follower must be in the ISR or ELR, have all records of this leader, or have a high watermark
-   * above this leader's log end offset.
-   * @param own the end of this leader's log at its election. No record above it may have been committed yet
+   * Decides whether to step down for a follower whose log is more recent. If this leader's log was restored from a disk snapshot, it lacks
+   * records, and only a comparison with another replica can show that. The follower must meet one of three conditions. It is in the ISR or
+   * ELR, or it has all records of this leader, or its high watermark is above this leader's log end offset.
+   * @param own the end of this leader's log at its election. Call this method only while no later record is committed
    */
   considerReplacement(fetch: FollowerFetch, own: LogPosition, now: number): void {
     const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
@@ -206,7 +218,10 @@ export class Leader {
     if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#replacement = { brokerId, brokerEpoch, at: now };
   }
 
-  /** Proposes an ISR with only the replacement, as soon as the controller can elect it. Gives up on a replacement that no longer fetches. */
+  /**
+   * Proposes an ISR that contains only the follower for which this leader steps down. Waits until the controller can elect that follower.
+   * Drops the plan if the follower no longer fetches.
+   */
   proposeReplacement(now: number): IsrProposal | undefined {
     if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
     const { brokerId, brokerEpoch, at } = this.#replacement;
@@ -234,18 +249,24 @@ export class Leader {
     return canPropose && handover.state === 'proposed' ? this.#propose(this.isr, { successor }) : undefined;
   }
 
-  /** Whether every replica that the controller could elect has all records, and no write waits for them. */
+  /** Whether every replica that the controller could elect has all records of this leader, so that no write waits for replication. */
   isDrained(log: LogOffsets): boolean {
     return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
   }
 
-  /** Whether there are followers, but none has all records that were acknowledged with acks=1. */
+  /**
+   * Whether only this leader has some records that were acknowledged with acks=1. True if the partition has followers, but no follower has
+   * all of these records.
+   */
   get hasOnlyCopy(): boolean {
     const followers = [...this.#followers.values()];
     return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
   }
 
-  /** Whether this leader still waits for the first fetch of a running follower that does not count as silent yet. */
+  /**
+   * Whether some running follower has not sent its first fetch to this leader yet. A follower no longer counts once it has been silent for
+   * `maxSilenceMs`.
+   */
   awaitsFirstFetch(now: number): boolean {
     const isAwaited = ([id, { logEndOffset }]: [number, FollowerProgress]) =>
       logEndOffset < 0n && !this.#isSilent(id, now) && this.#context.mayJoinIsr(id);
@@ -292,8 +313,9 @@ export class Leader {
   /**
    * Proposes to remove lagging followers from the ISR: those that have not caught up for replica.lag.time.max.ms. Also proposes to remove
    * followers that fetch below the high watermark. Such a follower has lost committed records, so it must not be elected as the leader.
-   * The leader itself leaves the ISR instead if too few replicas would remain, and the followers are silent although the controller hears
-   * from them. These followers probably cannot connect to this broker. They are still in the ISR, so they have all committed records.
+   * In one case, the leader proposes to remove itself instead: too few replicas would remain, and the followers do not fetch although the
+   * controller hears from them. These followers probably cannot connect to this broker. They are still in the ISR, so they have all
+   * committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     const isUnreachable = this.#watchReachability(now);
@@ -345,7 +367,7 @@ export class Leader {
   /**
    * Whether a follower outside the ISR lacks only the latest records. Such a follower limits the high watermark. Otherwise, the high
    * watermark could always stay ahead of the follower, which could then never join the ISR. Under load, a follower with a slow disk never
-   * reaches the high watermark. If the partition needs such a follower, keeping pace with the leader is enough.
+   * reaches the high watermark. If the partition needs that slow follower, the follower only has to keep pace with the leader.
    */
   #isAboutToJoin(id: number, progress: FollowerProgress, log: LogOffsets, now: number): boolean {
     const role = this.#context.slowReplicaRole(id, this.#partition, this.isr);
@@ -359,9 +381,10 @@ export class Leader {
   }
 
   /**
-   * Whether no follower has connected for replica.lag.time.max.ms, and the followers could accept writes without this leader. Lag cannot
-   * show this, because the followers of an idle partition never lag. But the partition of a transaction coordinator may be idle precisely
-   * because other brokers cannot connect to it.
+   * Checks whether this leader is unreachable. True if no follower has connected for replica.lag.time.max.ms, and the followers could
+   * accept writes without this leader. Follower lag cannot detect this, because the followers of an idle partition never lag. Idle
+   * partitions matter too: the partition of a transaction coordinator may be idle precisely because other brokers cannot connect to its
+   * leader.
    */
   #watchReachability(now: number): boolean {
     const context = this.#context;
@@ -373,8 +396,8 @@ export class Leader {
       this.#unreachableSince = undefined;
       return false;
     }
-    // Watch for longer than a broker session. In that time, followers fetch again if this process was only paused, and dead followers are
-    // fenced.
+    // Wait longer than a broker session before this leader counts as unreachable. If this process was only paused, the followers fetch
+    // again in that time. If the followers are dead, the controller fences them in that time.
     this.#unreachableSince ??= now;
     const isConfirmed = now - this.#unreachableSince > 1.5 * context.maxSilenceMs;
     return isConfirmed && others.every((id) => this.#isSilent(id, now, context.replicaLagTimeMaxMs));

@@ -29,20 +29,22 @@ export interface LocalLogsOptions {
 /**
  * Creates, opens and deletes the logs of this broker's replicas. Uses the topic id to recognize the log of a deleted topic with the same
  * name.
- *
- * A log that is missing in the metadata is deleted only if earlier metadata had it. Otherwise the metadata may be older than the log, for
- * example after a restore or `quorum recover`. Such a log is quarantined.
+ * If the current metadata does not list a log, the log is deleted only if earlier metadata listed it. If no metadata ever listed the log,
+ * the log is quarantined instead. The metadata may be older than that log, for example after a restore or `quorum recover`.
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /**
-   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined once all logs of earlier runs are
-   * accounted for.
+   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined once the broker has compared all
+   * logs from its earlier runs with the metadata.
    */
   #assigned: Map<string, string> | undefined = new Map();
   /** The replicas whose topic id was found in the directory of another topic. Such a directory may have files of both topics. */
   readonly #misplaced = new Set<string>();
-  /** The running salvages by lowercase partition name. Their logs are incomplete, so every other use of such a log waits. */
+  /**
+   * The running salvage operations, by lowercase partition name. A salvage replaces a corrupt log with its intact records. The log is
+   * incomplete in the meantime, so every other use of the log waits.
+   */
   readonly #salvages = new InFlight<void>();
 
   constructor(options: LocalLogsOptions) {
@@ -75,7 +77,8 @@ export class LocalLogs {
     }
     this.#assertNotMisplaced(topic.name, image.partition, metadata);
     await this.#removeUnassignedCollision(topic.name, image.partition, metadata);
-    // Keep a corrupt log of this topic, or of an unknown topic, for manual repair. Any other log in the directory is of another topic.
+    // Keep a corrupt log for manual repair if it belongs to this topic or if its topic is unknown. Any other log in this directory belongs
+    // to another topic.
     const corruption = this.findCorruption(topic, image.partition);
     if (corruption !== undefined && !mayReplaceCorrupt()) throw corruption;
     if (corruption !== undefined) await logDirectory.renameToStray(topic.name, image.partition);
@@ -84,8 +87,8 @@ export class LocalLogs {
   }
 
   /**
-   * Copying from Linux to a case-insensitive disk merges `orders-0` and `Orders-0`. The result has the name of one directory and the topic
-   * id of the other.
+   * Throws if the directory of a partition has the topic id of another topic. A copy from Linux to a case-insensitive disk causes this,
+   * because it merges `orders-0` and `Orders-0`. The merged directory has the name of one topic and the id of the other.
    */
   #assertNotMisplaced(topic: string, partition: number, metadata: MetadataImage): void {
     const topicId = this.#topicIdOf(topic, partition);
@@ -97,7 +100,10 @@ export class LocalLogs {
     );
   }
 
-  /** Frees the directory name `orders-0` if `Orders-0` was deleted or moved while this broker was down. */
+  /**
+   * Removes an unassigned log whose directory name differs from the needed name only in case. For example, frees the name `orders-0` if
+   * `Orders-0` was deleted or moved while this broker was down.
+   */
   async #removeUnassignedCollision(topic: string, partition: number, metadata: MetadataImage): Promise<void> {
     const other = this.#options.logDirectory.collidingPartition(topic, partition);
     if (other !== undefined && this.#isUnassigned(other, metadata)) await this.#removeUnassigned(other.topic, partition);
@@ -118,8 +124,9 @@ export class LocalLogs {
   }
 
   /**
-   * Marks a log with missing offsets as corrupt if another broker leads the partition, so that this replica copies the leader's log. Until
-   * then, the log stays usable, because it may be the only copy of its other records. `RangeRepairs` handles the gaps that are damaged ranges.
+   * Marks a log with missing offsets as corrupt if another broker leads the partition, so that this replica copies the leader's log. While
+   * no other broker leads, the log stays usable, because it may have the only copy of its remaining records. Gaps that are known as damaged
+   * ranges are repaired by `RangeRepairs` instead.
    */
   repairMissingOffsets(topic: TopicImage, { partition, leader }: PartitionImage): void {
     const { logDirectory, nodeId } = this.#options;
@@ -165,7 +172,8 @@ export class LocalLogs {
 
   /**
    * Replaces a corrupt log with its intact records; see {@link LogDirectory.salvagePartition}.
-   * @throws KafkaError INVALID_REQUEST if the log is not corrupt, or has other damage than the accepted one; KAFKA_STORAGE_ERROR
+   * @throws KafkaError INVALID_REQUEST if the log is not corrupt, or if its damage differs from the damage that the caller has accepted;
+   * KAFKA_STORAGE_ERROR
    */
   async salvage(
     topic: TopicImage,
@@ -186,7 +194,10 @@ export class LocalLogs {
     return this.#salvages.get(`${topic}-${index}`.toLowerCase())?.catch(ignoreError);
   }
 
-  /** Deletes the log of an offline replica, for example a corrupt or a salvaged one. @param reasonToKeep quarantines it instead */
+  /**
+   * Deletes the log of an offline replica, for example a corrupt or a salvaged log. @param reasonToKeep if set, the log is quarantined
+   * instead of deleted
+   */
   async deleteOffline(topic: TopicImage, index: number, reasonToKeep?: KafkaError): Promise<void> {
     const { logDirectory } = this.#options;
     if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);

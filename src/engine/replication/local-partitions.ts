@@ -26,7 +26,10 @@ export interface LocalPartitionsOptions {
 export class LocalPartitions {
   /** Traffic counters by topic name. Deleted topics are not included. */
   readonly traffic = new Map<string, TopicTraffic>();
-  /** Replicas whose log is corrupt, could not be opened, or has committed records that the leader lacks; by {@link replicaKey}. */
+  /**
+   * The offline replicas, by {@link replicaKey}. A replica is offline if its log is corrupt, could not be opened, or has committed records
+   * that the leader lacks.
+   */
   readonly offline = new Map<string, OfflineReplica>();
   readonly #options: LocalPartitionsOptions;
   readonly #byTopic = new Map<string, Map<number, Partition>>();

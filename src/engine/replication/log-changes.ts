@@ -16,7 +16,7 @@ export class LogChanges {
     return () => this.#callbacks.delete(callback);
   }
 
-  /** Calls `callback` after each append, and in all cases in which {@link watch} calls it. */
+  /** Calls `callback` after each append. Also calls it for every change that {@link watch} reports. */
   watchAppends(callback: Callback): () => void {
     this.#callbacks.add(callback);
     this.#followers ??= new Set();

@@ -34,11 +34,11 @@ test.each([
   ['leads, commits old records', 'unverified leader'],
   ['leads, resigns', 'unverified'],
   ['leads, commits, resigns', 'verified'],
-])('a log from an earlier run that %s is %s', (story, state) => {
+])('after the events "%s", a log from an earlier run has the state "%s"', (story, state) => {
   expect(after(story).state).toBe(state);
 });
 
-test('an empty log is unverified, and a leader must resign before it follows', () => {
+test('an empty log starts as unverified, and a leader must resign before it can become a follower', () => {
   expect(new LogTrust(false).state).toBe('unverified');
   expect(() => after('leads, follows')).toThrow('must resign');
   expect(() => after('leads, reaches')).toThrow('C1');
@@ -50,7 +50,7 @@ test.each([
   ['follows, reaches, leads', 4, electedAt],
   ['follows, reaches, leads', 5, undefined],
   ['follows, reaches, leads, resigns, leads', 5, undefined],
-])('a log that %s steps down for a follower with last epoch %i whose log ends after %o', (story, epoch, position) => {
+])('after the events "%s", a follower with last epoch %i replaces the leader if its log ends after %o (undefined: never)', (story, epoch, position) => {
   expect(after(story).positionToBeat(epoch)).toEqual(position);
 });
 
@@ -60,7 +60,7 @@ test.each([
   ['follows, catches up', 6, true, 8n],
   ['follows, catches up', 6, false, undefined],
   ['follows, reaches', 6, true, undefined],
-])('a log that %s, and then follows in epoch %i (in sync: %s), is known to be uncommitted from offset %s', (story, epoch, isInSync, offset) => {
+])('after the events "%s", a replica that follows in epoch %i (in sync: %s) knows that offsets from %s on are uncommitted', (story, epoch, isInSync, offset) => {
   expect(after(story).startFollowing(epoch, isInSync, 8n)).toBe(offset);
 });
 
@@ -74,7 +74,7 @@ test.each<[Partial<Divergence>, string, boolean?]>([
   [{ highWatermark: 11n, isLossAccepted: true, mayTakeOver: true }, 'truncate', true],
   [{ highWatermark: 11n, isInGap: true }, 'copy again', true],
   [{ highWatermark: 11n, isInGap: true, isCompacted: true }, 'copy again', false],
-])('a divergence at offset 10 with %o leads to: %s', (changes, action, quarantines) => {
+])('if a follower’s log diverges at offset 10 under the conditions %o, its action is "%s"', (changes, action, quarantines) => {
   const flags = { isInGap: false, isCompacted: false, isLossAccepted: false, mayTakeOver: false };
 
   expect(resolveDivergence({ offset: 10n, highWatermark: 10n, uncommittedFrom: undefined, ...flags, ...changes })).toEqual({

@@ -1,14 +1,16 @@
 /**
- * Answers "can this log be trusted?" for one replica, without I/O. A disk that was restored from a snapshot lacks records without a trace, and
- * only a comparison with another replica shows that.
- *
- * Invariant: a leader's state is `verified` or `unverified leader`, and no follower's is `unverified leader`. So no log overrules a
- * follower unchecked (C1).
+ * Tracks whether the log of one replica may lack committed records. Does no I/O. A disk that was restored from a snapshot lacks records
+ * without any sign of the loss. Only a comparison with another replica can detect the loss.
+ * Invariant: a leader's state is `verified` or `unverified leader`, and a follower's state is never `unverified leader`. So a leader that
+ * may have lost records cannot make a follower truncate without a check (C1).
  */
 import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';
 
-/** `followsSinceEpoch` is the first leader epoch whose leader has responded. Missing records from that epoch on mean lag, not loss. */
+/**
+ * `followsSinceEpoch` is the first leader epoch in which this replica got a response from a leader. If the log lacks records of that epoch
+ * or a later one, the replica was only lagging and has not lost them.
+ */
 type State =
   /**
    * The log has records from an earlier run, and this replica has neither led nor reached a leader since. The other replicas may lack these
@@ -17,12 +19,15 @@ type State =
   | { readonly name: 'uncompared' }
   /** The log may lack committed records. */
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
-  /** The log was elected while unverified. Until it commits a new record, it steps down for a follower with a more recent log. */
+  /**
+   * This replica was elected while its log was unverified. Until the leader commits a new record, it steps down for any follower with a
+   * more recent log.
+   */
   | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
   /** The log has matched the log of another replica, and has stayed in sync since. */
   | { readonly name: 'verified' };
 
-/** A follower's progress in one leader epoch. `caught up`: it has reached the leader's high watermark at least once. */
+/** A follower's progress in one leader epoch. `caught up` means that the follower has reached the leader's high watermark at least once. */
 export type Contact = 'none' | 'reached' | 'caught up';
 
 const never = Number.POSITIVE_INFINITY;
@@ -33,7 +38,10 @@ const verified: State = { name: 'verified' };
 export class LogTrust {
   #state: State;
   #isLeader = false;
-  /** The last leader epoch in which this replica had a role, and the offset from which its records were neither committed nor acknowledged. */
+  /**
+   * The last leader epoch in which this replica was the leader or a follower. Also the offset from which the replica's records were neither
+   * committed nor acknowledged in that epoch.
+   */
   #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
 
   constructor(hasRecords: boolean) {
@@ -45,21 +53,21 @@ export class LogTrust {
   }
 
   /**
-   * The position that a follower's log must exceed for the follower to replace this leader. Undefined if a follower with this last epoch
-   * cannot prove that this log has lost records.
+   * Returns the log position that a follower must exceed to replace this leader. Returns undefined if a follower with `lastFetchedEpoch`
+   * cannot prove that this leader has lost records.
    */
   positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
     const state = this.#state;
     return state.name === 'unverified leader' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
   }
 
-  /** @param electedAt where the log ends */
+  /** @param electedAt the end of the log at the time of the election */
   startLeading(electedAt: LogPosition): void {
     this.#isLeader = true;
     this.#enter(this.#state === verified ? verified : { name: 'unverified leader', followsSinceEpoch: this.#followsSinceEpoch, electedAt });
   }
 
-  /** Verifies an unverified leader when the ISR has accepted a record after the election. */
+  /** Marks an unverified leader as verified once a record that was appended after its election is committed. */
   noteCommit(highWatermark: bigint): void {
     if (this.#state.name === 'unverified leader' && highWatermark > this.#state.electedAt.logEndOffset) this.#enter(verified);
   }
@@ -71,8 +79,9 @@ export class LogTrust {
   }
 
   /**
-   * @returns the offset from which all records that the new leader lacks are known to be uncommitted; undefined if there is no proof. The
-   * proof is that this process took part in the previous leader epoch, as its leader or as a follower that is still in sync.
+   * @returns an offset with this guarantee: if the new leader lacks a record at or above it, that record was never committed. The offset is
+   * known only if this process took part in the previous leader epoch, as the leader or as a follower that is still in sync. Otherwise the
+   * result is undefined.
    */
   startFollowing(leaderEpoch: number, isInSync: boolean, highWatermark: bigint): bigint | undefined {
     assert(!this.#isLeader, 'a leader must resign before it follows');
@@ -83,7 +92,10 @@ export class LogTrust {
     return isInSync ? highWatermark : undefined;
   }
 
-  /** @param isEmpty an empty log does not become verified, because two empty logs match even if both have lost their records */
+  /**
+   * @param isEmpty whether the log is empty. An empty log does not become verified, because two empty logs match even if both have lost
+   * their records
+   */
   stopFollowing(leaderEpoch: number, contact: Contact, isEmpty = false): void {
     this.#lastRole = contact === 'caught up' ? { leaderEpoch, uncommittedFrom: 'if in sync' } : undefined;
     if (contact === 'caught up' && !isEmpty) this.#enter(verified);
@@ -108,31 +120,41 @@ export interface Divergence {
   readonly highWatermark: bigint;
   /** See {@link LogTrust.startFollowing}. */
   readonly uncommittedFrom: bigint | undefined;
-  /** Whether the leader has no batch at `offset`. Within such a gap, the leader does not know where an epoch ended. */
+  /**
+   * Whether `offset` is in a gap of the leader's log, so that the leader has no batch there. The leader cannot know where an epoch ended
+   * within such a gap.
+   */
   readonly isInGap: boolean;
   readonly isCompacted: boolean;
   /** Whether an operator has accepted a leader that lacks committed records. */
   readonly isLossAccepted: boolean;
-  /** Whether the leader's log is a prefix of this log, and no fetch has reported that yet. */
+  /**
+   * Whether this follower may be able to replace the leader. True if the leader's log is a prefix of this log, and no fetch has told the
+   * leader so yet.
+   */
   readonly mayTakeOver: boolean;
 }
 
-/** `quarantines` keeps the removed records, because nothing proves that they are worthless (C3). */
+/**
+ * What a follower does about a divergence. If `quarantines` is true, the removed records are quarantined, because they may still be needed
+ * (C3).
+ */
 export type Resolution =
   | { readonly action: 'refuse' | 'ask again' }
   | { readonly action: 'copy again' | 'truncate'; readonly quarantines: boolean };
 
 /**
- * Decides what a follower does with the records that its leader lacks. Records above the follower's high watermark may be committed too.
+ * Decides what a follower does with the records that its leader lacks. Even records above the follower's high watermark may be committed.
  */
 export function resolveDivergence(divergence: Divergence): Resolution {
   const { offset, highWatermark, uncommittedFrom, isInGap } = divergence;
   const isCommitted = offset < highWatermark;
-  // In a log without compaction, the gap means that a segment is missing.
+  // The leader's log has a gap at a committed offset. If the log is not compacted, this means that a segment is missing.
   if (isCommitted && isInGap) return { action: 'copy again', quarantines: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
   if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', quarantines: false };
-  // The leader may have lost these records. Fetch once more to tell the leader, so that it can step down. If the logs diverge below the
-  // high watermark, every fetch already tells the leader.
+  // The leader may have lost the records that only this follower has. Before truncating, fetch once more to report these records, so that
+  // the leader can step down. The extra fetch is not needed if the logs diverge below the high watermark, because every fetch reports the
+  // high watermark.
   return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', quarantines: true };
 }

@@ -242,7 +242,7 @@ describe('leadership changes', () => {
   test.each([
     { brokerEpoch: 7n, because: 'the follower has restarted since then (KAFKA-15221)' },
     { brokerEpoch: 2n ** 62n, because: 'no broker has registered with it' },
-  ])('a fetch with broker epoch $brokerEpoch does not count: $because', async ({ brokerEpoch }) => {
+  ])('the leader ignores the progress in a follower’s fetch with broker epoch $brokerEpoch: $because', async ({ brokerEpoch }) => {
     const host = await Host.start();
     const partition = host.createPartition((await host.replica()).log, {
       isRegisteredEpoch: (_, epoch) => epoch === 8n,
@@ -262,7 +262,7 @@ describe('leadership changes', () => {
     expect(partition.leader!.progressOf(2)!.logEndOffset).toBe(1n);
   });
 
-  test('an unverified leader commits no new records until each running follower has fetched or counts as silent (C1)', async () => {
+  test('an unverified leader commits no new records until each running follower has fetched or has timed out (C1)', async () => {
     const host = await Host.start();
     const partition = host.createPartition((await host.replica()).log, { maxSilenceMs: 3000 });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));

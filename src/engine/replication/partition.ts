@@ -36,8 +36,8 @@ export interface AppendResult {
 }
 
 /**
- * Thrown when a leader refuses records during a handover. Delay the response until `ended`, so that the producer needs only one retry, at
- * the new leader.
+ * Thrown when a leader rejects a write during a handover (a planned leader change). The caller should delay the error response until
+ * `ended` resolves. The producer then needs only one retry, which goes to the new leader.
  */
 export class HandoverError extends KafkaError {
   readonly ended: Promise<void> | undefined;
@@ -66,7 +66,7 @@ export interface PartitionDependencies extends LeaderContext {
   readonly traffic: TopicTraffic;
   readonly highWatermarks?: HighWatermarkHold;
   readonly tiering?: TieringDependencies | undefined;
-  /** Why this broker accepts no records for a partition that it leads; undefined if it does. */
+  /** Returns the reason why this broker rejects writes to a partition that it leads. Returns undefined if the broker accepts writes. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
   /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
@@ -98,7 +98,7 @@ export class Partition {
   #leader: Leader | undefined;
   #following: Follower | undefined;
   #tier: TieredLog | undefined;
-  /** Set while refused producers wait for the end of a handover. */
+  /** Set while the error responses to rejected produce requests are delayed until the end of a handover. */
   #pauseEnded: PromiseWithResolvers<void> | undefined;
   /** Number of DeleteRecords requests that have not raised the log start offset yet. */
   #runningDeletions = 0;
@@ -120,7 +120,10 @@ export class Partition {
     this.log.onRecordsRemoved(() => this.changes.notifyAll());
   }
 
-  /** Created lazily on the first write, because an instance for each of thousands of unused partitions would need too much memory. */
+  /**
+   * Returns the pending writes of this partition. The object is created on the first write, because one object for each of thousands of
+   * unused partitions would need too much memory.
+   */
   #writes(): PendingWrites {
     this.#createdWrites ??= new PendingWrites(this.log);
     return this.#createdWrites;
@@ -159,7 +162,10 @@ export class Partition {
     return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
   }
 
-  /** Why this broker must not acknowledge records now, even committed ones (B17). */
+  /**
+   * The reason why this broker must not acknowledge any records now, not even committed records (B17). Undefined if the broker may
+   * acknowledge records.
+   */
   get acknowledgementRefusal(): string | undefined {
     return this.#host.explainReadOnly?.(this, 'acknowledge');
   }
@@ -170,7 +176,10 @@ export class Partition {
     return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
   }
 
-  /** For a leader: no record from this offset on is committed. The high watermark of an unverified leader is only a hint. */
+  /**
+   * On a leader, an upper bound for the committed records: no record at or above this offset is committed. An unverified leader returns its
+   * log end offset, because its high watermark is not reliable.
+   */
   get maxCommittedOffset(): bigint {
     return this.#trust.state === 'verified' ? this.highWatermark : this.log.logEndOffset;
   }
@@ -199,8 +208,9 @@ export class Partition {
   }
 
   /**
-   * The partition epoch in which the controller may use {@link logStartOffset} as the start of the tiered log; -1 if there is none. A later
-   * DeleteRecords request increments the partition epoch before it changes that offset.
+   * The partition epoch for which {@link logStartOffset} is valid; -1 if there is none. Only in that epoch may the controller use the
+   * offset as the start of the tiered log. A later DeleteRecords request increments the partition epoch before it changes the log start
+   * offset.
    */
   get tieringEpoch(): number {
     return this.#tier === undefined || this.#runningDeletions > 0 ? -1 : this.#tier.partitionEpoch;
@@ -259,7 +269,10 @@ export class Partition {
     this.changes.notifyAll();
   }
 
-  /** Applies the metadata of tiering. Call it before a change of the role. @param state undefined without remote.storage.enable */
+  /**
+   * Applies the tiered storage state from the metadata. Call this before the replica becomes the leader or a follower. @param state
+   * undefined if the topic does not have remote.storage.enable
+   */
   updateTiering(state: TieringState | undefined): void {
     const { topic, index: partition, log, logStartOffset } = this;
     const storage = this.#host.tiering?.storage;
@@ -344,7 +357,8 @@ export class Partition {
   ): AppendResult | Promise<AppendResult> {
     this.checkLeader();
     const append = () => this.append(records, acks, timeoutMs);
-    // Check the lease before the verification. A failed verification would make the producer retry here, instead of finding the new leader.
+    // Check the leader's lease before the transaction is verified. If the verification failed first, the producer would retry at this
+    // broker instead of looking for the new leader.
     if (this.hasLostLease) throw this.#lostLeaseError();
     const batch = records instanceof RecordBatch ? records : new RecordBatch(records);
     return this.#writes().transactional.append(batch, verification, this.#now(), append);
@@ -353,9 +367,9 @@ export class Partition {
   /**
    * Verifies that this partition was added to a transaction, then calls `append`. Used by the group coordinator for transactional offset
    * commits.
-   * @param append gets a function that it must call immediately before the records are appended, if other appends can run in between. The
-   * function throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended since the verification. The records could then belong to a
-   * transaction that never ends
+   * @param append receives a check function. If other appends can run before `append` writes its records, `append` must call the check
+   * immediately before the write. The check throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended since the verification. Without
+   * the check, the records could belong to a transaction that never ends
    * @throws KafkaError as {@link appendTransactional}
    */
   async appendWhenVerified<T>(
@@ -391,7 +405,8 @@ export class Partition {
   }
 
   /**
-   * Appends batches from a backup, which must start at the log end offset. {@link waitUntilLogIsCommitted} waits for them.
+   * Appends batches from a backup. The batches must start at the log end offset. To wait until they are committed, call {@link
+   * waitUntilLogIsCommitted}.
    * @throws KafkaError as {@link append}
    */
   appendRestored(records: ValidatedBytes): void {
@@ -491,7 +506,10 @@ export class Partition {
       throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
   }
 
-  /** Steps down if a follower has records that this unverified log has lost. @throws KafkaError as {@link checkFollower} */
+  /**
+   * Steps down if this leader is unverified and a follower has records that this leader has lost. @throws KafkaError as {@link
+   * checkFollower}
+   */
   #compareLogs(fetch: FollowerFetch): void {
     const { replicaId, fetchOffset, lastFetchedEpoch } = fetch;
     if (fetchOffset <= this.log.logEndOffset && findDivergingEpoch(this, lastFetchedEpoch, fetchOffset) === undefined) return;
@@ -518,8 +536,9 @@ export class Partition {
   }
 
   /**
-   * @returns the acks value to use for a batch during a handover. acks=1 becomes acks=all once the controller may have elected the
-   * successor, because only a committed record is then safe
+   * Checks whether a batch may be appended during a handover.
+   * @returns the acks value to use for the batch. Once the controller may have elected the next leader, acks=1 becomes acks=all, because
+   * only committed records are then safe
    * @throws HandoverError
    */
   #admitDuring(handover: Handover, acks: number): number {
@@ -579,7 +598,7 @@ export class Partition {
     return this.#createdWrites?.hasWaitingRequests === true || this.highWatermark < this.log.logEndOffset;
   }
 
-  /** Called when the high watermarks of this broker are no longer held. */
+  /** Called when this broker unfreezes its high watermarks, so that the high watermark can advance again. */
   handleRelease(): void {
     this.#raiseHighWatermark();
   }
@@ -650,8 +669,8 @@ export class Partition {
   }
 
   /**
-   * Raises the tiered log start offset on the controller, before any local deletion. Otherwise, a failure would leave offsets that are
-   * neither deleted, nor local, nor in the bucket.
+   * Raises the tiered log start offset on the controller. This must happen before any local records are deleted. Otherwise, after a
+   * failure, some offsets would count as available although their records are neither on the local disk nor in the bucket.
    */
   async #raiseTieredStart(offset: bigint, timeoutMs: number): Promise<void> {
     const { topicId, index: partition, tier, leaderEpoch = -1 } = this;
@@ -750,11 +769,13 @@ export class Partition {
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
-    // The first new commit verifies the leader, so every running follower must have had its chance to show a longer log (C1).
+    // An unverified leader must not commit new records until every running follower has had time to fetch and report a longer log. The
+    // reason is that the first new commit marks the leader as verified (C1).
     if (this.#trust.state === 'unverified leader' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now()))
       return;
     log.highWatermark = offset;
-    // Check again whether this broker may acknowledge. The bucket's lease may have ended during a pause since the append (B17).
+    // Check again whether this broker may acknowledge records. If the process was paused after the append, the cluster's lease on the
+    // bucket may have expired (B17).
     const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
     if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
     this.#createdWrites?.producers.release(offset);

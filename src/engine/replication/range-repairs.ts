@@ -20,7 +20,9 @@ import { listFirst } from '#text';
 import { Semaphore } from '#util';
 import type { LocalPartitions } from './local-partitions.ts';
 
-/** Limits the memory of one repair. Larger damage takes several rewrites of its segment. */
+/**
+ * The maximum number of bytes that one repair fetches into memory. If the damage is larger, the segment is repaired in several rewrites.
+ */
 const maxPatchBytes = 32 * 1024 * 1024;
 const noCopy: Copy = { startOffset: -1n, endOffset: -1n, records: Buffer.alloc(0), purgedOffset: 0n };
 
@@ -33,10 +35,13 @@ export interface PartitionRange extends OffsetRange {
 type WantedRange = PartitionRange & { readonly isCommitted: boolean };
 type ReplicaCopy = Copy & { readonly intactEndOffset: bigint };
 
-/** The sources for a repair: the other replicas and the bucket. A method throws if its source is unavailable, and may have a copy. */
+/**
+ * The sources of intact batches for a repair: the other replicas and the bucket. A method throws if it cannot reach its source. The caller
+ * must then assume that the source may still have the batches.
+ */
 export interface CopySources {
   readReplica(brokerId: number, wanted: WantedRange): Promise<ReplicaCopy>;
-  /** Yields the bucket's batches for the range. The bucket may have several histories of the partition. */
+  /** Yields the batches that the bucket has for the range. The batches may come from several diverged versions of the partition's log. */
   readBucket(wanted: PartitionRange): AsyncIterable<Omit<Copy, 'purgedOffset'>> | readonly [];
 }
 
@@ -50,7 +55,10 @@ export interface RangeRepairsOptions {
   readonly image: () => MetadataImage | undefined;
 }
 
-/** The operator's remedy for each kind of obstacle, the most relevant first. Only `noCopy` may advise giving up records. */
+/**
+ * The advice for the operator, for each reason why a repair is blocked. The most relevant reason comes first. Only the advice for `noCopy`
+ * may suggest accepting the loss of records.
+ */
 const remedies = {
   filledDisk: 'Free some space, or raise the quota of the data directory',
   failed: 'Fix that: the broker keeps retrying',
@@ -73,17 +81,23 @@ function mostRelevant(obstacles: readonly Obstacle[]): Obstacle | undefined {
   return Object.keys(remedies).flatMap((kind) => obstacles.filter((obstacle) => obstacle.kind === kind))[0];
 }
 
-/** The result of asking all sources for one damaged range. */
+/** The result of asking the other replicas and the bucket for intact batches of one damaged range. */
 interface Search {
   readonly patches: Patch[];
   bytes: number;
-  /** Describes the sources that have not responded, or whose copy was refused. */
+  /** One item for each source (replica or bucket) that did not respond, or whose batches were rejected as unsafe to use. */
   readonly obstacles: Obstacle[];
-  /** The id of a broker from which this replica can copy the whole log, if patching is impossible. That broker knows of no damage. */
+  /**
+   * The id of a broker whose log has no known damage. If the damaged range cannot be repaired in place, this replica can copy the whole log
+   * from that broker.
+   */
   replacement?: number;
 }
 
-/** Repairs the damaged ranges of this broker's replicas, from the other replicas and the bucket. Also serves copies to other brokers. */
+/**
+ * Repairs the damaged ranges in this broker's logs, with intact batches from the other replicas or from the bucket. Also serves intact
+ * batches to other brokers for their repairs.
+ */
 export class RangeRepairs {
   readonly #options: RangeRepairsOptions;
   readonly #work = new Semaphore(1);
@@ -104,7 +118,7 @@ export class RangeRepairs {
     return obstacle && `${listFirst(names, 3)} are damaged, and not repaired yet: ${obstacle.cause}. ${remedies[obstacle.kind]}`;
   }
 
-  /** The damaged ranges with their obstacles, as DescribeLogDirs returns them. */
+  /** Returns the damaged ranges for DescribeLogDirs, each with the reason why it is not repaired yet. */
   list() {
     return this.#options.logDirectory.damagedLogs.all.flatMap(({ name: partition, segments }) =>
       segments.damagedRanges.map((range) => {
@@ -128,7 +142,8 @@ export class RangeRepairs {
   }
 
   /**
-   * Handles ReadIntactBatches. Also searches corrupt and quarantined logs, because they may have the only copy.
+   * Handles ReadIntactBatches. If the online log lacks the batches, also searches this broker's corrupt and quarantined logs, because they
+   * may have the only copy.
    * @throws KafkaError UNKNOWN_TOPIC_ID, or the errors of {@link readCopy}
    * @throws DiskError if a search fails for a transient reason
    */
@@ -141,7 +156,8 @@ export class RangeRepairs {
     const isUsable = log?.topicId === topic.id && log.failure === undefined;
     let copy = isUsable ? await readCopy(log, wanted) : undefined;
     if (copy === undefined && wanted.isCommitted) {
-      // Skip the items with `keptFor`, because their records are from another history of the partition.
+      // Skip the quarantined logs that have `keptFor` set. Their records have diverged from the partition's current log, so they cannot
+      // repair it.
       const quarantined = logDirectory.quarantine.items.filter(({ partition, keptFor }) => partition === name && keptFor === undefined);
       const failed = isUsable ? [] : [`${logDirectory.path}/${name}`];
       copy = await logDirectory.damagedLogs.searchFiles([...failed, ...quarantined.map(({ path }) => path)], wanted);
@@ -151,8 +167,11 @@ export class RangeRepairs {
   }
 
   /**
-   * Handles GiveUpRange on the leader, after a last search for a copy. Followers with the same damage then copy the empty batches.
-   * @throws KafkaError INVALID_REQUEST if the damage has changed or a copy exists; REPLICA_NOT_AVAILABLE if a live source cannot be read
+   * Handles GiveUpRange on the partition leader: accepts the loss of a damaged range, and replaces the range with empty batches. Before
+   * that, the leader asks the other replicas and the bucket once more for intact batches. Followers with the same damage later copy the
+   * empty batches from the leader.
+   * @throws KafkaError INVALID_REQUEST if the damaged range has changed, or if intact batches were found; REPLICA_NOT_AVAILABLE if a live
+   * replica or the bucket cannot be read
    * @throws the errors of `Partition.checkLeader` and `DamagedLogs.giveUp`
    */
   giveUp(request: PartitionRange & { readonly leaderEpoch: number }): Promise<void> {
@@ -206,11 +225,15 @@ export class RangeRepairs {
     if (isOpen) log.producers.stopWaitingForRepair();
   }
 
-  /** Makes one attempt to repair the ranges of a segment. @returns the obstacle if the attempt has changed nothing */
+  /**
+   * Makes one attempt to repair the damaged ranges of a segment.
+   * @returns the reason why the repair is blocked, or undefined if the attempt has made progress
+   */
   async #repairSegment(log: PartitionLog, ranges: readonly DamagedRange[]): Promise<Obstacle | undefined> {
     const first = ranges[0]!;
     if (first.endOffset <= log.logStartOffset) {
-      // Give up a range below the log start offset without an operator. Its records are deleted, so nothing is lost.
+      // The range is below the log start offset, so replace it with empty batches without asking an operator. Its records are already
+      // deleted, so nothing is lost.
       await this.#options.logDirectory.damagedLogs.giveUp(log, first);
       return undefined;
     }
@@ -227,7 +250,8 @@ export class RangeRepairs {
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
-    // As the leader, wait for the handover to the intact replica. Discarding the log now would lose its last acks=1 records (P17).
+    // If this broker is the leader, keep the damaged log until leadership has moved to the intact replica. Discarding the log now would
+    // lose the latest records that were produced with acks=1 (P17).
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
@@ -241,7 +265,10 @@ export class RangeRepairs {
     partitions.replica(log.topic, log.partition)?.changes.notifyAll();
   }
 
-  /** Asks the leader, the other replicas and then the bucket. Each request covers only the offsets that still lack a patch. */
+  /**
+   * Searches for intact batches of a damaged range. Asks the leader first, then the other replicas, and then the bucket. Each source is
+   * asked only for the offsets that are still missing.
+   */
   async #search(log: PartitionLog, range: DamagedRange): Promise<Search> {
     const { nodeId, copies, image } = this.#options;
     const { topicId, partition, epochs, compaction } = log;
@@ -266,7 +293,8 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // On a follower, prefer copying the whole log to patching large missing segments. Patching takes many rewrites, and may exceed 2 GiB.
+    // If whole segments are missing and they are large, a follower copies the entire log again instead of repairing the range. A repair
+    // would rewrite one segment many times, and that segment could exceed 2 GiB.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {
@@ -282,7 +310,8 @@ export class RangeRepairs {
     };
     const askBucket = async () => {
       for await (const copy of copies.readBucket({ topicId, partition, ...missing()[0]!, endOffset: range.endOffset })) {
-        // With several replicas, assume purged tombstones, because the upload may be from a replica that was compacted further.
+        // If the partition has several replicas, assume that compaction has removed tombstones from the bucket's batches. Those batches may
+        // have been uploaded from a replica that had compacted more than this replica.
         accept('the bucket', { ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
         if (missing().length === 0) return;
       }
@@ -293,7 +322,7 @@ export class RangeRepairs {
       search.obstacles.push({ kind, cause: `${source} may have ${describeOffsets(range)}, but ${problem}` });
     };
     for (const id of new Set([state.leader, ...state.replicas].filter((each) => each !== nodeId && each !== -1))) {
-      // Ask a fenced broker too, because it may only have a full disk.
+      // Ask fenced brokers too. A broker may be fenced only because its disk is full, and can then still serve reads.
       const isLive = image()?.brokers.get(id)?.fenced === false;
       await askReplica(id).catch(noteFailureOf(`broker ${id}`, isLive ? 'unreadable' : 'down'));
     }
@@ -301,7 +330,10 @@ export class RangeRepairs {
     return isTooLarge() && search.replacement !== undefined ? { ...search, patches: [] } : search;
   }
 
-  /** Whether a live broker has all committed records, so that the partition keeps a leader if this replica discards its log. */
+  /**
+   * Whether the given broker is live and has all committed records. If so, this replica can discard its damaged log, and the partition
+   * still has a leader.
+   */
   #canReplace(log: PartitionLog, brokerId: number): boolean {
     const { nodeId, image } = this.#options;
     const state = this.#imageOf(log);
@@ -309,7 +341,7 @@ export class RangeRepairs {
     return state.leader === nodeId ? [...state.isr, ...state.elr].includes(brokerId) : state.leader === brokerId;
   }
 
-  /** Returns the metadata of a log's partition; undefined unless the log belongs to an open replica. */
+  /** Returns the metadata of the partition that a log belongs to. Returns undefined if no open replica uses the log. */
   #imageOf(log: PartitionLog): PartitionImage | undefined {
     const { partitions, image } = this.#options;
     const replica = partitions.replica(log.topic, log.partition);

@@ -12,7 +12,10 @@ export interface ReadResult<Records = Buffer> {
   readonly abortedTransactions: AbortedTransactions | null;
   /** Whether the result has reached `minBytes`, or was limited by `maxBytes`. If so, the broker responds to the fetch immediately. */
   readonly isLimited: boolean;
-  /** Set if the records are being downloaded from the bucket. When it resolves, `Partition.changes` has notified its watchers. */
+  /**
+   * Set if the records are being downloaded from the bucket. When this promise resolves, `Partition.changes` has already notified its
+   * watchers.
+   */
   readonly download?: Promise<void>;
 }
 
@@ -51,7 +54,8 @@ export async function readLog<Options extends FileReadOptions>(
   const { highWatermark, lastStableOffset } = log;
   const isReadCommitted = isolationLevel === 'read_committed';
   const upTo = readableUpTo(log, isolationLevel);
-  // Do not fill `maxBytes` for a follower. It fetches again immediately, and a single block of the tail cache needs no copy.
+  // For a follower, do not try to fill `maxBytes`. A follower fetches again immediately, and a single block from the cache of recent
+  // batches can be sent without copying it.
   const fillsMaxBytes = isolationLevel !== 'all';
   const request = {
     fetchOffset,
@@ -65,7 +69,8 @@ export async function readLog<Options extends FileReadOptions>(
   };
   const reading = log.read(request);
   const { records, isLimited, abortedTransactions: aborted } = reading instanceof Promise ? await reading : reading;
-  // A truncation during the read may have replaced the records below the limit by uncommitted ones.
+  // Check the read limit again after an asynchronous read. The log may have been truncated during the read, so the offsets below the old
+  // limit may now hold uncommitted records.
   if (reading instanceof Promise && readableUpTo(log, isolationLevel) < upTo) return readLog(log, options);
   const abortedTransactions = isReadCommitted
     ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })).sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1))

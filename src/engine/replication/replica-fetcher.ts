@@ -60,8 +60,8 @@ const noRecords = Buffer.alloc(0);
  */
 const maxBackoffFactor = 8;
 /**
- * Number of consecutive errors before a warning. A few errors are normal after a leader election. This many take about 15 s with the
- * default backoff.
+ * Number of consecutive errors before a warning is logged. A few errors are normal after a leader election. With the default backoff, it
+ * takes about 15 s to reach this number.
  */
 const failuresBeforeWarning = 20;
 /** Delay of the first warning. Failed requests are normal until the controller has replaced a leader that is down. */
@@ -162,7 +162,7 @@ export class ReplicaFetcher {
 
   /** Flushes the logs of changed partitions and adds their new fetch positions to the next request. */
   async #updatePositions(): Promise<void> {
-    // Wait for the next turn, so that the appends of other requests and fetches in this turn of the event loop share the fsync.
+    // Wait for the next iteration of the event loop, so that the appends of other requests and fetches in this iteration share the fsync.
     if ([...this.#changed].some(isDirty)) await this.#options.clock.nextTurn();
     const changed = [...this.#changed];
     this.#changed.clear();
@@ -172,7 +172,7 @@ export class ReplicaFetcher {
       const { following: follower, log } = partition;
       if (!this.#partitions.has(partition) || follower?.leaderId !== this.leaderId) this.#removeFromSession(partition);
       else if (log.flushedOffset === log.logEndOffset) this.#session.set(fetchPositionOf(partition, follower));
-      // Partitions that change during a pause are updated again before the next fetch.
+      // Yield to the event loop if necessary. A partition that changes in the meantime is updated again before the next fetch.
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
@@ -186,7 +186,7 @@ export class ReplicaFetcher {
   async #fetch(): Promise<boolean> {
     const { maxWaitMs, maxBytes } = this.#options.settings;
     const session = this.#session;
-    // A waiting fetch can be interrupted only within a fetch session. So a fetch that opens a session must not wait.
+    // A fetch that opens a fetch session must not wait for records, because a waiting fetch can be interrupted only within an open session.
     const mayWait = session.isOpen || session.hasLeaderDeclinedSession;
     const request = session.buildNextRequest(maxBytes);
     const responses = [this.#send({ maxWaitMs: mayWait && !session.hasUnsentPartitions ? maxWaitMs : 0, minBytes: 1, ...request })];
@@ -335,7 +335,8 @@ function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosit
     partition: index,
     currentLeaderEpoch: follower.leaderEpoch,
     fetchOffset: log.logEndOffset,
-    // Fall back to the last epoch in the bucket, because local retention can empty a log whose history still matters.
+    // If the local log has no epoch, use the last epoch in the bucket. Local retention can delete all local records, but the leader still
+    // needs the epoch to detect a divergence.
     lastFetchedEpoch: log.lastEpoch ?? replica.tier?.range?.lastEpoch ?? -1,
     logStartOffset: log.logStartOffset,
     highWatermark: log.highWatermark,
@@ -377,7 +378,10 @@ async function applyFetchResponse(
   await appendFetched(partition, follower, fetched);
 }
 
-/** Appends fetched records. If the log is not prepared for them, prepares it and tries again. */
+/**
+ * Appends fetched records. The log may reject them because of an offset gap, or because the log starts within the first batch. In these
+ * cases, adjusts the log and tries again.
+ */
 async function appendFetched(partition: Partition, follower: Follower, fetched: FetchedRecords): Promise<void> {
   try {
     follower.append(fetched);
@@ -388,7 +392,8 @@ async function appendFetched(partition: Partition, follower: Follower, fetched: 
     // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
     else if (error instanceof LogStartWithinBatchError) await follower.restartLogAt(error.baseOffset);
     else throw error;
-    // Do not fetch the records again: the log may now end below the leader's log start offset.
+    // Append the same records again instead of fetching them again. A new fetch could fail, because this log may now end below the leader's
+    // log start offset.
     if (partition.following === follower) await appendFetched(partition, follower, fetched);
   }
 }

@@ -6,7 +6,7 @@ import { ReplicaFetchers } from './replica-fetchers.ts';
 import { ReplicationThrottle } from './replication-throttle.ts';
 import { Host, nodeId, ordersId } from './testing.ts';
 
-test('many new partitions are added to the fetcher in several turns of the event loop, unless they are removed in the meantime', async () => {
+test('many new partitions are added to the fetcher over several event loop iterations, except those removed in the meantime', async () => {
   const host = await Host.start();
   const { clock } = host.platform;
   const fetchers = new ReplicaFetchers({

@@ -25,7 +25,8 @@ export class ReplicaFetchers {
       await open();
     } finally {
       const { scheduler } = this.#options.clock;
-      // The other partitions stay deferred during a pause. Their leaders can change, and they can be removed.
+      // While this loop yields to the event loop, the remaining partitions stay in `deferred`. In that time, their leaders can change, and
+      // the partitions can be removed.
       for (const partition of deferred) {
         deferred.delete(partition);
         this.fetchFromLeader(partition);

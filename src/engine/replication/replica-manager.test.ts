@@ -100,7 +100,7 @@ describe('leadership changes', () => {
     await waitUntilApplied(host, manager, metadata);
   });
 
-  test('a broker that loses the leadership of many partitions at once resigns in several turns of the event loop', async () => {
+  test('a broker that loses the leadership of many partitions at once resigns over several iterations of the event loop', async () => {
     const { host, manager, metadata } = await startBroker();
     const partitions = Array.from({ length: 300 }, (_, index) => index);
     metadata.commit(
@@ -228,7 +228,7 @@ describe('topic deletion', () => {
   test.each([
     { topic: 'bills', topicId: billsId },
     { topic: 'orders', topicId: recreatedOrdersId },
-  ])('the log of a topic that the metadata never had is quarantined, if the metadata has a new topic $topic', async ({
+  ])('if the metadata has a new topic $topic but never had the topic of a log on disk, that log is quarantined', async ({
     topic,
     topicId,
   }) => {
@@ -244,7 +244,7 @@ describe('topic deletion', () => {
     expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
   });
 
-  test('a log is quarantined if rolled-back metadata changes its partition without ever having had this replica (C3)', async () => {
+  test('a log is quarantined if the metadata was rolled back, never had this replica, and then changes the partition (C3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
 
@@ -367,7 +367,7 @@ test('a changed topic config also applies to logs that are already open', async 
   expect(manager.partitions.leader('orders', 0).log.config.retentionMs).toBe(1234);
 });
 
-test('a changed broker config applies to the logs of all topics, a few topics in each turn of the event loop', async () => {
+test('a changed broker config applies to the logs of all topics, a few topics in each iteration of the event loop', async () => {
   const host = await Host.start();
   const turns: number[] = [];
   const logConfigOf: ReplicaManagerOptions['logConfigOf'] = (_topic, image) => {

@@ -33,7 +33,10 @@ import { TopicTraffic } from './topic-traffic.ts';
 
 const checkIntervalMs = 250;
 const drainPollMs = 2;
-/** How long a damaged leader gets for its repair before it is reported. Most repairs take less time, and need no leader change. */
+/**
+ * How long a leader with a damaged log may try to repair the log before the damage is reported to the controller. Most repairs take less
+ * time, and therefore need no leader change.
+ */
 const repairGraceMs = 3000;
 /**
  * Idle partitions are checked only in every 16th periodic check, which is every 4 s. Checking thousands of partitions each time would take
@@ -59,11 +62,11 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   readonly peers: ReplicationPeers;
   /** Dependencies of tiered storage. If undefined, remote.storage.enable has no effect. */
   readonly tiering?: TieringDependencies;
-  /** The sources for repairs. If undefined, damaged ranges are not repaired. */
+  /** The sources from which intact copies of damaged records are read. If undefined, damaged offset ranges are not repaired. */
   readonly copies?: CopySources;
   readonly fetcherSettings: FetcherSettings;
   readonly replicaLagTimeMaxMs: number;
-  /** A follower or leader that this broker has not heard from for this long is silent. */
+  /** A follower or leader counts as silent if this broker has not heard from it for this long. */
   readonly maxSilenceMs: number;
   /** See {@link PartitionDependencies.hasBrokerSession}. */
   readonly hasBrokerSession: () => boolean;
@@ -125,7 +128,9 @@ export class ReplicaManager {
   #checks = 0;
   /** The replicas of partitions that need an unclean recovery. */
   readonly #awaitingRecovery = new Set<Partition>();
-  /** The replicas that were elected with a missing segment, in partitions with several replicas. */
+  /**
+   * The replicas that became the leader although a segment of their log is missing. Contains only partitions that have several replicas.
+   */
   readonly #withMissingOffsets = new Set<Partition>();
   /** The replicas that are damaged, or that the metadata lists as damaged, with the monotonic time at which they were added. */
   readonly #damaged = new Map<Partition, number>();
@@ -177,7 +182,10 @@ export class ReplicaManager {
     return this.#appliedOffset;
   }
 
-  /** Whether this broker exchanges records with other brokers: a leader responds to it, or all in-sync followers of a partition fetch. */
+  /**
+   * Whether this broker exchanges records with other brokers. True if a leader responds to this broker's fetches, or if all in-sync
+   * followers of some partition fetch from this broker.
+   */
   get isReplicating(): boolean {
     const { clock, maxSilenceMs } = this.#options;
     const now = clock.monotonic();
@@ -202,7 +210,10 @@ export class ReplicaManager {
     return `the leader lacks committed records of ${listFirst(names, 3)}, which another replica may have: ${advice}`;
   }
 
-  /** Describes the logs among which the controller must choose, because no replica is known to have all committed records. */
+  /**
+   * Describes this broker's logs of the partitions that need an unclean recovery. No replica of such a partition is known to have all
+   * committed records, so the controller must choose among the logs.
+   */
   describeLogsForRecovery(): ReportedLog[] {
     return [...this.#awaitingRecovery].flatMap(({ topic, topicId, index: partition, log }) => {
       const leaderEpoch = this.#image?.topics.byId(topicId)?.partitions[partition]?.leaderEpoch;
@@ -214,8 +225,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Lists the replicas whose damage or repair is not in the metadata yet. A damaged leader is listed only after it has had time for a
-   * repair.
+   * Lists the replicas that were damaged or repaired, if the metadata does not show this change yet. A leader with a damaged log is listed
+   * only after it has had time to repair the log.
    */
   describeDamageChanges(): { topicId: string; partition: number; isDamaged: boolean }[] {
     const { clock, logDirectory, nodeId } = this.#options;
@@ -275,8 +286,9 @@ export class ReplicaManager {
   }
 
   /**
-   * Starts the handovers for a broker shutdown. Resolves when a controlled shutdown would lose no record, when no follower fetches any
-   * more, or after `timeoutMs`. From then on, partitions with other replicas refuse records.
+   * Starts to hand over the partitions that this broker leads, before a shutdown. Waits for each partition until a controlled shutdown
+   * would lose no record, or until no in-sync follower fetches any more. Waits at most `timeoutMs` in total. Afterwards, partitions that
+   * have other replicas reject writes.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
     const { clock, logger } = this.#options;
@@ -313,7 +325,7 @@ export class ReplicaManager {
 
   /**
    * Starts and stops leaders and followers immediately after a metadata change. Does not wait until earlier changes are applied to the
-   * logs. Works in steps, because a broker that fails can change the leaders of thousands of partitions.
+   * logs. Yields to the event loop between steps, because one broker failure can change the leaders of thousands of partitions.
    */
   async #updateRolesNow(delta: MetadataDelta): Promise<void> {
     const { scheduler } = this.#options.clock;
@@ -560,10 +572,11 @@ export class ReplicaManager {
     this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
     const open = partition?.topicId === topic.id ? partition : undefined;
-    // Leave logs that this run has not used to `removeDeletedTopics`, because rolled-back metadata may never have had this replica.
+    // Skip a log that this process has not opened, and let `removeDeletedTopics` handle it. The metadata may have been rolled back, and may
+    // never have contained this replica.
     if (open === undefined && failure === undefined) return;
-    // Keep the records that were never compared with the leader. The new replicas are copies of the leader, so they may lack these records
-    // too.
+    // Quarantine the log if its records were never compared with the leader's log. The leader may lack these records. The new replicas are
+    // copies of the leader, so they may lack the records too.
     if (open?.hasUncomparedRecords) {
       const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
       this.#assignments.stopReporting(open.topicId, open.index);
@@ -607,8 +620,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Retries partitions that could not be opened because the disk was full (S6), or their name was taken. Also retries replicas with
-   * committed records that the leader lacks, if the topic now allows unclean leader elections.
+   * Retries opening the partitions that failed because the disk was full (S6), or because their directory name was in use. Also retries
+   * replicas that have committed records that the leader lacks, if the topic now allows unclean leader elections.
    */
   #reopenPartitions(): void {
     const image = this.#image;
@@ -628,7 +641,7 @@ export class ReplicaManager {
   }
 
   #updateConfigs({ configs }: MetadataDelta, image: MetadataImage): Promise<void> {
-    // All topics fall back to the broker configs.
+    // A change to a broker config affects all topics, because broker configs are the defaults for topic configs.
     const affectsAll = configs.some(({ resource }) => resource === 'broker');
     const topics = affectsAll ? [...this.partitions.topics] : configs.flatMap(({ resource, name }) => (resource === 'topic' ? [name] : []));
     return this.#forEach(topics, (topic) => this.#updateConfig(topic, image));

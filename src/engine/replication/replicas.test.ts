@@ -70,7 +70,7 @@ describe('followers and leaders on this broker', () => {
     );
   });
 
-  test('a leader applies a higher min.insync.replicas with the metadata change that sets it', async () => {
+  test('a leader applies a higher min.insync.replicas as soon as it receives the metadata change', async () => {
     let minimum = 1;
     const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => minimum });
     metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2], { isr: [nodeId] }));
@@ -207,7 +207,7 @@ describe('corrupt replica logs (S3)', () => {
     expect(peers.assigned).toEqual([lostDirectory, own]);
   });
 
-  test('a replica whose log has a gap before its last batch can still lead, and its log is replaced when another broker leads', async () => {
+  test('a replica with an offset gap before its last batch can still lead, but its log is replaced once another broker leads', async () => {
     const host = await Host.start();
     const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
     for (const text of ['a', 'b', 'c']) {

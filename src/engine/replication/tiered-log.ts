@@ -25,7 +25,7 @@ export interface TieredStorage {
    */
   read(range: TieredRange, options: ReadOptions): Pick<ReadResult, 'records' | 'abortedTransactions'> | Promise<void> | undefined;
   offsetForTimestamp(range: TieredRange, timestamp: bigint): Promise<TimestampedOffset | undefined>;
-  /** The highest timestamp in the range; -1 if it is below `atLeast`. */
+  /** Returns the highest timestamp in the range, or -1 if that timestamp is below `atLeast`. */
   findMaxTimestamp(range: TieredRange, atLeast: bigint): Promise<bigint>;
 }
 
@@ -112,8 +112,9 @@ export class TieredLog {
   }
 
   /**
-   * Whether a follower must restart its log at the local start offset. This is the case if it needs records that only the bucket has. It is
-   * also the case if its records before that offset belong to another history, which the local leader epochs cannot show.
+   * Whether a follower must restart its log at this replica's local start offset. This is the case if the follower needs records that only
+   * the bucket has. It is also the case if the follower's records before that offset diverge from those in the bucket. The leader epochs of
+   * the local log cannot show such a divergence.
    */
   isMovedFor(fetchOffset: bigint, lastFetchedEpoch: number): boolean {
     const { range } = this;
@@ -155,7 +156,10 @@ export class TieredLog {
     }
   }
 
-  /** Searches the local log first, because local retention can move records to the bucket meanwhile. */
+  /**
+   * Finds the offset for a timestamp in the bucket or in the local log. Searches the local log first, because local retention can delete
+   * local records during the search. The search in the bucket then still finds these records.
+   */
   async offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
     const { log, storage } = this.#options;
     const local = await log.reader.offsetForTimestamp(timestamp);

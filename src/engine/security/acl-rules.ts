@@ -35,19 +35,19 @@ const clientRoles = {
   { requires: readonly AclResourceType[]; operations: Partial<Record<AclResourceType, readonly AclOperation[]>> }
 >;
 
-/** Why {@link parseAclHost} rejects a text. */
+/** The error message for a host that {@link parseAclHost} rejects. */
 export const aclHostRule = 'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8';
 
 /** Returns the host of an ACL, or undefined for a host name. An ACL with a host name would match no client, so it could not deny anything. */
 export function parseAclHost(text: string): string | undefined {
-  // The broker removes this prefix from the addresses of its clients.
+  // Remove the prefix `::ffff:` of an IPv4-mapped address, because the broker also removes it from the addresses of its clients.
   const host = text.replace(/^::ffff:(?=\d+\.)/i, '');
   return host === '*' || isIpAddress(host) || parseIpNetwork(host) !== undefined ? host : undefined;
 }
 
 export type ClientRole = keyof typeof clientRoles;
 
-/** Returns the type of a resource that a producer or consumer needs and that is not in the list. */
+/** Returns a resource type that a producer or consumer needs, but that is missing in `resources`. */
 export function findMissingResource(role: ClientRole, resources: readonly AclResource[]): 'topic' | 'group' | undefined {
   return clientRoles[role].requires.find((type) => resources.every(({ resourceType }) => resourceType !== type));
 }

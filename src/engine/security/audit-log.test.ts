@@ -48,7 +48,7 @@ test('the audit log file has one JSON object per line, and keeps the lines of ea
   expect(printed).toEqual([]);
 });
 
-test('a name cannot forge a line or send escape sequences to a terminal', () => {
+test('a name in the audit log cannot forge a log line or send escape sequences to a terminal', () => {
   const { audit, text, lines } = openAuditLog();
   const user = 'a\n{"event":"login"}\u001b[2J\u009b2J\u007f';
 
@@ -68,7 +68,7 @@ test('after the file was rotated, the next line is in a new file', () => {
   expect([lines('/audit.log.1'), lines()]).toMatchObject([[{ mechanism: 'first' }], [{ mechanism: 'second' }]]);
 });
 
-test('while the disk is full, lines are printed, and a torn line does not damage the next one', () => {
+test('while the disk is full, audit lines go to the process output, and a partly written line does not damage the next line', () => {
   const { audit, disk, printed, text } = openAuditLog();
   const append = disk.append.bind(disk);
   disk.append = (path, bytes) => {
@@ -121,7 +121,7 @@ test('the count of a repeated denial is written by a timer, even if no further d
   ]);
 });
 
-test('a client that retries for ten minutes causes few lines, whose counts add up when the broker stops', async () => {
+test('a denied client that retries for ten minutes causes few audit lines, which count all denials once the broker stops', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 1_200; i++) {
@@ -134,7 +134,7 @@ test('a client that retries for ten minutes causes few lines, whose counts add u
   expect(lines().reduce((sum, { repeated = 1 }) => sum + repeated, 0)).toBe(1_200);
 });
 
-test('a flood of denials is counted, and hides neither other clients nor changes', async () => {
+test('a flood of denials from one client is only counted, and does not suppress audit lines about other clients or changes', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 3_000; i++) audit.denial({ ...denial, resourceType: 'group', resourceName: `${i}`.padEnd(32_000, 'x') });
@@ -147,7 +147,7 @@ test('a flood of denials is counted, and hides neither other clients nor changes
   expect(lines().slice(-3)).toMatchObject([{ host: '10.0.0.9' }, { event: 'change' }, { event: 'denial', omitted: 2_000 }]);
 });
 
-test('an unauthenticated client gets two lines per second after the first hundred, and does not hide other failed logins', async () => {
+test('an unauthenticated client gets 100 audit lines, then two per second, and other clients’ failed logins are still logged', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 6_000; i++) {
@@ -163,7 +163,7 @@ test('an unauthenticated client gets two lines per second after the first hundre
   expect(lines()).toContainEqual(expect.objectContaining({ user: 'bob' }));
 });
 
-test('an unauthenticated client that repeats all earlier failed logins does not get more lines over time', async () => {
+test('the rate of audit lines does not grow if an unauthenticated client keeps repeating all its earlier failed logins', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let second = 0; second < 600; second++) {

@@ -7,18 +7,19 @@ import type { DecidingRule, Denial } from './standard-authorizer.ts';
 /** A client, as audit lines name it. */
 export interface AuditedClient {
   readonly principal: Principal;
-  /** Maximum length of the changes in one audit line. Further changes start a new line, because log collectors split or drop long lines. */
+  /** The host from which the client connects. */
   readonly host: string | undefined;
 }
 
 /** Maximum length of a name in a denial. Longer names are truncated. A topic name has at most 249 characters. */
 const maxNameLength = 250;
-/** Length of the changes after which a new line starts. Log collectors split or drop long lines. */
+/** Maximum length of the changes in one audit line. Further changes start a new line, because log collectors split or drop long lines. */
 const maxChangesLength = 2_000;
 
 /**
- * Logs who logged in, who joined the cluster, who changed it, and who was denied access. The lines have the field `log: audit`. They never
- * contain passwords, keys, tokens or config values. Only attempts that had no effect are summarized: see {@link DenialSummaries}.
+ * Logs who logged in, who joined the cluster, who changed the cluster, and who was denied access. The lines have the field `log: audit`.
+ * They never contain passwords, keys, tokens or config values. Repeated events are merged into summary lines only if they had no effect:
+ * see {@link DenialSummaries}.
  */
 export class AuditLog {
   readonly #clock: Clock;
@@ -26,7 +27,9 @@ export class AuditLog {
   readonly #fields: object;
   /** Denied requests and rejected changes, by user and network. */
   readonly #denials: DenialSummaries;
-  /** Failed logins and joins, by network. Anybody can cause them, so their limit is lower. */
+  /**
+   * Failed logins and joins, by network. Their limit of audit lines is lower than that of denied requests, because anybody can cause them.
+   */
   readonly #failedLogins: DenialSummaries;
 
   /** @param options.fields fields of all lines, such as the id of the broker */
@@ -49,7 +52,7 @@ export class AuditLog {
     this.#write('info', { event: 'login', ...fieldsOf(client), mechanism }, `${nameOf(client)} logged in`);
   }
 
-  /** @param user the name that the client claims, if it sent one */
+  /** @param user the user name that the client has sent, if any */
   failedLogin({ user, host, mechanism, reason }: { user?: string; host: string; mechanism: string; reason: string }): void {
     const fields = { event: 'failed-login', user: user && shorten(user), host, mechanism: shorten(mechanism), reason: shorten(reason) };
     this.#summarize(this.#failedLogins, networkOf(host), 'warn', fields, `login from ${host} failed: ${fields.reason}`);
@@ -63,7 +66,7 @@ export class AuditLog {
     this.#write('info', { event: 'join', brokerId, host, tokenId }, `broker ${brokerId} joined with token ${tokenId}`);
   }
 
-  /** Logs a rejected attempt to join. It shares its limit with the failed logins from the same network. */
+  /** Logs a rejected attempt to join the cluster. Failed joins and failed logins from the same network share one limit of audit lines. */
   failedJoin({ host, reason }: { host: string; reason: string }): void {
     const fields = { event: 'failed-join', host, reason: shorten(reason) };
     this.#summarize(this.#failedLogins, networkOf(host), 'warn', fields, `join from ${host} failed: ${fields.reason}`);

@@ -3,7 +3,9 @@ import { type AuditOutput, DiskError, formatAuditLine, levelsOf, type Platform }
 export interface AuditWriterOptions {
   /** `audit.log.file`; undefined or empty for the output of the process. */
   readonly path?: string | null | undefined;
-  /** Whether the broker runs without logins, TLS and ACLs. The process then prints audit lines only at the log levels info and debug. */
+  /**
+   * Whether the broker runs without logins, TLS and ACLs. If true, the process prints audit lines only if the log level is info or debug.
+   */
   readonly isOpen: boolean;
 }
 

@@ -31,7 +31,7 @@ test('a broker that connects to itself is authenticated', async () => {
   expect(await broker.connectTo(broker)).toBe('Broker:1');
 });
 
-test('a broker connects back to another broker only for its first authentication', async () => {
+test('a broker makes a call-back to verify another broker only when that broker authenticates for the first time', async () => {
   const [first, second] = [await startBroker(1), await startBroker(2)];
   await first.connectTo(second);
   const before = first.accepted();
@@ -51,7 +51,7 @@ test('a restarted broker is authenticated with its new secret', async () => {
   expect(await restarted.connectTo(second)).toBe('Broker:1');
 });
 
-test('a client that claims the address of a broker is rejected, because the broker denies it', async () => {
+test('a client that asserts the address of a broker is rejected, because that broker does not confirm the identity', async () => {
   const [, second] = [await startBroker(1), await startBroker(2)];
   const impostor = await startBroker(1, { host: 'elsewhere', advertised: { host: 'host-1', port: 9092 } });
 
@@ -77,7 +77,10 @@ test.each([
     }
 });
 
-test.each(['--peers', 'the metadata'])('a broker is accepted at an address in %s that the receiver does not advertise', async (where) => {
+test.each([
+  '--peers',
+  'the metadata',
+])('a broker is authenticated when it connects to an address in %s, even if the receiver advertises another address', async (where) => {
   const second = await startBroker(2, { advertised: { host: 'behind-nat', port: 19092 } });
   const first = await startBroker(1, { peers: where === '--peers' ? [second.address] : [] });
   if (where === 'the metadata') registered.set(2, second.address);
@@ -85,7 +88,7 @@ test.each(['--peers', 'the metadata'])('a broker is accepted at an address in %s
   expect(await first.connectTo(second)).toBe('Broker:1');
 });
 
-test('a broker is accepted at an alias of its own address in --peers', async () => {
+test('a broker is authenticated when it connects to itself through an alias of its address in --peers', async () => {
   const broker = await startBroker(1, { advertised: { host: 'behind-nat', port: 19092 }, peers: [{ host: 'host-1', port: 9092 }] });
 
   expect(await broker.connectTo(broker)).toBe('Broker:1');
@@ -99,7 +102,7 @@ test('a broker with ACLs accepts other brokers without a login only from known a
   await expect(unknown.connectTo(broker)).rejects.toThrow('add the address to controller.quorum.voters or --peers');
 });
 
-test('a broker with ACLs accepts a peer that claims the address of another listener', async () => {
+test('a broker with ACLs accepts a known peer that asserts the address of another of the peer’s listeners', async () => {
   const peer = await startBroker(1, { advertised: { host: 'inter-broker', port: 9092 } });
   const broker = await startBroker(3, { requiresKnownAddress: true, peers: [peer.address] });
 
@@ -107,7 +110,7 @@ test('a broker with ACLs accepts a peer that claims the address of another liste
   await expect((await startBroker(1, { host: 'unknown' })).connectTo(broker)).rejects.toThrow('only from known addresses');
 });
 
-test('clients that claim to be a broker do not delay the authentication of that broker', async () => {
+test('clients that pretend to be a broker do not delay the authentication of the real broker', async () => {
   const [first, second] = [await startBroker(1), await startBroker(2)];
   const connection = { remote: { host: 'client', port: 1 }, listener: plaintextListener } as ClientConnection;
   const attempts = Array.from({ length: 2_500 }, (_, index) => {

@@ -23,7 +23,10 @@ import type { Admission, JoinRequest } from './certificates/admission.ts';
 import type { ClusterCertificates } from './certificates/cluster-certificates.ts';
 import { IdentityQuestions, type IdentityQuestionsOptions } from './identity-questions.ts';
 
-/** Maximum number of asserted addresses to which this broker connects at the same time. Clients can assert any address. */
+/**
+ * Maximum number of asserted addresses to which this broker connects at the same time. The limit is needed because a client can assert any
+ * address.
+ */
 const maxPendingAddresses = 64;
 const maxConfirmedIdentities = 1_000;
 /** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
@@ -36,7 +39,7 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   readonly log: Logger;
   /** Names of the inter-broker listeners. No other listener offers the inter-broker SASL mechanism. */
   readonly listeners: ReadonlySet<string>;
-  /** Whether an SSL listener has `ssl.client.auth=none`, so that all its clients are anonymous. Default: no listener has. */
+  /** Whether an SSL listener has `ssl.client.auth=none`, so that all its clients are anonymous. Default: false for all listeners. */
   ignoresCertificates?(listenerName: string): boolean;
   /** Principals such as `User:CN=kafka-1,O=Example`. Default: none. */
   readonly superUsers?: ReadonlySet<string>;
@@ -45,18 +48,22 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * Whether a broker that is authenticated only by a call-back must have an address in `peers`, in the metadata or in the voter set. Needed
-   * with ACLs: a client that can listen on any other address could otherwise act as a broker, and get full access.
+   * Whether a connecting broker must have an address in `peers`, in the metadata or in the voter set. Applies only to brokers that are
+   * authenticated by a call-back alone. This is needed with ACLs. Otherwise, any client that can listen on some address could act as a
+   * broker and get full access.
    */
   readonly requiresKnownAddress?: boolean;
   /**
-   * Whether to accept an asserted identity on a listener without logins as it is. A node that is only a controller may be unable to
-   * call a broker back, because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
+   * Whether to accept an asserted identity without a call-back, on a listener without logins. A controller-only node may be unable to call
+   * a broker back, because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
    */
   needsNoCallBack?(brokerId: number, connection: ClientConnection): boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
   addressesOf(brokerId: number): readonly Address[];
-  /** With the cluster's own CA (`--secure`), only its certificates prove an identity on a connection with TLS. */
+  /**
+   * Set if the cluster has its own CA (`--secure`). On a TLS connection, only a certificate of this CA can then prove the identity of a
+   * broker.
+   */
   readonly certificates?: Pick<ClusterCertificates, 'acceptBroker'> | undefined;
   /** Admits new brokers that have a join token. */
   readonly admission?: Admission | undefined;
@@ -78,8 +85,8 @@ export interface RequiredLogin {
    */
   accept(user: Principal): Principal;
   /**
-   * Finds a known address of brokers that confirms the identity. That proves nothing, but it tells the login of a broker from the guesses
-   * of an unauthenticated client on the same machine.
+   * Finds a known broker address at which a broker confirms the asserted identity. The confirmation does not authenticate the connection.
+   * It only separates the login of a real broker from the password guesses of an unauthenticated client on the same machine.
    */
   findSender(): Promise<Address | undefined>;
 }
@@ -97,7 +104,10 @@ export interface RequiredLogin {
 export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
   readonly #questions: IdentityQuestions;
-  /** Asks peers for their broker ids. These questions have their own queue, because the answers to other questions depend on them. */
+  /**
+   * Asks peers for their broker ids. These requests have their own queue, because this broker needs their results to answer the call-backs
+   * of other brokers.
+   */
   readonly #idQuestions: IdentityQuestions;
   /** Connections that have selected the inter-broker SASL mechanism. */
   readonly #selected = new WeakSet<ClientConnection>();
@@ -171,14 +181,17 @@ export class BrokerAuthenticator {
     return encodeBrokerMessage({ brokerId, confirmed });
   }
 
-  /** Whether this broker has sent a secret to this receiver. Every program to which a broker connects gets a secret, and could replay it. */
+  /**
+   * Whether this broker has sent the secret with this hash to the given receiver. The receiver matters, because every program to which a
+   * broker connects gets a secret, and could replay that secret to another broker.
+   */
   async #hasSent(secretHash: string, { brokerId, address }: BrokerName): Promise<boolean> {
     const { addressesOf, credentials, peers } = this.#options;
     const sentTo = credentials.receiverOf(secretHash);
     if (sentTo === undefined) return false;
     if ([address, ...addressesOf(brokerId)].some((known) => isSameAddress(known, sentTo))) return true;
-    // An address in `peers` may be an alias, a forwarded port or a controller listener. Trust the broker id that it reports, because the
-    // operator has configured the address.
+    // An address in `peers` may be an alias, a forwarded port or a controller listener. Trust the broker id that the broker at this address
+    // reports, because the operator has configured the address.
     if (!peers.some((peer) => isSameAddress(peer, sentTo))) return false;
     const { answer } = await this.#idQuestions.ask({ id: 'anyone', address: sentTo });
     return answer?.brokerId === brokerId;
@@ -195,7 +208,10 @@ export class BrokerAuthenticator {
     );
   }
 
-  /** @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA, so that nothing else can prove the identity */
+  /**
+   * Whether the connection has the certificate of a broker. @throws KafkaError SASL_AUTHENTICATION_FAILED if a TLS connection has no such
+   * certificate and the cluster has its own CA, because nothing else can then prove the identity
+   */
   #hasBrokerCertificate({ brokerId }: AssertedIdentity, connection: ClientConnection): boolean {
     const { certificateUser, listener, peerCertificate } = connection;
     const { certificates, credentials, superUsers } = this.#options;
@@ -206,8 +222,9 @@ export class BrokerAuthenticator {
     }
     if (peerCertificate === undefined || !isForServers(peerCertificate)) return false;
     if (!usesSasl(listener)) return certificateUser !== undefined && this.#hasFullAccess(certificateUser);
-    // On a SASL listener, accept a certificate only if this broker has no login for it. Kafka ignores certificates there, and does not
-    // start without such a login. Do not apply mapping rules, because they could map the certificate to a user with a password.
+    // On a SASL listener, accept a certificate only if this broker has no login of its own for the listener. Apache Kafka ignores
+    // certificates on SASL listeners, and does not start without such a login. Do not apply the principal mapping rules, because they could
+    // map the certificate to a user with a password.
     return !credentials.logins.has(listener.name) && superUsers?.has(`User:${peerCertificate.distinguishedName}`) === true;
   }
 
@@ -291,11 +308,13 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Asks a member of the cluster at its IP address. Kubernetes may publish its name only after it is ready, and it needs the others for that.
-   * This grants nothing new: without `requiresKnownAddress`, the broker could have asserted the IP address itself.
+   * Verifies an asserted identity by a call-back to the broker's IP address instead of its host name. Kubernetes may publish the name only
+   * after the broker is ready, but the broker cannot become ready without the other brokers. This fallback grants no new access: without
+   * `requiresKnownAddress`, the broker could have asserted the IP address directly.
    */
   async #confirmsWithoutName({ listensOn, secret }: AssertedIdentity, peer: Peer, remote: Address): Promise<boolean> {
-    // A new broker with a mistyped name must not join, because nobody could reach it.
+    // Use the IP address only for a broker that is already a member of the cluster. A new broker with a mistyped host name must not join,
+    // because nobody could reach it.
     if (peer.id === 'anyone' || this.#options.requiresKnownAddress || this.#questions.pendingAddresses >= maxPendingAddresses) return false;
     const isSpecific = isIpAddress(listensOn.host) && !['0.0.0.0', '::'].includes(listensOn.host);
     const via = { host: isSpecific ? listensOn.host : remote.host, port: listensOn.port };
@@ -304,7 +323,8 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Returns the peer at an address. Requires the given broker id only if the metadata or the voter set lists this address for that broker.
+   * Returns the peer to connect to at an address. The peer must have `brokerId` only if the metadata or the voter set lists this address
+   * for that broker. Otherwise, any broker id is accepted.
    */
   #peerAt(address: Address, brokerId: number): Peer {
     return { id: this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address)) ? brokerId : 'anyone', address };

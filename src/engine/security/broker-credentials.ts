@@ -11,7 +11,9 @@ export interface BrokerCredentialsOptions {
   readonly random: Random;
   /** The logins of this broker, by listener name. Default: none. */
   readonly logins?: ReadonlyMap<string, BrokerLogin>;
-  /** Whether every listener of the brokers requires a login. A peer that asks for none is then an impostor. Default: false. */
+  /**
+   * Whether every listener of the brokers requires a login. If true, a peer that does not ask for a login is an impostor. Default: false.
+   */
   readonly expectsLogin?: boolean;
 }
 
@@ -38,7 +40,7 @@ export class BrokerCredentials implements SaslClient {
 
   /**
    * Sets the address at which other brokers can ask this broker to confirm its identity. Call this before the first connection.
-   * @param listensOn where they can ask while the advertised name does not resolve
+   * @param listensOn the fallback address, which other brokers use while the advertised host name does not resolve
    */
   advertise(address: Address, listensOn = address): void {
     this.#listensOn = listensOn;
@@ -97,7 +99,8 @@ export class BrokerCredentials implements SaslClient {
     const { listener } = decodeLoginRequest(response);
     const login = this.logins.get(listener);
     if (login === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker has no login for the listener ${listener}`);
-    // Check TLS here, because the peer names the listener. An impostor could ask for the password of a TLS listener over plaintext.
+    // Check on this side that the connection uses TLS, because the peer chooses the listener name. An impostor could otherwise ask for the
+    // password of a TLS listener over a plaintext connection.
     if (login.needsTls && !usesTls)
       throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker sends its login for the listener ${listener} only over TLS`);
     return login;

@@ -13,7 +13,7 @@ const loginSettings: readonly MechanismConfigName[] = [
   'sasl.oauthbearer.scope',
 ];
 
-/** The login of this broker on one listener of other brokers. */
+/** The credentials with which this broker logs in to one listener of the other brokers. */
 export interface BrokerLogin {
   readonly sasl: SaslClient;
   /** Whether the listener uses TLS. The broker then sends this login only over TLS. Default: false. */

@@ -26,9 +26,12 @@ export interface LoginRequest {
   readonly listener: string;
 }
 
-/** Asks the broker at an address which of these secrets it has sent to the receiver. Contains only their hashes. */
+/**
+ * The request of a call-back. Asks the broker at an address which of the listed secrets it has sent to `receiver`. The request contains
+ * only hashes of the secrets.
+ */
 export interface IdentityQuestion {
-  /** The broker that has received the secrets, and asks. */
+  /** The broker that has received the secrets and now sends this request. */
   readonly receiver: BrokerName;
   readonly secretHashes: readonly string[];
 }
@@ -91,7 +94,7 @@ export function decodeIdentityAnswer(bytes: Buffer): IdentityAnswer {
 }
 
 /**
- * Decodes the response of a broker whose certificate is verified, so its content is trusted.
+ * Decodes the response to a join request. The content is trusted, because the certificate of the responding broker is already verified.
  * @throws KafkaError SASL_AUTHENTICATION_FAILED
  */
 export function decodeJoinResponse(bytes: Buffer): JoinResponse {

@@ -4,16 +4,16 @@ import { getOrInsert } from '#util';
 const tickMs = 1_000;
 /** While a denial repeats, the time between its summaries doubles up to this number of seconds. */
 const maxSummarySeconds = 60;
-/** Maximum number of clients with their own limit. Further clients share one. */
+/** Maximum number of clients that have their own limit of audit lines. All further clients share a single limit. */
 const maxClients = 1_000;
 const otherClients = 'other clients';
 const maxRememberedDenials = 10_000;
 
 export interface DenialSummariesOptions {
   readonly clock: Clock;
-  /** Number of different denials of a client that get a line immediately. */
+  /** Number of distinct denials per client that are logged immediately, before the rate limit applies. */
   readonly burst: number;
-  /** Number of further lines per second and client. */
+  /** Number of audit lines that each client gets per second after its burst is used up. */
   readonly linesPerSecond: number;
   /** Reports how many denials of a client got no line because of these limits. */
   readonly writeOmitted: (client: string, count: number) => void;
@@ -44,7 +44,7 @@ export class DenialSummaries {
   readonly #options: DenialSummariesOptions;
   readonly #clients = new Map<string, { lines: number; omitted: number }>();
   readonly #repetitions = new Map<string, Repetitions>();
-  /** Runs only while there are clients or repetitions. */
+  /** The timer that writes the summaries. It runs only while some client or repeated denial is being tracked. */
   #timer: Timer | undefined;
 
   constructor(options: DenialSummariesOptions) {
@@ -92,7 +92,8 @@ export class DenialSummaries {
         continue;
       }
       repetitions.denial.write(repetitions.count);
-      // Summaries use up the limit too. Otherwise, a client could keep thousands of denials repeating. The cap lets the limit recover soon.
+      // Count summary lines against the client's limit too. Otherwise, a client could cause unlimited lines by repeating thousands of
+      // different denials. Cap the count, so that the client is soon below its limit again.
       const usage = this.#usageOf(repetitions.client);
       usage.lines = Math.min(usage.lines + 1, 2 * this.#options.burst);
       repetitions.count = 0;

@@ -9,10 +9,13 @@ import { decodeIdentityAnswer, encodeBrokerMessage, type IdentityAnswer } from '
 const questionTimeoutMs = 3_000;
 const maxHashesPerQuestion = 1_000;
 
-/** Without an answer, no broker accepts questions at the address, or it did not respond in time. */
+/**
+ * The result of a call-back. `answer` is undefined if no broker accepts call-backs at the address, or if the broker did not respond in
+ * time.
+ */
 export interface QuestionResult {
   readonly answer?: IdentityAnswer;
-  /** Set if DNS has failed, or has led to another broker. */
+  /** Set if the DNS lookup has failed, or has returned the address of another broker. */
   readonly error?: AddressError | undefined;
 }
 
@@ -31,28 +34,29 @@ interface Question {
 }
 
 /**
- * Asks brokers whether they have sent secrets to this broker. Sends one question at a time to each address. The next question contains all secrets that
- * arrived in the meantime, so that false identities of clients do not delay the authentication of brokers.
+ * Makes call-backs: asks other brokers whether they have sent certain secrets to this broker. Sends one request at a time to each address.
+ * The next request contains all secrets that arrived in the meantime. So clients that assert false identities cannot delay the
+ * authentication of real brokers.
  */
 export class IdentityQuestions {
   readonly #options: IdentityQuestionsOptions;
-  /** The last question to each address, sent or not. */
+  /** The latest call-back request for each address, whether or not it has been sent. */
   readonly #last = new Map<string, Question>();
-  /** Questions that are not sent yet. */
+  /** Call-back requests that are not sent yet. */
   readonly #unsent = new Set<Question>();
 
   constructor(options: IdentityQuestionsOptions) {
     this.#options = options;
   }
 
-  /** Number of addresses with a pending question. */
+  /** Number of addresses with a pending call-back request. */
   get pendingAddresses(): number {
     return this.#last.size;
   }
 
   /**
-   * @param peer needs an id only if the address is known to belong to that broker. Each id has its own queue, and clients can
-   * assert any id.
+   * @param peer set its broker id only if the address is known to belong to that broker. The reason is that each id has its own queue, and
+   * clients can assert any id.
    * @param secretHash omit it to ask only for the id of the broker
    * @param via an IP address to connect to instead of the address of `peer`. A certificate must still have the name of `peer`.
    */
@@ -84,7 +88,10 @@ export class IdentityQuestions {
     return question.result;
   }
 
-  /** Sends a question on a separate connection without authentication, so that two brokers can authenticate each other at the same time. */
+  /**
+   * Sends a call-back request on a separate connection without authentication, so that two brokers can authenticate each other at the same
+   * time.
+   */
   async #send(to: Peer, secretHashes: readonly string[], tls: ClientTls | undefined): Promise<QuestionResult> {
     const { brokerId, clock, credentials, network } = this.#options;
     const receiver = { brokerId, address: credentials.advertised };

@@ -42,7 +42,10 @@ export async function createScramUpsertion(
   return { name: user, mechanism: scramMechanismCodes[mechanism], iterations, salt, saltedPassword: await saltPassword(options) };
 }
 
-/** True if a user has a stored credential that does not belong to this password. @param mechanisms those to check; all by default */
+/**
+ * Whether the user has a stored credential that does not match this password. @param mechanisms the mechanisms whose credentials are
+ * checked; all by default
+ */
 export async function hasOtherPassword(
   credentials: ScramCredentialsImage,
   user: string,

@@ -10,7 +10,7 @@ export interface StandardAuthorizerOptions {
   readonly superUsers: ReadonlySet<string>;
   /** Whether all clients may access resources that have no ACLs (allow.everyone.if.no.acl.found). */
   readonly allowsWithoutAcls: boolean;
-  /** Called for each denial, unless the check only filtered a list. */
+  /** Called for each denied operation, except for checks that only filter a list. */
   onDenial?(denial: Denial): void;
 }
 
@@ -32,8 +32,8 @@ export interface Denial {
 export type DecidingRule = AccessControlEntry | 'super user' | 'no ACL of the resource' | 'no ACL for the client';
 
 /**
- * Maps each operation to the operations that imply it. Allowing an implying operation also allows the key, but denying it does not deny the
- * key.
+ * Maps each operation to the operations that imply it. For example, an ACL that allows `read` also allows `describe`. An ACL that denies
+ * `read` does not deny `describe`.
  */
 const implyingOperations: Partial<Record<AclOperation, readonly (AclOperation | 'all')[]>> = {
   describe: ['read', 'write', 'delete', 'alter'],
@@ -164,8 +164,8 @@ export class StandardAuthorizer implements Authorizer {
   }
 
   /**
-   * Whether an ACL allows the operation on a resource that no DENY covers completely. Same rules as `authorizeByResourceType` in Kafka:
-   * implied operations do not count.
+   * Whether the client may perform the operation on at least one resource of this type. This needs an ALLOW ACL whose resources are not all
+   * covered by a DENY ACL. As in Kafka's `authorizeByResourceType`, implied operations do not count.
    */
   #findAny(client: ClientDecisions, operation: AclOperation, resourceType: AclResourceType): boolean {
     // Check an arbitrary resource name first. It is allowed for super users, if an ACL allows `*`, and if resources without ACLs are open
@@ -220,7 +220,7 @@ class ClientDecisions {
   }
 }
 
-/** The parsed hosts of ACLs that apply to a network. */
+/** Cache of parsed IP networks, for ACLs whose host is a network. */
 const networks = new WeakMap<AccessControlEntry, IpNetwork | undefined>();
 
 function isInNetworkOf(acl: AccessControlEntry, address: string): boolean {

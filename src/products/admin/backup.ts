@@ -2,7 +2,7 @@ import { type Cluster, withRetry } from '#client';
 import { errorSentence, KafkaError } from '#protocol';
 import { type BackupState, describeBackup } from '#protocol/extensions/describe-backup.ts';
 
-/** The backup as the controller knows it. DescribeBackup describes the fields. Unknown values are null. */
+/** The status of the backup, as the controller knows it. The fields are documented in the DescribeBackup API. Unknown values are null. */
 export interface BackupStatus {
   readonly state: BackupState;
   readonly bucket: string | null;

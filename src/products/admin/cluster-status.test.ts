@@ -45,7 +45,7 @@ function fail(error: Error): never {
   throw error;
 }
 
-test('the status has fenced brokers, nodes that are only controllers, and retired ids', async () => {
+test('the status lists fenced brokers, controller-only nodes, and the ids of retired brokers', async () => {
   const status = await readClusterStatus(clusterWith({}));
 
   expect(status).toMatchObject({ controller: 1, retired: [4], warnings: [] });

@@ -18,7 +18,7 @@ import { describeBrokers } from './brokers.ts';
 import { type GoalProgress, readGoalProgress } from './goals.ts';
 import { findPeerWarnings } from './peer-warnings.ts';
 
-/** A registered broker, or a voter that is no broker. */
+/** A registered broker, or a voter that is not a broker. */
 export interface NodeStatus {
   readonly id: number;
   /** host:port. Null if the cluster does not report it. */
@@ -31,7 +31,7 @@ export interface NodeStatus {
   /** False for a node with `process.roles=controller`, which has no replicas. */
   readonly isBroker: boolean;
   readonly rack: string | null;
-  /** Replicas and leaders of the topics that the client may describe. */
+  /** The number of replicas and of leaders on this node. Counts only the topics that the client may describe. */
   readonly replicas: number;
   readonly leaders: number;
   /** Size of all replicas. Null if the broker does not respond. */
@@ -40,7 +40,7 @@ export interface NodeStatus {
   readonly disk: { readonly totalBytes: bigint; readonly usableBytes: bigint } | null;
 }
 
-/** A running reassignment. Apache Kafka does not report its bytes; they are -1. */
+/** A running reassignment. Its byte counts are -1 for Apache Kafka, which does not report them. */
 export type RunningMove = GoalProgress['runningMoves'][number];
 
 export interface ClusterStatus {
@@ -53,24 +53,24 @@ export interface ClusterStatus {
   /** Null if there is no controller, and in Apache Kafka. */
   readonly goals: Omit<GoalProgress, 'retired' | 'runningMoves'> | null;
   readonly runningMoves: readonly RunningMove[];
-  /** The parts that are unknown, each with the reason, and the brokers that lack --peers. */
+  /** One warning for each part of the status that is unknown, with the reason. Also warns about brokers that run without --peers. */
   readonly warnings: readonly string[];
 }
 
-/** The status matters most when brokers are down, so it does not wait long for them. */
+/** Keep this timeout short, because the status matters most when brokers are down. */
 const requestTimeoutMs = 3_000;
 const reconnectTimeoutMs = 500;
 
 /**
- * Describes all nodes, the goals and the running moves. One broker must respond. If another broker or the controller does not, its values
- * are null, and `warnings` has the reason.
+ * Describes all nodes, the goals and the running moves. At least one broker must respond. If another broker or the controller does not
+ * respond, its values are null, and `warnings` has the reason.
  * @throws KafkaError, NetworkError if no broker responds
  */
 export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterStatus> {
   const cluster = new ClusterWithTimeouts(anyCluster, 0, requestTimeoutMs);
   const [{ clusterId, brokers }, { topics }] = await Promise.all([describeBrokers(anyCluster), readMetadata(anyCluster, null)]);
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => brokerId);
-  // A request that waits for a controller blocks its connection, so the brokers are asked first.
+  // Ask the brokers before the controller, because a request that waits for a controller blocks its connection.
   const disks = await Promise.all(running.map((id) => orFailure(readDisks(cluster, id))));
   const [quorum, work] = await Promise.all([orFailure(readQuorum(cluster)), orFailure(readWork(cluster))]);
   const known = isError(quorum) ? undefined : quorum;
@@ -105,8 +105,8 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
 }
 
 /**
- * Reads the log directories of a broker. Reconnects, because a closed connection does not prove that the broker is down: a leader without
- * its lease closes connections after a Metadata request.
+ * Reads the log directories of a broker. Reconnects if the connection was closed, because the broker may still be running. A partition
+ * leader that has lost its lease closes connections after a Metadata request.
  */
 function readDisks(cluster: Cluster, brokerId: number): Promise<readonly LogDirectory[]> {
   const isRetriable = (error: unknown) => error instanceof NetworkError && error.code !== 'ETIMEDOUT';

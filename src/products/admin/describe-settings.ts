@@ -11,7 +11,8 @@ export async function describeSettings(cluster: Cluster, owner: SettingsOwner): 
 }
 
 /**
- * Returns the unset schema settings of a topic, which our brokers omit. Detects our brokers by `flush.mode`, which only their topics have.
+ * Returns the schema settings that a topic has not set, because the brokers of this program omit them from their response. Recognizes these
+ * brokers by the topic setting `flush.mode`, which Apache Kafka lacks.
  */
 function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
   const names = new Set(settings.map(({ name }) => name));

@@ -1,4 +1,4 @@
-/** The tools of operators, which the command line and the HTTP API share. They reach a cluster only through client/. */
+/** The admin operations that the command line and the HTTP API share. They access a cluster only through client/. */
 
 export { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from './access/acls.ts';
 export {

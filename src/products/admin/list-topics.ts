@@ -18,7 +18,10 @@ export interface ListedTopic {
   readonly partitionsUnderReplicated: number;
 }
 
-/** Time limit for finding the leaders of partitions. Longer waits would delay a list because of a single partition without a leader. */
+/**
+ * Time limit for finding the leaders of partitions. It is short, so that a single partition without a leader does not delay the whole topic
+ * list.
+ */
 const findLeadersMs = 500;
 
 /**
@@ -89,7 +92,7 @@ function toListedTopic(row: MetadataResponse['topics'][number], moves: Moves): L
   };
 }
 
-/** The first offset and the end of a partition. A value is null if it is unknown, for example while the partition has no leader. */
+/** The first offset and the end offset of a partition. A value is null if it is unknown, for example while the partition has no leader. */
 export interface OffsetBounds {
   readonly earliest: bigint | null;
   readonly latest: bigint | null;
@@ -118,8 +121,8 @@ export async function readOffsetBounds(
 }
 
 /**
- * Requests the last stable offset of each partition; null if it is unknown. It is below the end only if a transaction is open.
- * @param bounds read before this call. Otherwise, each new record would look like an open transaction
+ * Requests the last stable offset of each partition; null if it is unknown. It is below the end offset only if a transaction is open.
+ * @param bounds must have been read before this call. Otherwise, each new record would look like an open transaction
  */
 export async function readLastStableOffsets(cluster: Cluster, topic: string, bounds: readonly OffsetBounds[]): Promise<(bigint | null)[]> {
   const places = bounds.flatMap(({ latest }, partition) => (latest === null ? [] : [{ topic, partition, timestamp: latestTimestamp }]));

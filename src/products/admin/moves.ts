@@ -7,11 +7,17 @@ const controllerTimeoutMs = 1_000;
 
 type Replicas = Pick<KnownPartition, 'partition' | 'replicas' | 'isr'>;
 
-/** The running moves of a cluster. Metadata responses do not tell the new replica of a move from a replica that has fallen behind. */
+/**
+ * The running reassignments of a cluster. In a Metadata response, a replica that is being added looks the same as a replica that has fallen
+ * behind.
+ */
 export interface Moves {
   /** The brokers to which a move copies the partition. */
   addingReplicas(topic: string, partition: number): readonly number[];
-  /** True if fewer replicas are in sync than the replication factor. A running move alone does not cause that. */
+  /**
+   * True if fewer replicas are in sync than the replication factor. Replicas that a move is still adding do not make a partition
+   * under-replicated.
+   */
   isUnderReplicated(topic: string, partition: Replicas): boolean;
 }
 
@@ -21,7 +27,7 @@ export function hasReplicaOutsideIsr({ replicas, isr }: Pick<Replicas, 'replicas
 }
 
 /**
- * Finds the running moves. Finds none without a controller, or without DESCRIBE on the cluster.
+ * Finds the running moves. The result is empty if there is no controller, or if the client lacks DESCRIBE on the cluster.
  * @param isNeeded false to skip the request
  */
 export async function readMoves(cluster: Cluster, isNeeded: boolean): Promise<Moves> {

@@ -6,8 +6,8 @@ import { describeSettings } from './describe-settings.ts';
 const timeoutMs = 3_000;
 
 /**
- * Finds the brokers that were started without --peers, in a cluster of several brokers. Skips a broker whose settings are unknown.
- * Call it only for a cluster with goals, because Apache Kafka has no --peers.
+ * Finds the brokers that were started without --peers, in a cluster of several brokers. Skips a broker whose settings are unknown. Call
+ * this only if the cluster supports goals. Other clusters run Apache Kafka, which has no --peers.
  */
 export async function findPeerWarnings(anyCluster: Cluster): Promise<{ problem: string; advice: string }[]> {
   const cluster = new ClusterWithTimeouts(anyCluster, 0, timeoutMs);
@@ -17,7 +17,7 @@ export async function findPeerWarnings(anyCluster: Cluster): Promise<{ problem: 
     registered.map(async ({ brokerId: id, isFenced, host, port }) => {
       const settings = isFenced ? [] : await ifAvailable(() => describeSettings(cluster, { kind: 'broker', name: String(id) }));
       const given = (setting: string) => settings?.find(({ name, source }) => name === setting && source === 'file or flag')?.value;
-      // Prefer the first advertised listener, because brokers use it. This client may use another one.
+      // Prefer the first advertised listener, because brokers use it to connect to each other. This client may be using another listener.
       const address = given('advertised.listeners')?.match(/:\/\/([^,]+)/)?.[1] ?? formatAddress({ host, port });
       return { id, address, lacksPeers: given('controller.quorum.bootstrap.servers') === '' };
     }),

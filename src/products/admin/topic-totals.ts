@@ -12,7 +12,9 @@ export interface PartitionTotals extends OffsetBounds {
 
 /** Sums over the partitions of a topic. A sum is null if a part of it is unknown. */
 export interface TopicTotals {
-  /** Offsets from the earliest to the latest one. Includes transaction markers, and records that compaction has removed. */
+  /**
+   * The number of offsets from the earliest to the latest offset. Includes transaction markers, and records that compaction has removed.
+   */
   readonly records: bigint | null;
   readonly latestOffsetSum: bigint | null;
   readonly bytes: bigint | null;

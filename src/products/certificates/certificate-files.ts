@@ -32,10 +32,13 @@ export interface CertifiedBroker {
   readonly peers: readonly Address[];
   readonly listenerName: string;
   readonly advertisedHost: string;
-  /** Undefined for the port that the broker listens on. */
+  /** Undefined if the broker advertises the port that it listens on. */
   readonly advertisedPort: number | undefined;
   readonly properties: ReadonlyMap<string, string>;
-  /** The hosts in its settings. A certificate may lack the other addresses of the machine, which change with each container. */
+  /**
+   * The hosts that the broker's settings name. The certificate must contain these hosts. It may lack the other addresses of the machine,
+   * because those change with each container.
+   */
   readonly namedHosts: readonly string[];
 }
 
@@ -61,7 +64,9 @@ export class BrokerCertificateFiles {
     });
   }
 
-  /** The secret for tickets of the HTTP API. It changes with the CA, so that a removed broker cannot read new tickets. */
+  /**
+   * The secret for tickets of the HTTP API. The secret changes when the CA is replaced, so that a removed broker cannot read new tickets.
+   */
   get ticketSecret(): string | undefined {
     return this.#ticketSecret;
   }
@@ -86,14 +91,17 @@ export class BrokerCertificateFiles {
       return undefined;
     }
     await this.#files.write('clientSettings', clientProperties([address], admin, this.#files.find('authority')!));
-    // `up` waits until this file is gone.
+    // Remove the file now, because `up` waits until it is gone.
     this.#files.remove('newAdmin');
     const settingsPath = this.#files.path('clientSettings');
     const paths = { settingsPath, caPath: this.#files.path('authority'), keyPath: this.#files.path('authorityKey') };
     return { broker: address, credentials: admin, ...paths };
   }
 
-  /** Explains why a broker that has missed a rotation does not become ready. Its TLS errors do not show that. */
+  /**
+   * Logs an error if this broker is not ready and a peer has a certificate from an unknown CA. This broker has then probably missed a CA
+   * rotation, which its TLS errors do not show.
+   */
   async #reportReplacedAuthority(broker: Broker, { log }: Platform): Promise<void> {
     if (this.cluster === undefined || (await broker.whenReady(peerCheckDelayMs))) return;
     for (const peer of [...this.#settings.peers, ...broker.raft.voters.map(({ address }) => address)]) {
@@ -126,7 +134,7 @@ export class BrokerCertificateFiles {
   }
 }
 
-/** Asks one running broker after another for a certificate. Returns undefined if none has the key of the CA. */
+/** Asks the running brokers for a certificate, one after another. Returns undefined if no broker has the key of the CA. */
 async function askBrokers({ cluster }: Broker, authorityId: string, request: CertificateRequest): Promise<IssuedCertificate | undefined> {
   const { nodeId: brokerId } = cluster;
   for (const { id } of cluster.metadata.brokers.all().filter(({ id, fenced }) => id !== brokerId && !fenced)) {

@@ -8,9 +8,15 @@ const passwordBytes = 18;
 
 /** The first user of a cluster, before it is created. */
 export interface NewAdmin extends Credentials {
-  /** Whether the broker may be an addition to an older cluster. It must not give that cluster another admin. */
+  /**
+   * Whether to create the admin only if the cluster has no users. Set if the broker may be joining an existing cluster, which must not get
+   * another admin.
+   */
   readonly onlyIfNoUsers?: boolean;
-  /** Whether other brokers have chosen other passwords at the same time. The voter with the lowest id then creates the user. */
+  /**
+   * Whether only the voter with the lowest id creates the admin. Set if several brokers start at the same time, and each has chosen a
+   * different password.
+   */
   readonly onlyOnFirstVoter?: boolean;
 }
 
@@ -25,8 +31,8 @@ export async function createSecurityFiles(
 ): Promise<SecurityFiles> {
   const shared = openSharedFiles(platform, environment);
   const isNewPeer = hasPeers && platform.disk.stat(`${directory}/meta.properties`) === undefined;
-  // Reject this, because each broker would create its own CA, and the brokers could not connect to each other. A broker with data is
-  // exempt, because it is already in a cluster.
+  // Reject a new broker with peers but no shared CA. Each broker would create its own CA, and the brokers could not connect to each other.
+  // A broker with data is exempt, because it is already in a cluster.
   if (shared === undefined && isNewPeer)
     throw new InvalidInputError(
       '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
@@ -38,7 +44,7 @@ export async function createSecurityFiles(
     onlyOnFirstVoter: shared !== undefined && given === undefined,
   };
   const files = new SecurityFiles({ ...platform, dataDirectory: directory });
-  // Only the first broker creates the admin. The directories of the other brokers name the admin, but have no password.
+  // Only the first broker creates the admin. The directories of the other brokers contain the admin's name, but not the password.
   const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
   if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
   await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
@@ -48,7 +54,7 @@ export async function createSecurityFiles(
 
 /**
  * Opens the security files in a data directory, and checks them. Without the check, a secure broker that lacks `ca.pem` would start without
- * logins, or replace the key of its CA.
+ * requiring logins, or would replace the key of its CA.
  * @throws UserError if a file is missing or not valid
  */
 export function openSecurityFiles(dataDirectory: string, platform: Pick<Platform, 'disk' | 'clock'>): SecurityFiles {
@@ -65,9 +71,9 @@ export function openSharedFiles(platform: Platform, environment: Environment): S
 }
 
 /**
- * Opens the output of `cluster certificates`, or the directory of one broker in it.
+ * Opens the directory that `cluster certificates` has written, or one broker's subdirectory in it.
  * @param setting the flag or variable that names the directory
- * @throws UserError if the directory has no CA, or neither the CA's key nor the certificate of a broker
+ * @throws UserError if the directory has no CA, or if it has neither the CA's key nor a broker certificate
  */
 export function openCertificates(directory: string, setting: string, platform: Platform): SecurityFiles {
   const files = SecurityFiles.inDirectory(directory, platform);
@@ -106,7 +112,7 @@ export function readAdmin(environment: Environment, disk: Disk): Credentials | u
   return { user, password };
 }
 
-/** @throws UserError that names the setting which contains the path */
+/** @throws UserError that names the setting from which the path comes */
 export function readFile(disk: Disk, path: string, setting: string): string {
   try {
     return decodeText(disk.readFile(path));

@@ -64,7 +64,12 @@ test.each<{
     isValid: false,
   },
   { because: 'another broker has chosen another password', rules: { onlyOnFirstVoter: true }, mechanisms: 0, isValid: false },
-])('a new broker leaves the admin with $mechanisms mechanisms, because $because', async ({ before, rules, mechanisms, isValid }) => {
+])('after a new broker has started, the admin has $mechanisms SCRAM mechanisms, because $because', async ({
+  before,
+  rules,
+  mechanisms,
+  isValid,
+}) => {
   const cluster = new TestCluster(1);
   await cluster.run(async () => {
     await cluster.start({ hasBucket: false });
@@ -91,7 +96,7 @@ test('a removed admin stays removed after a restore', async () => {
   });
 });
 
-test('KAFKA_LITE_ADMIN gets a warning only if its user cannot log in', async () => {
+test('KAFKA_LITE_ADMIN causes a warning only if its user cannot log in', async () => {
   const cluster = new TestCluster(1);
   await cluster.run(async () => {
     await cluster.start({ hasBucket: false });

@@ -6,9 +6,9 @@ import { commandLine } from '#util';
 import type { NewAdmin } from './create-security-files.ts';
 
 /**
- * Creates the admin user of a new secure cluster, as soon as the cluster has a controller. Keeps an existing user, because another broker with
- * the same CA may have created it.
- * @returns the user; undefined if it existed before this broker, if it was removed, or if its password was changed
+ * Creates the admin user of a new secure cluster, as soon as the cluster has a controller. Keeps an existing user, because another broker
+ * with the same CA may have created it.
+ * @returns the user; undefined if the user existed before this broker, was removed, or has a changed password
  */
 export async function createFirstAdmin(
   files: SecurityFiles,
@@ -31,7 +31,10 @@ export async function createFirstAdmin(
   return undefined;
 }
 
-/** Explains why the user in `KAFKA_LITE_ADMIN` cannot log in. Undefined if it can, or if another broker may still create it. */
+/**
+ * Explains why the user in `KAFKA_LITE_ADMIN` cannot log in. Returns undefined if the user can log in, or if another broker may still
+ * create the user.
+ */
 export async function explainUnusedAdmin(
   { user, password }: Credentials,
   { cluster }: Pick<Broker, 'cluster'>,

@@ -1,4 +1,7 @@
-/** The CA of a secure cluster: creates its files and first user, joins brokers, renews their certificates, and rotates the CA. */
+/**
+ * Manages the CA of a secure cluster. Creates the certificate files and the first user, lets brokers join, renews their certificates, and
+ * rotates the CA.
+ */
 export { BrokerCertificateFiles, type FirstAdmin } from './certificate-files.ts';
 export { credentialsIn, updateClientSettings } from './client-settings.ts';
 export { createSecurityFiles, openCertificates, openSecurityFiles, readAdmin, readFile } from './create-security-files.ts';

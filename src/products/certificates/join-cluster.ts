@@ -3,7 +3,7 @@ import { createKey, requestToJoin, SecurityFiles } from '#security';
 import { checkDataFormat, checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 import { UserError } from '#util';
 
-/** The address of a broker, and a token with which this broker can join its cluster. */
+/** What a new broker needs to join a cluster: the address of a broker in that cluster, and a join token. */
 export interface Invitation {
   readonly broker: Address;
   readonly token: string;
@@ -12,27 +12,27 @@ export interface Invitation {
 }
 
 export interface JoinOptions {
-  /** Default: the cluster chooses it. */
+  /** The broker id. Default: the cluster chooses an id. */
   readonly id: number | undefined;
   /** The data directory. Default: a directory in `parentDirectory` that is named after the id. */
   readonly directory: string | undefined;
   readonly parentDirectory: string;
   /** The names for the certificate. */
   readonly hosts: readonly string[];
-  /** Broker settings to save with those of the cluster. */
+  /** Broker settings to save, in addition to the settings that the cluster provides. */
   readonly settings: ReadonlyMap<string, string>;
 }
 
 /**
- * Joins a secure cluster: gets a certificate for a new key, the addresses of the brokers, and an id if this broker has none. A broker that
- * has joined before keeps its settings.
+ * Joins a secure cluster. Creates a key, and gets a certificate for it and the addresses of the brokers. Also gets a broker id if this
+ * broker has none. A broker that has joined before keeps its settings.
  * @throws UserError
  */
 export async function joinCluster(invitation: Invitation, options: JoinOptions, platform: Platform): Promise<SecurityFiles> {
   const { broker, token: joinToken } = invitation;
   const { id, directory, parentDirectory, hosts } = options;
   try {
-    // Fail before the token is used up if the directory is not writable.
+    // Create the directory first. If it is not writable, the join then fails before the token is used up.
     platform.disk.makeDirectory(directory ?? parentDirectory);
     if (directory !== undefined) checkFormatAndLock(platform.disk, directory).release();
     const { privateKey, publicKey } = createKey();

@@ -3,9 +3,9 @@ import type { SecurityFiles } from '#security';
 import { createSecurityFiles, openSecurityFiles } from './create-security-files.ts';
 
 /**
- * Gives all brokers of `up` the same CA. A cluster that was started with `--secure` once stays secure, even if a larger `--count` adds
- * brokers.
- * @returns the files of the first secure broker; undefined for an open cluster
+ * Gives all brokers of `up` the same CA. Once a cluster has been started with `--secure`, it stays secure, including the brokers that a
+ * larger `--count` adds.
+ * @returns the files of the first secure broker; undefined for a cluster without security
  */
 export async function secureCluster(
   directories: readonly string[],

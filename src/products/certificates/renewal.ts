@@ -5,8 +5,8 @@ import { openSharedFiles } from './create-security-files.ts';
 import type { Invitation } from './join-cluster.ts';
 
 /**
- * Whether a broker that has joined before must use its token: its certificate is not currently valid, or the token names a newer CA. Other
- * tokens are ignored, so that the same command can restart the broker.
+ * Whether a broker that has joined before must use the given join token. This is true if its certificate is not currently valid, or if the
+ * token names a newer CA. Otherwise the token is ignored, so that the same command can restart the broker.
  */
 export function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
   return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
@@ -19,7 +19,8 @@ function isOutsideValidity(files: SecurityFiles, clock: Clock): boolean {
 }
 
 /**
- * Renews the certificate with the key of the CA, or from `KAFKA_LITE_CA`. If neither is possible, the running broker asks the others.
+ * Renews the broker's certificate with the key of the CA, or takes a new certificate from `KAFKA_LITE_CA`. If neither is possible, the
+ * broker asks the other brokers once it runs.
  * @throws UserError if the other brokers would reject the certificate
  */
 export async function prepareCertificate(
@@ -45,7 +46,10 @@ export async function prepareCertificate(
   );
 }
 
-/** Lets a broker that has missed a rotation return with the new files in `KAFKA_LITE_CA`. Its cluster cannot create a join token. */
+/**
+ * Updates the files of a broker that has missed a CA rotation from the directory in `KAFKA_LITE_CA`. A cluster that uses this directory
+ * cannot create a join token for the broker.
+ */
 async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, environment: Environment): Promise<void> {
   try {
     const shared = openSharedFiles(platform, environment);

@@ -89,7 +89,7 @@ function connectionOf(files: SecurityFiles) {
 test.each<{ key: KeyPlace; holders: number[] }>([
   { key: 'broker 2', holders: [2] },
   { key: 'a directory', holders: [] },
-])('with the key in $key, a rotation can stop after any request, and nobody is locked out', { timeout: 60_000 }, async ({
+])('if the CA key is in $key, a CA rotation can stop after any request without locking anybody out', { timeout: 60_000 }, async ({
   key,
   holders,
 }) => {
@@ -169,7 +169,7 @@ test('a rotation starts again if the only broker with the new key is lost', asyn
   expect([rotation.keyHolders, rotation.isInProgress]).toEqual([[2], false]);
 });
 
-test('of two rotations at the same time, the second one fails', async () => {
+test('if two CA rotations run at the same time, the second rotation fails', async () => {
   const cluster = await TestCluster.create('broker 2');
   const [first, second] = [await cluster.read(), await cluster.read()];
 
@@ -178,7 +178,7 @@ test('of two rotations at the same time, the second one fails', async () => {
   await expect(second.trustNewAuthority()).rejects.toThrow('another command has changed the CAs');
 });
 
-test('a broker refuses steps that would cut it off, or bring back a retired CA', async () => {
+test('a broker rejects rotation steps that would cut it off from the cluster or make it trust a retired CA again', async () => {
   const cluster = await TestCluster.create('broker 2');
   const broker = cluster.brokers.get(1)!;
   const alter = (step: string, certificates = '') =>

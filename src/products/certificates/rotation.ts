@@ -12,23 +12,24 @@ type Step = Omit<RequestInput<typeof alterCertificates>, 'expectedAuthorityIds'>
 interface NewAuthority {
   readonly id: string;
   readonly certificate: string;
-  /** Known if this process has created the CA, or has read it from a directory. */
+  /** The private key of the CA. Set only if this process has created the CA, or has read it from a directory. */
   readonly key?: string | undefined;
 }
 
 export interface RotationOptions {
   readonly cluster: Cluster;
-  /** The brokers that get new certificates, lowest id first. All others are shut out. */
+  /** The brokers that get new certificates, lowest id first. All other brokers lose access to the cluster. */
   readonly brokerIds: readonly number[];
   /** The directory with the key of the CA. Default: a broker has the key. */
   readonly directory: SecurityFiles | undefined;
-  /** Called with a sentence after each step. */
+  /** Called after each step, with a message for the user. */
   report(text: string): void;
 }
 
 /**
- * The rotation of a CA. Its only state is the certificates of the brokers, so it can stop at any point and continue in another process. The
- * steps are: trust the new CA, use it, stop trusting the old CA. Each step starts only when all brokers have completed the previous step.
+ * Replaces the CA of a cluster. The only state of a rotation is in the certificates of the brokers. So a rotation can stop at any point,
+ * and continue in another process. The steps are: trust the new CA, use it, stop trusting the old CA. Each step starts only when all
+ * brokers have completed the previous step.
  */
 export class Rotation {
   readonly #options: RotationOptions;
@@ -47,7 +48,7 @@ export class Rotation {
     this.#options = options;
   }
 
-  /** Whether a broker trusts several CAs. */
+  /** Whether a rotation is in progress, which means that a broker trusts several CAs. */
   get isInProgress(): boolean {
     return this.#states.some(({ authorities }) => authorities.length > 1);
   }
@@ -87,8 +88,8 @@ export class Rotation {
   }
 
   /**
-   * Creates the new CA, unless an earlier run did, and makes all brokers trust it. The brokers that have an older CA key get the new key.
-   * If no broker and no directory has a key, the broker with the lowest id gets it.
+   * Creates the new CA, unless an earlier run has done so, and makes all brokers trust it. The brokers that have the key of an older CA
+   * also get the key of the new CA. If no broker and no directory has a CA key, the broker with the lowest id gets the new key.
    */
   async trustNewAuthority(): Promise<void> {
     const { brokerIds, directory, report } = this.#options;
@@ -104,7 +105,10 @@ export class Rotation {
     report(`${formatBrokers(brokerIds)}: the new CA is trusted.`);
   }
 
-  /** Gives each broker a certificate of the new CA. Then all brokers stop trusting older CAs, and close the connections that used them. */
+  /**
+   * Gives each broker a certificate from the new CA. Then all brokers stop trusting older CAs, and close the connections that used
+   * certificates from those CAs.
+   */
   async switchBrokers(): Promise<void> {
     const { brokerIds, directory, report } = this.#options;
     for (const state of this.#states.filter(({ issuerId }) => issuerId !== this.#target!.id)) {
@@ -132,7 +136,10 @@ export class Rotation {
     return this.#states.find(({ authorities }) => authorities.some(({ id, hasKey }) => hasKey && id === this.#target!.id))!;
   }
 
-  /** Returns the CA that an earlier run has added, unless its key was lost before all brokers had their certificates. */
+  /**
+   * Returns the new CA that an earlier run has added. Returns undefined if the key of that CA was lost before all brokers had their new
+   * certificates.
+   */
   #findNewAuthority(): NewAuthority | undefined {
     const { directory } = this.#options;
     const added = this.#states.flatMap(({ authorities }) => authorities.slice(1).slice(-1));
@@ -155,7 +162,8 @@ export class Rotation {
       throw new UserError(
         `--ca=${directory.dataDirectory}: the cluster does not use the CA in this directory. Run the command without --ca.`,
       );
-    // A run that has stopped early may have saved a CA that no broker knows yet.
+    // Create a CA only if the brokers already trust the newest CA in the directory. Otherwise, reuse that CA: an interrupted run has saved
+    // it.
     if (trusted.includes(authorities.at(-1)!.id)) await directory.createAuthority();
     return directory.authorities().at(-1)!;
   }

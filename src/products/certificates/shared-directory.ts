@@ -4,10 +4,10 @@ import { InvalidInputError, UserError } from '#util';
 import { clientProperties, credentialsIn, updateClientSettings } from './client-settings.ts';
 import { openCertificates, randomAdmin, readAdmin } from './create-security-files.ts';
 
-/** The names in the certificate of every broker. */
+/** The host names and addresses that the certificate of every broker contains. */
 export const localNames = ['localhost', '127.0.0.1', '::1'];
 
-/** The port in the client settings. The container image uses it. */
+/** The port to write into the client settings. Brokers in the container image listen on this port. */
 const defaultPort = 9092;
 
 export interface PlannedBroker {
@@ -16,8 +16,8 @@ export interface PlannedBroker {
 }
 
 /**
- * Creates the files for brokers that start at the same time, such as containers. A second run keeps the CA, the password, and each
- * certificate that is still right.
+ * Creates the security files for brokers that start at the same time, such as containers. A second run keeps the CA, the password, and each
+ * certificate that is still correct.
  * @returns the files with the key of the CA, and the directory of each broker
  * @throws UserError, DiskError
  */
@@ -61,7 +61,10 @@ async function prepareAuthority(
   return root;
 }
 
-/** Renews the directories of these brokers after a rotation. Those of removed brokers must keep their old certificates. */
+/**
+ * Writes new certificates into the directories of these brokers after a CA rotation. The directories of removed brokers must keep their old
+ * certificates.
+ */
 export async function renewBrokerDirectories(root: SecurityFiles, brokers: readonly PlannedBroker[], platform: Platform): Promise<void> {
   for (const { id, hosts } of brokers) {
     const [old] = brokerFiles(id, root, platform).chain();
@@ -83,7 +86,7 @@ async function writeBrokerFiles({ id, hosts: names }: PlannedBroker, root: Secur
   const authorities = root.authorities();
   const hosts = [...new Set([...names, ...localNames])];
   await files.trust(authorities.map(({ certificate }) => ({ certificate, key: undefined })));
-  // A broker that has missed a rotation finds its CA in this list.
+  // Copy the list of former CAs, because a broker that has missed a rotation looks for its own CA in this list.
   const former = root.find('formerAuthorities');
   if (former !== undefined) await files.write('formerAuthorities', former);
   await files.write('settings', `super.users=User:${credentialsIn(root.find('clientSettings'))?.user ?? 'admin'}\n`);

@@ -9,7 +9,7 @@ test.each([
   { settings: 'sasl.username=alice\nsasl.password=secret', user: 'alice' },
   { settings: 'sasl.jaas.config=PlainLoginModule required username="bob" password="secret";', user: 'bob' },
   { settings: 'sasl.mechanism=OAUTHBEARER', user: undefined },
-])('a rejected login with $settings names the user $user, but no password', async ({ settings, user }) => {
+])('the message for a rejected login with $settings names the user $user, but not the password', async ({ settings, user }) => {
   const directory = mkdtempSync(join(tmpdir(), 'login-'));
   const commandConfig = join(directory, 'client.properties');
   writeFileSync(commandConfig, settings);
@@ -20,7 +20,7 @@ test.each([
   expect(text).toBe(user === undefined ? '' : ` The login is that of user ${user}, from --command-config=${commandConfig}.`);
 });
 
-test('the hint about a secure broker is empty if the data belongs to another user', () => {
+test('there is no hint about a secure broker if its data directory belongs to another operating system user', () => {
   const disk = memoryDisk();
   disk.makeDirectory('./kafka-lite-data');
   disk.list = (path) => {

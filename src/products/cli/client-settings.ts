@@ -8,9 +8,12 @@ import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
 import { promptPassword } from './prompt-password.ts';
 
-/** The environment variable with the file for commands without --command-config. */
+/** The environment variable that names the client settings file if a command has no --command-config. */
 const fileVariable = 'KAFKA_LITE_COMMAND_CONFIG';
-/** Environment variables with client settings. They apply only if KAFKA_SECURITY_PROTOCOL is set, because a broker's container has some of them. */
+/**
+ * Environment variables with client settings. They apply only if KAFKA_SECURITY_PROTOCOL is set, because a broker's container sets some of
+ * the same variables for the broker.
+ */
 const settingsByVariable: Readonly<Record<string, string>> = {
   KAFKA_SECURITY_PROTOCOL: 'security.protocol',
   KAFKA_SASL_MECHANISM: 'sasl.mechanism',
@@ -32,7 +35,7 @@ export interface ClientSettingsFlags {
 /** Client settings by Kafka's names, and where they come from. */
 export interface ClientSettings {
   readonly settings: ReadonlyMap<string, string>;
-  /** For error messages, such as `--command-config=client.properties`. */
+  /** Where the settings come from, such as `--command-config=client.properties`. Used in error messages. */
   readonly source: string;
 }
 
@@ -118,7 +121,10 @@ export function loginHint(disk: Disk): string {
   return ` Use --command-config=FILE with security.protocol and the login.${secureBrokerHint(disk)}`;
 }
 
-/** Names the settings of the admin user, if a secure broker has its data in the default directory. Returns '' otherwise. */
+/**
+ * Returns a hint that points to the admin's client settings, if a secure broker has its data in the default directory. Returns ''
+ * otherwise.
+ */
 export function secureBrokerHint(disk: Disk): string {
   const file = findAdminSettings(disk);
   return file === undefined ? '' : ` A secure broker of this machine has the settings of its admin user: --command-config=${file}`;

@@ -81,7 +81,7 @@ test.each([
   expect(await run(check)).toEqual({ ...before, code: 0 });
 });
 
-test('after confirmation, topic empty deletes the counted records, and keeps a record that arrived during the prompt', {
+test('after confirmation, topic empty deletes the records that it counted, but not a record that arrived during the prompt', {
   timeout: 60_000,
 }, async () => {
   await run('topic create late --partitions=1');
@@ -97,7 +97,7 @@ test('after confirmation, topic empty deletes the counted records, and keeps a r
 test.each([
   { flags: ['--yes'], options: {}, because: 'it has --yes' },
   { flags: [], options: { input: '/dev/null' }, because: 'stdin is no terminal' },
-])('topic delete does not ask if $because', { timeout: 60_000 }, async ({ flags, options }) => {
+])('topic delete does not ask for confirmation if $because', { timeout: 60_000 }, async ({ flags, options }) => {
   await run('topic create doomed');
 
   const program = runMainInTerminal([...argsOf('topic delete doomed'), ...flags], options);

@@ -4,7 +4,7 @@ import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 import { printNotice } from './print.ts';
 
-/** Maximum number of listed losses. More lines would push the start of the prompt off the screen. */
+/** Maximum number of things to delete that the prompt lists. More lines would push the start of the prompt off the screen. */
 const maxListedLosses = 20;
 
 export interface ConfirmFlags {
@@ -12,9 +12,10 @@ export interface ConfirmFlags {
 }
 
 /**
- * Asks before a destructive command, and lists what it deletes. It asks only if stdin, stdout and stderr are terminals, so scripts and pipes
- * never wait.
- * @param listLosses returns a line for each thing to delete. It runs only if there is a question to ask. An empty list needs no question.
+ * Asks for confirmation before a destructive command, and lists what the command deletes. Asks only if stdin, stdout and stderr are
+ * terminals, so scripts and pipes never wait.
+ * @param listLosses returns a line for each thing to delete. It is called only if the user could be asked. If it returns an empty list, the
+ * user is not asked.
  * @throws CliError unless the user answers yes
  */
 export async function confirmLoss(
@@ -32,8 +33,9 @@ export async function confirmLoss(
 }
 
 /**
- * Asks the user to accept a consequence that the name of the command does not imply. Unlike with {@link confirmLoss}, scripts need --yes.
- * @param consequence a sentence, for the error if there is no terminal
+ * Asks the user to accept a consequence that the name of the command does not imply. Unlike {@link confirmLoss}, this function makes a
+ * script fail unless it passes --yes.
+ * @param consequence a sentence that describes the consequence. It is used in the error if there is no terminal
  * @throws CliError unless the user answers yes
  */
 export async function confirm(question: string, consequence: string): Promise<void> {

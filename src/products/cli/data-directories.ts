@@ -5,12 +5,12 @@ import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
 
-/** The default of --data for a cluster. In the image, it is the volume. */
+/** The default of --data for a cluster. In the container image, the default is the data volume. */
 export function defaultDataDirectory(disk: Disk): string {
   return runsInImage(process.env) ? findDataDirectory(disk, process.env) : './kafka-lite-data';
 }
 
-/** The default of --data for one broker. In the image, that broker has the whole volume. */
+/** The default of --data for one broker. In the container image, the broker uses the whole data volume. */
 export function defaultBrokerDirectory(disk: Disk, id: number | string): string {
   return runsInImage(process.env) ? defaultDataDirectory(disk) : `${defaultDataDirectory(disk)}/${id}`;
 }
@@ -46,7 +46,10 @@ export function idsWithData(disk: Disk, parent: string): number[] {
     .sort((a, b) => a - b);
 }
 
-/** Rejects the directory of `up` as --data of `broker`, which would start an empty broker there. @throws UsageError */
+/**
+ * Checks that --data of `broker` is not the directory of an `up` cluster. Otherwise, `broker` would start an empty broker there. @throws
+ * UsageError
+ */
 export function checkBrokerDirectory(disk: Disk, directory: string, id: number): void {
   if (hasBrokerData(disk, directory)) return;
   const ids = idsWithData(disk, directory);
@@ -57,7 +60,10 @@ export function checkBrokerDirectory(disk: Disk, directory: string, id: number):
   throw new UsageError('--data', directory, `contains the data of ${nameBrokers(ids)} in subdirectories`, advice);
 }
 
-/** Rejects the directory of one broker as --data of `up`, which would start an empty cluster there. @throws UsageError */
+/**
+ * Checks that --data of `up` is not the directory of a single broker. Otherwise, `up` would start an empty cluster there. @throws
+ * UsageError
+ */
 export function checkClusterDirectory(disk: Disk, directory: string): void {
   if (!hasBrokerData(disk, directory) && !hasUnfinishedRestore(disk, directory)) return;
   const advice = runsInImage(process.env)

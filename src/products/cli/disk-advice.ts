@@ -10,7 +10,7 @@ const adviceByErrorCode: Readonly<Record<string, string>> = {
   EIO: 'The disk has failed. If it holds the data of a broker, see docs/operating/lost-disks.md.',
 };
 
-/** Returns the message of an error as a sentence. For a DiskError, adds how to fix it, unless the message is already sufficient. */
+/** Returns the message of an error as a sentence. For a DiskError, adds advice on the fix, unless the message alone is clear enough. */
 export function withDiskAdvice(error: Error): string {
   const advice = adviseOnVolume(error) ?? adviseOnDiskError(error);
   return `${error.message.replace(/\.?$/, '.')}${advice === undefined ? '' : ` ${advice}`}`;

@@ -7,7 +7,7 @@ export const exitCodes = {
   notFound: 3,
   /** A broker does not respond, or the cluster is not ready. */
   notReady: 4,
-  /** A schema conflicts with those of the registry. */
+  /** A schema is incompatible with the schemas in the registry. */
   incompatible: 5,
   invalidSchema: 6,
   staleBackup: 7,

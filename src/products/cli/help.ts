@@ -3,7 +3,10 @@ import { type Command, Help, type HelpConfiguration } from 'commander';
 import { connectionFlags, connectionHeading } from './common/command-help.ts';
 import { exitCodesHelp } from './exit-codes.ts';
 
-/** The commands by task, in the order of --help. Hidden commands must be listed too, or their heading would come first. */
+/**
+ * The commands under each heading of --help, in display order. Hidden commands must be listed too. Otherwise, their heading would be shown
+ * first.
+ */
 const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Start here:': ['up', 'down', 'topic', 'produce', 'consume', 'group', 'doctor'],
   'Work with records and schemas:': ['tail', 'schema', 'transaction', 'explore'],
@@ -15,13 +18,16 @@ const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
 };
 const commandOrder = Object.values(commandsByHeading).flat();
 
-/** Omits the flags for connecting. They are not hidden, so that completion and the suggestions for typos still know them. */
+/**
+ * Omits the connection flags from the help of each command. The flags are not marked as hidden, so that completion and the suggestions for
+ * typos still know them.
+ */
 export const helpConfiguration: HelpConfiguration = {
   showGlobalOptions: true,
   formatItemList: (heading, items, helper) => (heading === connectionHeading ? [] : Help.prototype.formatItemList(heading, items, helper)),
 };
 
-/** Sorts the commands of the program under their headings, and adds the flags for connecting and examples. */
+/** Sorts the commands in the main help under their headings. Adds the connection flags and some examples to that help. */
 export function addMainHelp(program: Command): void {
   for (const [heading, names] of Object.entries(commandsByHeading))
     for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);

@@ -1,7 +1,10 @@
 import { commandLine, hideSecret } from '#util';
 import { optionValues } from './own-command.ts';
 
-/** A fixed text, or a function that builds the text from the user's input: the argument after the key's words, and the flag values. */
+/**
+ * The text of a hint, or a function that builds the text from the user's input. The function gets the argument that follows the matched
+ * command words, and a function that returns flag values.
+ */
 type Advice = string | ((name: string, valuesOf: ValuesOf) => string);
 /** Returns the values of the flags with secrets hidden, or the placeholder if there are no values. */
 type ValuesOf = (placeholder: string, ...flags: string[]) => string[];
@@ -15,9 +18,9 @@ const bootstrapAdvice = 'Name the brokers with --bootstrap-server, as in: -b HOS
 const loginAdvice = 'Put TLS and login settings into a file of Kafka client properties, and use --command-config=FILE.';
 
 /**
- * Hints for users of rpk, kcat and Kafka's tools. They are shown only after the parser has rejected a command line.
- * The keys match what the user has typed. A key has the first words of a command, a flag, or both. A `|` separates alternatives, and the
- * first match wins. A flag with `=TEXT` matches only a value that starts with TEXT.
+ * Hints for users of rpk, kcat and Kafka's tools. A hint is shown only after the parser has rejected a command line. The key of a hint is a
+ * pattern for that command line: the first words of a command, a flag, or both. A `|` separates alternatives, and the first matching key
+ * wins. A flag with `=TEXT` matches only a value that starts with TEXT.
  */
 export const hints: Readonly<Record<string, Advice>> = {
   // rpk's commands
@@ -66,7 +69,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'container|redpanda start': use(commandLine`up`),
   start: use(commandLine`up`),
   version: use(commandLine`--version`),
-  // Kafka's tools. `kafka-tool-options.ts` translates those that have the same arguments.
+  // Hints for Kafka's tools. Tools that have the same arguments as our commands are translated in `kafka-tool-options.ts` instead.
   'delete-records': 'To delete older records, use the console. To delete all records, use: kafka-lite-cluster topic empty TOPIC',
   'get-offsets|log-dirs': use(commandLine`topic describe`),
   'reassign-partitions|leader-election': use(commandLine`cluster balance --dry-run`),
@@ -111,8 +114,8 @@ export const hints: Readonly<Record<string, Advice>> = {
 };
 
 /**
- * Finds the advice for a rejected command line.
- * @returns the advice about the command, and the advice about a flag that means the same in all commands
+ * Finds the hints for a rejected command line.
+ * @returns two hints: one for the command, and one for a flag whose meaning does not depend on the command
  */
 export function findHints(args: readonly string[]): { readonly command: string | undefined; readonly flag: string | undefined } {
   const valuesOf: ValuesOf = (placeholder, ...flags) => {

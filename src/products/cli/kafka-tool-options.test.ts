@@ -53,7 +53,7 @@ test.each([
   expect(errors).toContain(message);
 });
 
-test("the error for an option that neither this program nor Kafka's tools have contains no suggestion", async () => {
+test("an unknown option gets no suggestion if Kafka's tools do not have it either", async () => {
   const { errors } = await runInProcess(['topic', 'list', '--nothing']);
 
   expect(errors).toBe("error: unknown option '--nothing'\n(see --help)\n");

@@ -8,9 +8,9 @@ import { guardTranslation, optionValues } from './own-command.ts';
  * omitted, because it is the default behaviour of the command.
  */
 const equivalentOptions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  // Without this, `schema delete NAME --version 1` would print the version of the program, and succeed.
+  // Translate --version. Otherwise, `schema delete NAME --version 1` would print the version of the program, and succeed.
   schema: { '--version': '--schema-version', '--schema-registry': '--registry' },
-  // The flag of rpk, and our own before version 0.1.
+  // rpk uses the flag --replicas, and so did this program before version 0.1.
   topic: { '--replicas': '--replication-factor' },
   transaction: { '--broker-id': '', '--max-transaction-timeout': '' },
   consume: { '--from-beginning': '', '--max-messages': '--count', '-J': '--json' },
@@ -32,7 +32,7 @@ const commandAliases: Readonly<Record<string, string>> = {
   '-P': 'produce',
 };
 
-/** Kafka's tools select the action with an option, this program with a subcommand. */
+/** Maps options of Kafka's tools to subcommands. Kafka's tools select an action with an option, while this program uses a subcommand. */
 const subcommandsByOption: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   topic: { '--list': 'list', '--create': 'create', '--alter': 'alter', '--describe': 'describe', '--delete': 'delete' },
   group: {
@@ -46,10 +46,10 @@ const subcommandsByOption: Readonly<Record<string, Readonly<Record<string, strin
   quorum: { describe: 'describe' },
 };
 
-/** Advice for `tail -f orders`, which is a habit from the program `tail`. */
+/** Advice for users who type `tail -f orders`, as they would with the Unix program `tail`. */
 export const tailFormatAdvice = 'tail waits for new records without -f, which sets the output format. Use: kafka-lite-cluster tail TOPIC';
 
-/** The kinds of `config`, in the singular and plural. */
+/** The kinds of resource that the `config` command accepts, in the singular and plural. */
 const configKinds: ReadonlySet<string> = new Set(['topic', 'topics', 'broker', 'brokers', 'group', 'groups']);
 
 /** Replaces options of Kafka's tools and kcat with the equivalent options of this program. */
@@ -75,11 +75,11 @@ export function suggestCorrection(error: string, args: readonly string[], comman
   const advised =
     command ?? suggestUserFlag(args) ?? suggestEquivalentCommand(args) ?? suggestFlagOrder(args, commands) ?? suggestPipe(error, args);
   const lines = [advised && guardTranslation(advised, args), flag].filter((line) => line !== undefined);
-  // The parser guesses from the spelling, so its guess would contradict a hint.
+  // If there is a hint, remove the parser's "Did you mean" line. That guess is based only on spelling, and would contradict the hint.
   return lines.length === 0 ? error : `${[error.replace(/\n\(Did you mean .*\)/, '').trimEnd(), ...lines].join('\n')}\n`;
 }
 
-/** Translates the name of one of Kafka's tools, such as `kafka-topics.sh`, or kcat's flag for a mode. */
+/** Returns our command name for one of Kafka's tools, such as `kafka-topics.sh`, or for a flag that selects a mode of kcat. */
 function ownCommandName(typed: string): string {
   const name = typed.replace(/^kafka-/, '').replace(/\.(sh|bat)$/, '');
   return Object.hasOwn(commandAliases, name) ? commandAliases[name]! : name;
@@ -113,7 +113,7 @@ function suggestEquivalentCommand(args: readonly string[]): string | undefined {
   const action = rest.map((option) => subcommandsByOption[command]?.[option]).find((each) => each !== undefined);
   if (action === undefined) {
     if (command === first) return suggestNameArgument(command, rest);
-    // Keep the subcommand of `topics list`.
+    // If the user has typed a valid subcommand, as in `topics list`, keep it in the suggestion.
     const isSubcommand = Object.values(subcommandsByOption[command] ?? {}).includes(rest[0] ?? '');
     return `Use: ${commandLine`${command} ${isSubcommand ? leadingArguments(rest) : topicOf(command, rest)}`}`;
   }

@@ -7,7 +7,7 @@ test.each([
   { script: '/clone/src/main.ts', npm: 'start', expected: './kafka-lite-cluster' },
   { script: '/clone/node_modules/.bin/kafka-lite-cluster', npm: 'exec', expected: 'npx kafka-lite-cluster' },
   { script: '/usr/bin/kafka-lite-cluster', npm: undefined, expected: 'kafka-lite-cluster' },
-])('messages of $script in /clone (npm command: $npm) suggest $expected', ({ script, npm, expected }) => {
+])('if $script runs in /clone (npm command: $npm), messages suggest the command $expected', ({ script, npm, expected }) => {
   expect(typedCommand(script, '/clone', { npm_command: npm })).toBe(expected);
 });
 

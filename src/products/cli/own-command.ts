@@ -2,7 +2,10 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { commandLine, hideSecret, quoteForShell } from '#util';
 
-/** The command that the user types to start this program, for messages: with npx, from the folder of a clone, or installed. */
+/**
+ * Returns the command with which the user starts this program, for use in messages. It differs for npx, a Git clone, and an installed
+ * package.
+ */
 export function typedCommand(
   script: string | undefined = process.argv[1],
   folder: string = process.cwd(),
@@ -17,13 +20,13 @@ export function typedCommand(
 }
 
 /**
- * Matches a command in a message, and captures its arguments. The command ends with its line, its quotes or its sentence, or before a
- * shell operator, a parenthesis, or two spaces.
+ * Matches a suggested command in a message, and captures its arguments. The command ends at the end of the line or sentence, or at a
+ * closing quote. It also ends before a shell operator, a parenthesis, or two spaces.
  */
 export const suggestedCommand =
   /(?<![^\s`"'(]|npx |node )kafka-lite-cluster(?= [a-z[])((?: (?:'[^'\n]*'|(?<=[ =])"[^"\n]*"|\\'|[.,](?![\s.]|$)|\.+(?=[\w/\\])|[^\s`"'()<>|.,])+)+)/g;
 
-/** The flags that select a cluster and a login, with their other names here, in Kafka's tools, rpk and kcat. */
+/** The flags that select a cluster and a login. Each flag maps to its other spellings in this program, Kafka's tools, rpk and kcat. */
 const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
   '--meta': [],
   '--bootstrap-server': ['-b', '--bootstrap-servers', '--brokers', '--broker-list', '-X=brokers', '-X=bootstrap.servers'],
@@ -33,14 +36,18 @@ const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Placeholder flag at the end of commands that a broker suggests, because brokers do not know how the user connects. The CLI replaces it.
+ * A placeholder that brokers append to the commands that they suggest, because brokers do not know how the user connects. The CLI replaces
+ * the placeholder.
  */
 export const unknownAddress = '--bootstrap-server=HOST:PORT';
 
 /** The command line that this process runs. */
 let invocation: { readonly program: Command; readonly args: readonly string[] } | undefined;
 
-/** Makes {@link nameTypedCommand} repeat the connection flags of `args`. The parser may reject `args`. */
+/**
+ * Saves the command line, so that {@link nameTypedCommand} can copy its connection flags into suggested commands. `args` need not be a
+ * valid command line.
+ */
 export function rememberInvocation(program: Command, args: readonly string[]): void {
   invocation = beforeSeparator(args).some((arg) => arg === '--help' || arg === '-h') ? undefined : { program, args };
 }
@@ -50,8 +57,8 @@ export function forgetInvocation(): void {
 }
 
 /**
- * Returns the user's command line with a new value for one flag. Advice must show the whole command, because `npm start --flag` passes the
- * flag to npm.
+ * Returns the user's command line with a new value for one flag. Advice must show the whole command, not only the flag: a user who types
+ * `npm start --flag` would pass the flag to npm.
  */
 export function repeatCommandWith(flag: string, value: number): string {
   const args = invocation?.args ?? [];
@@ -85,8 +92,8 @@ const neutralFlags = [
 ];
 
 /**
- * Replaces a suggested command with its --help if the command deletes or grants something and lacks one of the user's flags. The missing
- * flag may be `--dry-run`, or may select one partition.
+ * Guards against a dangerous suggestion. If a suggested command deletes or grants something, but lacks a flag that the user has typed,
+ * suggests its --help instead. The missing flag may have limited the effect, for example with `--dry-run` or by selecting one partition.
  */
 export function guardTranslation(message: string, args: readonly string[]): string {
   return message.replace(suggestedCommand, (command, rest: string) => {
@@ -101,11 +108,12 @@ export function guardTranslation(message: string, args: readonly string[]): stri
 
 function connectionFlagsFor(words: readonly string[]): string[] {
   if (invocation === undefined || words.includes('--help') || connectionOf(words).size > 0) return [];
-  // This command works on files, not on a running cluster.
+  // Add no connection flags if the suggested command works on files instead of a running cluster.
   if (optionValues(words, '--data', '--bucket').length > 0) return [];
   const { program, args } = invocation;
   const connection = connectionOf(args);
-  // Suggest a placeholder if the user has selected a cluster without giving its address. The default address may belong to another cluster.
+  // Suggest the placeholder HOST:PORT if the user has selected a cluster without its address, for example with --data. The default address
+  // may belong to another cluster.
   const isIndirect =
     ['up', 'broker', 'graduate', 'adopt'].includes(args[0] ?? '') || optionValues(args, '--data', '--zookeeper', '--profile').length > 0;
   if (isIndirect && connection.size === 0) connection.set('--bootstrap-server', 'HOST:PORT');

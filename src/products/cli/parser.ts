@@ -35,7 +35,10 @@ export class Command extends BaseCommand {
     return this.option('--execute', effect).addOption(dryRun);
   }
 
-  /** Suggests `--port` for `--prot=8080`. Commander would compare the option names with the text including `=8080`. */
+  /**
+   * Reports an unknown option without its value, so that commander suggests `--port` for `--prot=8080`. By default, commander would compare
+   * the option names with the whole text, including `=8080`.
+   */
   unknownOption(flag: string): void {
     const { unknownOption } = BaseCommand.prototype as unknown as WithUnknownOption;
     unknownOption.call(this, flag.split('=', 1)[0]!);
@@ -51,7 +54,7 @@ export function translateHelp(program: BaseCommand, args: readonly string[]): re
     if (command.commands.length === 0) break;
     words.push(word);
     const next = command.commands.find((candidate) => candidate.name() === word || candidate.aliases().includes(word));
-    // Commander reports an unknown command, and suggests similar ones.
+    // Leave an unknown command to commander, which reports it and suggests similar commands.
     if (next === undefined) return words;
     command = next;
   }

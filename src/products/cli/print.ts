@@ -10,7 +10,10 @@ export function print(text: string): void {
   process.stdout.write(escapeTerminalSequences(text));
 }
 
-/** Prints a value as one line of JSON. Escapes all but printable ASCII itself, because the escapes of {@link print} are not valid JSON. */
+/**
+ * Prints a value as one line of JSON. Uses JSON escapes for all characters except printable ASCII, because the escapes that {@link print}
+ * would add are not valid JSON.
+ */
 export function printJson(value: unknown): void {
   print(`${JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`);
 }

@@ -49,7 +49,7 @@ test('without arguments, the program shows the commands for a new user first, an
   expect(output).not.toContain('test-cluster');
 });
 
-test('only the main help lists the flags for connecting, and the help of a command points there', async () => {
+test('only the main help lists the connection flags, and the help of each command refers to the main help', async () => {
   const { output } = await runInProcess(['produce', '--help']);
 
   expect(output).not.toMatch(/--bootstrap-server|--meta/);

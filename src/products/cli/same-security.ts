@@ -1,16 +1,16 @@
 import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 
-/** The environment variables that replace the security flags in containers. */
+/** The environment variables that containers use instead of the security flags. */
 export const securityVariables = { secure: 'KAFKA_LITE_SECURE', insecure: 'KAFKA_LITE_INSECURE' } as const;
 
-/** Whether the brokers that a command starts authenticate their clients, and whether the user has explicitly turned that off. */
+/** Whether the brokers that a command starts will authenticate clients, and whether the user has explicitly turned authentication off. */
 export interface StartSecurity {
   readonly isSecure: boolean;
   readonly insecure: boolean;
 }
 
-/** Prevents serving the data of a secure cluster without authentication by accident. @throws CliError */
+/** Makes sure that the data of a secure cluster is not accidentally served without authentication. @throws CliError */
 export function requireSameSecurity(source: string, { isSecure, insecure }: StartSecurity): void {
   if (isSecure || insecure) return;
   throw new CliError(

@@ -4,8 +4,8 @@ import { exitCodes } from './exit-codes.ts';
 
 /**
  * Parses `name=value`, and converts a unit in the value, as in `retention.ms=7d`.
- * @param example a valid argument, for the error
- * @param flag the flag that has the text as its value, if any
+ * @param example a valid argument to show in the error message
+ * @param flag the flag whose value is `text`, if any
  * @throws CliError with exit code 2
  */
 export function parseSettingArgument(text: string, example: string, flag?: string): [name: string, value: string] {

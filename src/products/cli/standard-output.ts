@@ -28,7 +28,8 @@ export class StandardOutput {
 
   /** Waits until all output is written, and reports a write error. @returns the exit code to use */
   async end(code: ExitCode): Promise<ExitCode> {
-    // Wait for the error event of a failed synchronous write. On Windows, writes to a pipe are asynchronous, so also wait until they end.
+    // Wait one tick, so that the error event of a failed synchronous write can arrive. On Windows, writes to a pipe are asynchronous, so
+    // also wait until those writes have finished.
     await new Promise<void>((resolve) => process.nextTick(resolve));
     if (process.stdout.writableLength > 0) await new Promise<void>((resolve) => process.stdout.write('', () => resolve()));
     process.stdout.off('error', this.#onError);

@@ -77,7 +77,7 @@ describe('output of records and names that contain terminal escape sequences', {
     expect((await runInProcess(['consume', 'orders', '-e', '-b', server])).output).toBe(`${hostile}\n`);
   });
 
-  test('shell completion does not suggest group names with special characters of a shell', async () => {
+  test('shell completion does not suggest group names that contain shell metacharacters', async () => {
     expect((await runInProcess(['complete', '--', 'group', 'describe', '-b', server, ''])).output).toBe('readers\n');
   });
 

@@ -6,7 +6,10 @@ import { fetchAsUser } from './login/session.ts';
 /** The HTTP API of the cluster. The console uses nothing else. */
 export const api: KafkaHttp = createClient(baseUrl, { fetch: fetchAsUser });
 
-/** Retries only once, so that a banner can explain a problem while the requests of the page still wait. */
+/**
+ * An API client for status requests. It retries only once, so that a banner can explain a problem while the page's other requests are still
+ * waiting.
+ */
 export const statusApi: KafkaHttp = createClient(baseUrl, { fetch: fetchAsUser, retryTimeoutMs: 1_000 });
 
 export interface Loaded<T> {

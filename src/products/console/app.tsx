@@ -16,7 +16,7 @@ import { Link, navigate, type PageProps, useLocation } from './router.tsx';
 import { type Server, ServerContext, useServer } from './server.ts';
 
 interface Page {
-  /** The first part of the path, and the name of the icon. */
+  /** The name of the page. It is the first part of the page's path, and also the name of its icon. */
   readonly name: IconName;
   readonly title: string;
   /** Loads the code of the page on demand, so that the first page appears sooner. */
@@ -34,7 +34,7 @@ const pages: readonly Page[] = [
   { name: 'access', title: 'Access', load: () => import('./pages/access/access-page.tsx') },
 ];
 
-/** Delay that gives the first page time to load. */
+/** Delay before the other pages are preloaded, so that the first page can load first. */
 const loadMoreAfterMs = 3_000;
 
 /** Preloads the other pages, because their files become unavailable if the broker that serves the console stops. */

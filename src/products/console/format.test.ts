@@ -21,6 +21,6 @@ test('small rates have one decimal place', () => {
   expect([0, 0.42, 12.4, 12_345].map(formatRate)).toEqual(['0', '0.4', '12', '12,345']);
 });
 
-test('a noun gets an s unless there is exactly one', () => {
+test('a noun gets the plural s unless the count is exactly 1', () => {
   expect([0, 1, 2000].map((count) => formatCountOf(count, 'topic'))).toEqual(['0 topics', '1 topic', '2,000 topics']);
 });

@@ -12,7 +12,7 @@ test('the rate is the increase per second between the last two values', () => {
   expect(rates.of('orders')).toBe(0);
 });
 
-test('after an unknown value, the rate is unknown until the second known value', () => {
+test('after an unknown counter value, the rate is unknown until two more values are known', () => {
   const rates = new Rates();
   rates.add('orders', 100, 0);
   rates.add('orders', null, 1_000);

@@ -2,7 +2,7 @@
 export class Rates {
   readonly #last = new Map<string | number, { readonly value: bigint; readonly at: number; readonly perSecond: number | undefined }>();
 
-  /** @param value of the counter now, as in a response of the HTTP API. Null if it is unknown */
+  /** @param value the current value of the counter, as in a response of the HTTP API. Null if the value is unknown */
   add(key: string | number, value: number | string | null | undefined, now = performance.now()): void {
     if (value === null || value === undefined) {
       this.#last.delete(key);

@@ -75,7 +75,7 @@ export const registry = {
     // Registries omit the defaults.
     return { ...found, schemaType: found.schemaType ?? 'AVRO', references: found.references ?? [] };
   },
-  /** The versions that have a schema. @param subject selects the context of the id */
+  /** Lists the subject versions whose schema has this id. @param subject selects the context of the id */
   listVersionsOfId: (id: number, subject: string, deleted: boolean, signal: AbortSignal) =>
     get<VersionName[]>(
       `/schemas/ids/${id}/versions?${new URLSearchParams({ deleted: String(deleted), ...(subject !== '' && { subject }) })}`,
@@ -106,7 +106,7 @@ export const registry = {
   setLevel: (subject: string | undefined, compatibility: string) => send('PUT', configPath(subject), { body: { compatibility } }),
   getConfig: (subject: string, signal: AbortSignal) => orIfMissing(get<Record<string, unknown>>(configPath(subject), signal), {}),
   deleteConfig: (subject: string) => send('DELETE', configPath(subject)),
-  /** Some registries have no modes. */
+  /** Gets the mode of a subject or of the registry. Some registries do not support modes. */
   getMode: async (subject: string | undefined, signal: AbortSignal) =>
     (
       await orIfMissing(

@@ -5,7 +5,7 @@ import { pathPrefix } from './connection/base-url.ts';
 /** Path of the console on the server. All other paths in this file are relative to it, such as `/topics/orders`. */
 const base = `${pathPrefix}/console`;
 
-/** The view that is open: its path, and its options as query parameters. Each view has its own link, because the address contains both. */
+/** The view that is open: its path, and its options as query parameters. The URL contains both, so every view can be linked to. */
 export interface Location {
   readonly path: string;
   readonly query: URLSearchParams;
@@ -49,8 +49,8 @@ export function useLocation(): Location {
 }
 
 /**
- * A query parameter of the current view, and a function that changes it. An empty value removes the parameter. Use it instead of `useState`
- * for everything that a link to the view should contain, such as a filter.
+ * Returns a query parameter of the current view, and a function that changes the parameter. An empty value removes the parameter. Use this
+ * hook instead of `useState` for state that a link to the view should contain, such as a filter.
  */
 export function useParameter(name: string, initial = ''): [string, (value: string) => void] {
   const { query } = useLocation();

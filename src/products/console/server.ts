@@ -2,7 +2,7 @@ import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { api } from './api.ts';
 
-/** The server of the page. Undefined until its first response. */
+/** Information about the server that the console talks to. Undefined until the server's first response. */
 export type Server = Awaited<ReturnType<typeof api.getServer>>;
 
 export const ServerContext = createContext<Server | undefined>(undefined);
@@ -16,7 +16,7 @@ export function useMayChange(): boolean {
   return useServer()?.readOnly === false;
 }
 
-/** Whether the server has a part of the API. A gateway in front of Apache Kafka lacks some. */
+/** Whether the server supports a feature of the HTTP API. A gateway in front of Apache Kafka lacks some features. */
 export function useFeature(name: Server['features'][number]): boolean {
   return useServer()?.features.includes(name) ?? false;
 }

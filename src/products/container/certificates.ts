@@ -4,7 +4,7 @@ const secretsDirectory = '/etc/kafka/secrets';
 /** Bitnami's image copies the second directory to the first one when it starts. */
 export const bitnamiDirectories = ['/opt/bitnami/kafka/config', '/bitnami/kafka/config'] as const;
 
-/** Fills in `ssl.*` from the variables and paths of other images, if a listener uses TLS. */
+/** If a listener uses TLS, fills in the `ssl.*` settings from the variables and file paths that other Kafka images use. */
 export function fillCertificates(setUp: SetUp): void {
   const usesTls = [...setUp.protocols().values()].some((protocol) => protocol.endsWith('SSL'));
   fillClientAuth(setUp, usesTls);
@@ -25,7 +25,8 @@ export function fillCertificates(setUp: SetUp): void {
 }
 
 /**
- * Fills in `ssl.client.auth` from Bitnami's variables. Sets `required` even without TLS, so that the broker warns that it has no effect.
+ * Fills in `ssl.client.auth` from Bitnami's variables. The value `required` is copied even if no listener uses TLS, so that the broker
+ * warns that the setting has no effect.
  */
 function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
   const pattern = /^KAFKA_TLS_(?:(.+)_)?CLIENT_AUTH$/;
@@ -78,7 +79,10 @@ export function findBitnamiFile({ disk }: Pick<SetUp, 'disk'>, file: string): st
   return bitnamiDirectories.map((directory) => `${directory}/${file}`).findLast((path) => disk.stat(path) !== undefined);
 }
 
-/** Maps a path in the directory to which Bitnami's image copies mounted files back to the mounted file. Other paths stay unchanged. */
+/**
+ * Bitnami's image copies mounted files to another directory when it starts. Given the path of such a copy, returns the path of the mounted
+ * file. Other paths stay unchanged.
+ */
 export function beforeBitnamiCopy(files: Pick<SetUp, 'disk'>, path: string): string {
   const prefix = `${bitnamiDirectories[0]}/`;
   return (path.startsWith(prefix) && findBitnamiFile(files, path.slice(prefix.length))) || path;

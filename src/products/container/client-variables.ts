@@ -21,7 +21,7 @@ export function clientEnvironment(where: ClusterAddresses): Record<string, strin
   return Object.fromEntries(Object.entries(clientVariables).map(([variable, what]) => [variable, where[what]]));
 }
 
-/** Client login variables that match no broker setting. `broker` ignores them. */
+/** Environment variables for the login of a client that do not correspond to any broker setting. The `broker` command ignores them. */
 export const loginVariables: ReadonlySet<string> = new Set([
   'KAFKA_SECURITY_PROTOCOL',
   'KAFKA_SASL_MECHANISM',

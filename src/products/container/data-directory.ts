@@ -8,7 +8,7 @@ const ownDirectory = '/data';
 /** The data directories of the images of Confluent and Apache Kafka, Bitnami and wurstmeister, and the defaults of Kafka itself. */
 const otherDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kraft-combined-logs', '/tmp/kafka-logs', '/kafka/kafka-logs'];
 
-/** The data directory of all commands in the image. A setting wins over the volumes. */
+/** Returns the data directory that all commands use in our image. A configured directory takes precedence over mounted volumes. */
 export function findDataDirectory(disk: Disk, environment: Environment): string {
   const inFile = readMountedSettings(disk)?.settings;
   const read = (variable: string, name: string) =>
@@ -20,9 +20,12 @@ export function fillDataDirectory(setUp: SetUp): void {
   if (setUp.get('log.dir') === undefined) setUp.fill('log.dirs', findVolume(setUp.disk), 'the default of the image');
 }
 
-/** Prefers a volume that the user has mounted for another image. Existing data of `broker` or `up` in /data stays in use. */
+/**
+ * Chooses the data volume. Prefers a volume that the user has mounted at the data path of another Kafka image. But if /data already has
+ * data of `broker` or `up`, keeps using /data.
+ */
 function findVolume(disk: Disk): string {
-  // A mount at /tmp is for temporary files.
+  // Ignore a mount at /tmp, because it is meant for temporary files.
   const volumes = listMountPoints(disk).filter((path) => path !== '/tmp');
   const mounted = otherDirectories.filter((directory) => volumes.some((path) => `${directory}/`.startsWith(`${path}/`)));
   const hasData = (directory: string) => ['', '/1'].some((broker) => disk.stat(`${directory}${broker}/meta.properties`) !== undefined);
@@ -33,7 +36,10 @@ export function listMountPoints(disk: Disk): string[] {
   return (readTextIfExists(disk, '/proc/self/mountinfo') ?? '').split('\n').flatMap((line) => line.split(' ')[4] ?? []);
 }
 
-/** Refuses a directory that Apache Kafka has written, unless `adopt` has prepared it. The broker would change it for good. */
+/**
+ * Refuses a data directory that Apache Kafka has written, unless the `adopt` command has prepared it. The broker would change the directory
+ * irreversibly.
+ */
 export function refuseDataOfKafka(setUp: SetUp, directory: string): void {
   const properties = setUp.read(`${directory}/meta.properties`);
   // Recognize Kafka's file by the date that Java writes into a comment, or by `version=0`.

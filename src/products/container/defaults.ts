@@ -5,7 +5,9 @@ import type { SetUp } from './set-up.ts';
 const source = 'the default of the image';
 const defaultPort = '9092';
 
-/** Variables whose values other images run in a shell, with the setting that the command prints. */
+/**
+ * Variables that contain a shell command, which other Kafka images run to get the value of a setting. Maps each variable to that setting.
+ */
 const commandVariables: Readonly<Record<string, string>> = {
   BROKER_ID_COMMAND: 'node.id',
   KAFKA_BROKER_ID_COMMAND: 'node.id',
@@ -26,7 +28,10 @@ export function refuseCommands(setUp: SetUp): void {
   }
 }
 
-/** Fills in a missing node id: the id of the only voter, or 1. Refuses to start if the cluster has several nodes. */
+/**
+ * Fills in a missing node id with the id of the only voter, or with 1. If the id is missing and the cluster has several nodes, refuses to
+ * start.
+ */
 export function fillNodeId(setUp: SetUp): void {
   if (setUp.get('node.id') !== undefined || setUp.get('broker.id') !== undefined) return;
   const voters = splitList(setUp.get('controller.quorum.voters'));
@@ -36,12 +41,13 @@ export function fillNodeId(setUp: SetUp): void {
 }
 
 /**
- * Fills in `advertised.listeners` from the settings that Kafka had before 3.0, and `listeners` as other images do.
+ * Fills in `advertised.listeners` from the legacy settings that Kafka had before 3.0. Fills in `listeners` in the same way as other Kafka
+ * images.
  * @returns whether the user has configured listeners in any of these ways
  */
 export function fillListeners(setUp: SetUp): boolean {
   const old = (suffix: string) => setUp.variable(`KAFKA_${suffix}`) ?? setUp.variable(`KAFKA_CFG_${suffix}`);
-  // Accept only a number, because Kubernetes sets KAFKA_PORT to a URL.
+  // Accept only a numeric port, because Kubernetes may set KAFKA_PORT to a URL.
   const ownPort = /^\d+$/.exec(old('PORT') ?? old('PORT_NUMBER') ?? '')?.[0];
   const port = /(?:^|,)\s*PLAINTEXT:\/\/[^,]*:(\d+)/.exec(setUp.get('listeners') ?? '')?.[1] ?? ownPort ?? defaultPort;
   const host = old('ADVERTISED_HOST_NAME');
@@ -49,7 +55,7 @@ export function fillListeners(setUp: SetUp): boolean {
   if (host !== undefined && setUp.protocols().has('PLAINTEXT'))
     setUp.fill('advertised.listeners', `PLAINTEXT://${host}:${old('ADVERTISED_PORT') ?? port}`, 'KAFKA_ADVERTISED_HOST_NAME');
   const isConfigured = setUp.get('listeners') !== undefined || setUp.get('advertised.listeners') !== undefined;
-  // Bitnami's image listens on its default port, whatever it advertises. The others listen on the advertised ports.
+  // Bitnami's image listens on its default port, regardless of the advertised port. Other Kafka images listen on the advertised ports.
   const hasDefaultPort =
     advertised.length === 0 || (setUp.isForBitnami && advertised.length === 1 && advertised[0]!.startsWith('PLAINTEXT:'));
   const forClients = hasDefaultPort ? [`PLAINTEXT://:${port}`] : advertised.map((entry) => entry.replace(/:\/\/.*:/, '://:'));
@@ -61,7 +67,10 @@ export function fillListeners(setUp: SetUp): boolean {
   return isConfigured;
 }
 
-/** Explains why voters in several containers never form a cluster. Kafka starts with these settings, but cannot replicate. */
+/**
+ * Warns if the voters are in several containers, but this broker advertises a loopback address to the other brokers. Our brokers then never
+ * form a cluster. Apache Kafka starts with these settings, but cannot replicate.
+ */
 export function warnAboutLocalAddress(setUp: SetUp): void {
   const hosts = splitList(setUp.get('controller.quorum.voters')).map((voter) => voter.replace(/^\d+@|:\d+$/g, ''));
   const { host, port } = setUp.interBrokerAddress();

@@ -11,11 +11,14 @@ export interface EnvironmentSettings {
   /** The environment variable of each setting, by setting name. */
   readonly variables: ReadonlyMap<string, string>;
   readonly notes: readonly string[];
-  /** Whether the user of the image has configured its listeners. Those without TLS and logins are then open on purpose. */
+  /**
+   * Whether the user of our image has configured the listeners explicitly. If so, listeners without TLS and logins count as intentionally
+   * open.
+   */
   readonly choosesOpenListeners?: boolean;
   /** Passwords by user name, for SCRAM users that the cluster must have. */
   readonly users?: ReadonlyMap<string, string>;
-  /** The passwords of `users` that a start script has set for single mechanisms. */
+  /** The passwords that a start script has set for the users in `users`, each for one SCRAM mechanism. */
   readonly formattedUsers?: readonly FormattedUser[];
 }
 
@@ -106,8 +109,9 @@ function listenerNamesIn(environment: Environment): string[] {
 }
 
 /**
- * Name of a setting for one listener, such as listener.name.sasl_ssl.ssl.client.auth for LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH. The
- * punctuation does not matter for known listeners. Undefined for other variables.
+ * Converts a variable to the name of a per-listener setting. For example, LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH becomes
+ * listener.name.sasl_ssl.ssl.client.auth. If the listener is known, the punctuation in the variable does not matter. Returns undefined for
+ * other variables.
  */
 function readListenerConfigName(rest: string, listeners: readonly string[]): string | undefined {
   if (!rest.startsWith('LISTENER_NAME_')) return undefined;

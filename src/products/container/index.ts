@@ -1,4 +1,7 @@
-/** The conventions of other Kafka images: their variables, paths and default settings, the health check, and the check for ZooKeeper. */
+/**
+ * Compatibility with other Kafka container images: their variables, paths and default settings. Also contains the health check, and the
+ * check of set-ups that were written for ZooKeeper.
+ */
 export { clientEnvironment } from './client-variables.ts';
 export { type EnvironmentSettings, readEnvironment } from './environment.ts';
 export { loadContainerSettings } from './load.ts';

@@ -8,20 +8,26 @@ import { markBrokerStart, runsInImage } from './status.ts';
 import type { ZooKeeperBroker } from './zookeeper.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
-/** How long a refused broker waits for ZooKeeper, so that the other brokers of its Compose file stop too. */
+/**
+ * How long a broker that refuses to start still waits to register in ZooKeeper. The other brokers of its Compose file then see the
+ * registration, and stop too.
+ */
 const zooKeeperTimeoutMs = 10_000;
 /** How long a new broker waits for ZooKeeper, and then for the other brokers. */
 const peersTimeoutMs = 60_000;
 
 export interface LoadedEnvironment {
   readonly variables: EnvironmentSettings;
-  /** Resolves if the running broker must stop, because ZooKeeper knows another broker. */
+  /** Resolves with an error if ZooKeeper lists another broker after this broker has started. This broker must then stop. */
   readonly lateRefusal?: Promise<UserError> | undefined;
-  /** Call it after a clean stop. */
+  /** Removes this broker's registration from ZooKeeper. Call it after a clean stop. */
   readonly leave?: () => Promise<void> | undefined;
 }
 
-/** Reads the environment of `broker`, and looks for other brokers in ZooKeeper. @throws UserError with all lines to change */
+/**
+ * Reads the settings of the `broker` command from the environment, and looks for other brokers in ZooKeeper. @throws UserError that lists
+ * all lines that the user must change
+ */
 export async function loadContainerSettings(start: BrokerStart, platform: Platform): Promise<LoadedEnvironment> {
   if (runsInImage(start.environment)) await markBrokerStart(platform.disk);
   const { variables, refusal, zooKeeper } = readContainerSettings(start, platform.disk);
@@ -33,7 +39,10 @@ export async function loadContainerSettings(start: BrokerStart, platform: Platfo
   return { variables: joined, leave };
 }
 
-/** Takes the peers of a broker from ZooKeeper. @returns undefined if too few brokers are there @throws UserError for other problems */
+/**
+ * Finds the peers of this broker in ZooKeeper. @returns undefined if too few brokers are registered there @throws UserError for other
+ * problems
+ */
 async function joinOthers(
   start: BrokerStart,
   { member }: ZooKeeperBroker,
@@ -42,7 +51,8 @@ async function joinOthers(
 ): Promise<EnvironmentSettings | undefined> {
   await presence.whenRegistered(member === undefined ? zooKeeperTimeoutMs : peersTimeoutMs);
   if (member === undefined) return undefined;
-  // The metadata log of a cluster names its voters, so a restart needs neither ZooKeeper nor all brokers.
+  // A broker that already belongs to a cluster knows the voters from its metadata log. So it can restart without ZooKeeper, and without
+  // waiting for all other brokers.
   const hasCluster =
     !start.isInMemory && disk.stat(`${start.directory ?? findDataDirectory(disk, start.environment)}/${ownFiles.peers}`) !== undefined;
   const peers = await presence.findPeers(member.count, hasCluster ? zooKeeperTimeoutMs : peersTimeoutMs);

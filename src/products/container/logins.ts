@@ -16,21 +16,21 @@ interface SaslListener {
   readonly mechanisms: readonly string[];
   /** The name of a setting for this listener and one mechanism. */
   settingName(mechanism: string, name: string): string;
-  /** The most specific name under which a setting has a value. */
+  /** Returns the most specific name of a setting that has a value, for this listener and mechanism. */
   find(mechanism: string, name: string): string | undefined;
 }
 
 export interface LoginOptions {
   /** Whether users come from elsewhere, such as `--init` or `--secure`. */
   readonly hasOtherUsers: boolean;
-  /** Whether `--secure` or `--join` adds a listener with SCRAM, which the settings do not show yet. */
+  /** Whether `--secure` or `--join` will add a SCRAM listener. That listener is not in the settings yet. */
   readonly isSecured: boolean;
   readonly allowsUnsignedTokens: boolean;
 }
 
 /**
  * Fills in `sasl.jaas.config` from a JAAS file and from Bitnami's variables.
- * @returns the passwords by user name that must be added to the cluster, because SCRAM does not read them from settings
+ * @returns the users that must be created in the cluster, as passwords by user name. SCRAM does not read users from the settings
  */
 export function fillLogins(setUp: SetUp, { hasOtherUsers, isSecured, allowsUnsignedTokens }: LoginOptions): Map<string, string> {
   const listeners = saslListeners(setUp);
@@ -97,7 +97,10 @@ function saslListeners(setUp: SetUp): SaslListener[] {
   });
 }
 
-/** As in Kafka, a listener uses its own section of the file, or else KafkaServer. `sasl.jaas.config` overrides both. */
+/**
+ * Fills in `sasl.jaas.config` from a JAAS file. As in Kafka, a listener uses its own section of the file, or else the section KafkaServer.
+ * An explicit `sasl.jaas.config` overrides both sections.
+ */
 function fillFromJaasFile(setUp: SetUp, listeners: readonly SaslListener[], isOptional: boolean): void {
   const named = jaasFilePattern.exec(setUp.variable('KAFKA_OPTS') ?? '')?.[1];
   const path = named === undefined ? findBitnamiFile(setUp, 'kafka_jaas.conf') : beforeBitnamiCopy(setUp, named);
@@ -120,7 +123,8 @@ function fillFromJaasFile(setUp: SetUp, listeners: readonly SaslListener[], isOp
       setUp.notes.push(`${path}: ignoring ${module} for the listener ${listener.name}.`);
     for (const mechanism of listener.mechanisms) {
       if (listener.find(mechanism, 'sasl.jaas.config') !== undefined) continue;
-      // In Java, the login of the broker itself can come from the module of another mechanism.
+      // If this mechanism has no login module, use the user name and password of the first module. In Java, too, the broker's own login can
+      // come from the module of another mechanism.
       const login = [...(entries[0]?.options ?? [])].filter(([name]) => name === 'username' || name === 'password');
       const options = entries.find(({ module }) => module === moduleOf(mechanism))?.options ?? login;
       if (entries.length > 0) setUp.fill(listener.settingName(mechanism, 'sasl.jaas.config'), formatJaas(mechanism, options), path);
@@ -138,8 +142,8 @@ function readBitnamiUsers(setUp: SetUp): Map<string, string> {
 }
 
 /**
- * @param storesUsers whether the clients become users of the cluster. PLAIN then checks their stored passwords, because a copy in the JAAS
- * settings would outlive a removal or a password change
+ * @param storesUsers whether the client logins are stored as users of the cluster. If so, PLAIN checks the stored passwords, and the logins
+ * are not copied to the JAAS settings. Such a copy would still work after the user was removed or the password was changed
  */
 function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>, storesUsers: boolean): void {
   const isController = splitList(setUp.get('controller.listener.names')).includes(listener.name);
@@ -148,8 +152,8 @@ function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: Readon
   const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
   const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
   const login = password === undefined ? [] : Object.entries({ username, password });
-  // If this broker logs in as one of the client users, other brokers may use the other client users. Keep the super users in the settings,
-  // because brokers must log in before any user is stored.
+  // Keep the client users that are super users in the JAAS settings, if this broker logs in as a client user. Other brokers may then log in
+  // as other client users, and brokers must be able to log in before any user is stored.
   const brokers = password !== undefined && clients.get(username) === password ? splitList(setUp.get('super.users'), ';') : [];
   const inSettings = isController ? [] : [...clients].filter(([name]) => !storesUsers || brokers.includes(`User:${name}`));
   const users = inSettings.map(([name, secret]) => [`user_${name}`, secret] as const);
@@ -171,8 +175,8 @@ function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string
 }
 
 /**
- * Whether this is the inter-broker SCRAM login of a ZooKeeper set-up. Such a broker works only after a script has written its user to
- * ZooKeeper. Without that user, nobody could log in to create the other users.
+ * Whether brokers use this listener and SCRAM mechanism to log in to each other, in a set-up for ZooKeeper. There, a broker works only
+ * after a script has written the broker's user to ZooKeeper. Without that user, nobody could log in to create the other users.
  */
 function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
   return (
@@ -183,7 +187,7 @@ function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: st
   );
 }
 
-/** Refuses logins that Java code would verify, and tokens that nothing verifies. */
+/** Refuses to start if a Java class is configured to verify logins, or if OAUTHBEARER would accept tokens without verifying them. */
 function checkVerifier(setUp: SetUp, listener: SaslListener, mechanism: string, allowsUnsignedTokens: boolean): void {
   const handler = listener.find(mechanism, 'sasl.server.callback.handler.class');
   if (handler !== undefined && classifyCallbackHandler(setUp.get(handler)!) === 'plugin')

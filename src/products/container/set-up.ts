@@ -18,13 +18,13 @@ interface Problem {
 }
 
 /**
- * The variables, files and settings of one broker, to which the conventions of other images are applied. A convention only fills in missing
- * settings, so the user's own settings always win.
+ * The variables, files and settings of one broker. The conventions of other Kafka images, such as default values and paths, are applied to
+ * this object. A convention only fills in missing settings, so the user's own settings always win.
  */
 export class SetUp {
   readonly disk: Disk;
   readonly notes: string[] = [];
-  /** The settings that conventions have filled in, with their sources. */
+  /** The settings that were filled in by the conventions of other Kafka images, each with its source. */
   readonly filled = new Map<string, { readonly value: string; readonly source: string }>();
   readonly #environment: Environment;
   readonly #own: MergedSettings;
@@ -37,15 +37,15 @@ export class SetUp {
   }
 
   /**
-   * Whether the set-up was written for Bitnami's image. Only essential `KAFKA_CFG_` variables count: other images ignore the prefix, so its
-   * use for minor settings proves nothing.
+   * Whether the set-up was written for Bitnami's image. The prefix `KAFKA_CFG_` counts as a sign only on essential settings, such as the
+   * listeners. Other images ignore the prefix, so a working set-up for another image may still use it on minor settings.
    */
   get isForBitnami(): boolean {
     const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];
     return names.some((name) => this.variable(`KAFKA_CFG_${toVariableSuffix(name)}`)) || 'ALLOW_PLAINTEXT_LISTENER' in this.#environment;
   }
 
-  /** The value of `zookeeper.connect`, which is no setting of our brokers. */
+  /** The value of `zookeeper.connect`. Our brokers do not have this setting. */
   get zooKeeper(): string | undefined {
     return this.variable('KAFKA_ZOOKEEPER_CONNECT') ?? this.variable('KAFKA_CFG_ZOOKEEPER_CONNECT') ?? this.get('zookeeper.connect');
   }
@@ -60,7 +60,9 @@ export class SetUp {
     return Object.keys(this.#environment).filter((name) => pattern.test(name) && this.variable(name) !== undefined);
   }
 
-  /** The value of a variable, or the content of the file in the variable NAME_FILE. */
+  /**
+   * Returns the content of the file that the variable NAME_FILE points to. If NAME_FILE is not set, returns the value of the variable NAME.
+   */
   secret(name: string): string | undefined {
     const path = this.variable(`${name}_FILE`);
     return path === undefined ? this.variable(name) : this.readRequired(path, `${name}_FILE`)?.replace(/[\r\n]+$/, '');
@@ -76,7 +78,7 @@ export class SetUp {
     return this.#own.properties;
   }
 
-  /** Sets a setting, unless it has a value. @param source the variable or file that error messages name */
+  /** Sets a setting, unless it already has a value. @param source the variable or file that the value comes from, for error messages */
   fill(name: string, value: string | undefined, source: string): void {
     if (value !== undefined && !this.#own.properties.has(name) && !this.filled.has(name)) this.filled.set(name, { value, source });
   }
@@ -128,7 +130,7 @@ export class SetUp {
     return text;
   }
 
-  /** Stops the broker from starting. {@link refusal} reports all problems together. */
+  /** Records a problem that prevents the broker from starting. {@link refusal} reports all problems together. */
   refuse(text: string, ...lines: string[]): void {
     if (!this.#problems.some((problem) => problem.text === text)) this.#problems.push({ text, lines });
   }

@@ -15,13 +15,13 @@ import { checkZooKeeperBroker, type ZooKeeperBroker } from './zookeeper.ts';
 
 const bitnamiScripts = '/docker-entrypoint-initdb.d';
 
-/** Variables of other images that are not settings. The files of this folder read them. */
+/** Variables of other Kafka images that are not broker settings. The other modules in this folder read these variables. */
 const imageVariables =
   /^KAFKA_(SSL_\w+_(FILENAME|CREDENTIALS)|TLS_\w+|(CERTIFICATE_PASSWORD|CLIENT_(USERS|PASSWORDS)|(BROKER|INTER_BROKER|CONTROLLER)_(USER|PASSWORD))(_FILE)?|\w+_COMMAND)$/;
-/** The settings that Kafka had before listeners. Only a container converts them. */
+/** Variables for the host and port settings that Kafka had before it had listeners. They are converted to listeners only in a container. */
 const oldAddressVariables = /^KAFKA_(CFG_)?(ADVERTISED_(HOST_NAME|PORT)|PORT(_NUMBER)?)$/;
 
-/** The machine of a broker, and what the user has chosen besides its variables. */
+/** The inputs for starting a broker: its machine, and the user's choices other than environment variables. */
 export interface BrokerStart {
   readonly environment: Environment;
   readonly hostName: string;
@@ -40,14 +40,15 @@ export interface BrokerStart {
 
 export interface ContainerSettings {
   readonly variables: EnvironmentSettings;
-  /** Lists all lines that the user must change. If it is set, the broker must not start. */
+  /** An error that lists all lines that the user must change. If there is such an error, the broker must not start. */
   readonly refusal: UserError | undefined;
   readonly zooKeeper: ZooKeeperBroker | undefined;
 }
 
 /**
- * Reads the environment of `broker` as the images of Apache Kafka, Confluent and Bitnami do. Variables that name files or users work
- * everywhere. Default values and paths apply only in our image, which sets KAFKA_LITE_CONTAINER. Changes nothing on the disk.
+ * Reads the environment of the `broker` command in the same way as the images of Apache Kafka, Confluent and Bitnami. Variables that name
+ * files or users also work outside a container. The default values and paths of those images apply only in our image, which sets
+ * KAFKA_LITE_CONTAINER. Changes nothing on the disk.
  */
 export function readContainerSettings(start: BrokerStart, disk: Disk): ContainerSettings {
   const { environment, hostName, secure, insecure } = start;
@@ -98,9 +99,10 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
   const { settings, variables, notes } = readEnvironment(Object.fromEntries(Object.entries(environment).filter(isSetting)));
   const { file, settings: inFile = new Map<string, string>() } = (readsFile && readMountedSettings(disk)) || {};
   const all = new Map(inFile);
-  // Other images copy the values into a properties file, so Compose files contain its escapes.
+  // In a container, unescape the values as in a properties file. Other images copy the values into such a file, so existing Compose files
+  // use its escape sequences.
   for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);
-  // With -1, ZooKeeper generated the id.
+  // Treat `broker.id=-1` as missing. In Apache Kafka, it meant that the id is generated through ZooKeeper.
   if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
   // Add a missing `http://`. Apache Kafka ignores this setting, so existing files contain values that were never validated.
   const registry = all.get('schema.registry.url');
@@ -114,8 +116,8 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
 }
 
 /**
- * Warns about the ignored system properties in KAFKA_OPTS if it also names a JAAS file. Without a JAAS file, another note says that the
- * whole variable is ignored.
+ * Warns that the system properties in KAFKA_OPTS are ignored, if KAFKA_OPTS also names a JAAS file. Without a JAAS file, a different
+ * warning says that the whole variable is ignored.
  */
 function warnAboutJavaProperties(setUp: SetUp): void {
   const options = setUp.variable('KAFKA_OPTS') ?? '';

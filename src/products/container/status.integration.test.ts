@@ -5,7 +5,7 @@ import { isBeforeBrokerStart, markBrokerStart, reportHealth } from './status.ts'
 test.each([
   { last: undefined, health: 'ready\n' },
   { last: { status: 'catching-up', why: 'catching up' }, health: 'catching up\n' },
-])('a broker prints the line for Testcontainers when it serves requests, and reports $health', async ({ last, health }) => {
+])('a broker prints the line that Testcontainers waits for once it serves requests, and reports $health', async ({ last, health }) => {
   const disk = memoryDisk();
   disk.makeDirectory('/dev/shm');
   const read = () => readTextIfExists(disk, '/dev/shm/kafka-lite-cluster.health.7');
@@ -18,7 +18,7 @@ test.each([
   expect([...seen, read()]).toEqual([undefined, 'no controller\n', health]);
 });
 
-test('tools can save users for a broker only in a container that has listeners, and only before the broker starts', async () => {
+test('tools can save users for a broker only before it starts, and only in a container with configured listeners', async () => {
   const disk = memoryDisk();
   disk.makeDirectory('/dev/shm');
   const init = { KAFKA_LITE_CONTAINER: 'true', KAFKA_ZOOKEEPER_CONNECT: 'ignored' };

@@ -21,7 +21,8 @@ export function runsInImage(environment: Environment): boolean {
 
 /**
  * Registers these brokers as the container's brokers, so that the health check waits for them.
- * @returns false if the container already has other brokers. A broker that a user starts with `docker exec` must not replace them
+ * @returns false if other brokers are already registered. They stay registered, so that a broker started with `docker exec` does not
+ * replace them
  */
 export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise<boolean> {
   if ((readTextIfExists(disk, brokersFile) ?? ids.join()) !== ids.join()) return false;
@@ -36,10 +37,10 @@ export function expectsCluster(disk: Disk, count: number): boolean {
 }
 
 /**
- * Tells the health check about a broker, until the process ends. The check reads a file, because a listener may require a login or a client
- * certificate. The broker rewrites the file every second, so the check also notices a broker that hangs.
- * @param findFailure the rule of /readyz
- * @param announce gets the line that Testcontainers waits for, once the broker serves requests
+ * Reports a broker's health to the container's health check, until the process ends. The check reads a file, because a listener may require
+ * a login or a client certificate. The broker rewrites the file every second, so the check also notices a broker that hangs.
+ * @param findFailure decides whether the broker is healthy, in the same way as /readyz
+ * @param announce called with the line that Testcontainers waits for, once the broker serves requests
  */
 export async function reportHealth(
   { clock, disk }: Pick<Platform, 'clock' | 'disk'>,
@@ -65,7 +66,7 @@ function saveHealth(disk: Disk, id: number, health: string): Promise<void> {
   return tryToSave(disk, healthFileOf(id), `${health}\n`);
 }
 
-/** Ignores a failure, because a broker also works without these files. */
+/** Saves a status file. Ignores a failure, because a broker also works without its status files. */
 function tryToSave(disk: Disk, path: string, text: string): Promise<void> {
   return disk.replace(path, Buffer.from(text)).catch(ignoreError);
 }
@@ -73,11 +74,16 @@ function tryToSave(disk: Disk, path: string, text: string): Promise<void> {
 /** How the commands in a container reach its brokers. */
 interface Contact {
   readonly bootstrapServers: string;
-  /** A published port works only outside the container, so commands connect to the listener instead. */
+  /**
+   * Maps the advertised address to the listener's address. The advertised port may be a published port, which works only outside the
+   * container. So commands inside the container connect to the listener instead.
+   */
   readonly route?: { readonly advertised: Address; readonly listener: Address };
 }
 
-/** Saves the broker address of this container. Commands without an address use it, and so do tools that name only ZooKeeper. */
+/**
+ * Saves the address of this container's broker. Commands use the saved address if the user gives no address, or only a ZooKeeper address.
+ */
 export async function saveBrokerAddress(
   { disk }: Pick<Platform, 'disk'>,
   bootstrapServers: string,
@@ -86,12 +92,12 @@ export async function saveBrokerAddress(
   await tryToSave(disk, addressFile, JSON.stringify({ bootstrapServers, route }));
 }
 
-/** Returns the address of {@link saveBrokerAddress}, if there is one. */
+/** Returns the address that {@link saveBrokerAddress} has saved, if any. */
 export function readBrokerAddress(disk: Disk): string | undefined {
   return readContact(disk).bootstrapServers;
 }
 
-/** Returns the route of {@link saveBrokerAddress}, if there is one. */
+/** Returns the route that {@link saveBrokerAddress} has saved, if any. */
 export function readBrokerRoute(disk: Disk): Contact['route'] {
   return readContact(disk).route;
 }
@@ -112,7 +118,7 @@ export async function saveFormattedUsers(disk: Disk, users: readonly FormattedUs
   await disk.replace(usersFile, Buffer.from(JSON.stringify([...readFormattedUsers(disk), ...users])), 'create-private');
 }
 
-/** Returns the users of {@link saveFormattedUsers}. Later entries override earlier ones. */
+/** Returns the users that {@link saveFormattedUsers} has saved. Later entries override earlier entries. */
 export function readFormattedUsers(disk: Disk): FormattedUser[] {
   return JSON.parse(readTextIfExists(disk, usersFile) ?? '[]');
 }

@@ -31,7 +31,7 @@ test.each([
   { case: 'another broker', connect: 'keeper:2181,other:2181', name: 'A://b:1', found: 'A://b:1' },
   { case: 'its own previous run', connect: 'keeper', name: '1', found: undefined },
   { case: 'a broker of another cluster', connect: 'keeper:2181/other', name: '2', found: undefined },
-])('when ZooKeeper starts late and knows $case, a broker finds $found', async ({ connect, name, found }) => {
+])('if ZooKeeper starts after the broker and lists $case, the broker finds $found', async ({ connect, name, found }) => {
   const world = new SimulatedWorld({ seed: 1 });
   const { clock } = world.node('keeper').platform;
   const first = new ZooKeeperPresence(world.node('first').platform, 'keeper:2181', '1');
@@ -57,7 +57,7 @@ test('a broker that restarts with another address does not mistake its previous 
 test.each([
   { case: 'expires, because it was killed', found: undefined },
   { case: 'stays', found: 'A://old:1' },
-])('a broker without an id finds $found if the node of an earlier broker without an id $case', async ({ found }) => {
+])('a broker without an id finds $found if the znode of an earlier broker without an id $case', async ({ found }) => {
   const world = new SimulatedWorld({ seed: 1 });
   const { clock } = world.node('keeper').platform;
   const nodes = await world.finish(startZooKeeper(world));

@@ -1,9 +1,15 @@
 import { unescape as unescapeName } from 'node:querystring';
 import { type Address, isLoopback, type Platform, sleep, waitUpTo } from '#platform';
 
-/** ZooKeeper keeps the node of a refused broker for this long after it has stopped, so that brokers that start a little later still see it. */
+/**
+ * The ZooKeeper session timeout. After a broker has refused to start and has exited, ZooKeeper keeps its znode for this long. Brokers that
+ * start a little later then still see that znode.
+ */
 const sessionTimeoutMs = 20_000;
-/** The node of a killed broker is gone after this time. ZooKeeper checks its sessions only every few seconds. */
+/**
+ * The znode of a killed broker is gone after this time. It is longer than the session timeout, because ZooKeeper checks its sessions only
+ * every few seconds.
+ */
 const expiryMs = sessionTimeoutMs + 5000;
 const pollIntervalMs = 1000;
 const maxResponseBytes = 1024 * 1024;
@@ -16,14 +22,14 @@ const ephemeralFlag = 1;
  * and lists the root every second. ZooKeeper is optional: every error only causes a retry.
  */
 export class ZooKeeperPresence {
-  /** Resolves with the name of another broker. */
+  /** Resolves with the name of another broker as soon as ZooKeeper lists one. */
   readonly otherBroker: Promise<string>;
   readonly #platform: Pick<Platform, 'network' | 'clock'>;
   readonly #address: Address;
   readonly #prefix: string;
   readonly #node: string;
   readonly #path: string;
-  /** The addresses in the latest list, by node. */
+  /** The broker addresses from the latest listing of ZooKeeper's root, by znode. */
   #addresses = new Map<string, string>();
   readonly #found = Promise.withResolvers<string>();
   readonly #registered = Promise.withResolvers<void>();
@@ -34,9 +40,9 @@ export class ZooKeeperPresence {
   #earlier: { readonly nodes: ReadonlySet<string>; readonly expireAtMs: number } | undefined;
 
   /**
-   * @param connect the value of `zookeeper.connect`. Brokers with different paths in it belong to different clusters
-   * @param name identifies this broker, with its id. A broker without an id uses its address, which a restart may change
-   * @param address of the inter-broker listener, if this broker wants to join the others
+   * @param connect the value of `zookeeper.connect`. Brokers with different chroot paths in this value belong to different clusters
+   * @param name identifies this broker. It is the broker's id or, without an id, its address, which may change at a restart
+   * @param address the address of the inter-broker listener, if this broker wants to join the other brokers
    */
   constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string, address?: string) {
     const [, host = '', port = '2181'] = /^\[?([^,/]*?)\]?(?::(\d+))?(?:[,/]|$)/.exec(connect) ?? [];
@@ -61,9 +67,10 @@ export class ZooKeeperPresence {
   }
 
   /**
-   * Waits until ZooKeeper lists `count` brokers. Each broker registers before it reads, so the later of two always sees the earlier one,
-   * and they cannot form two clusters.
-   * @returns the addresses of the other brokers; fewer after the timeout, and none at once if this broker is not registered
+   * Waits until ZooKeeper lists `count` brokers. Each broker registers itself before it reads the list. So of any two brokers, the later
+   * one sees the earlier one, and they cannot form two clusters.
+   * @returns the addresses of the other brokers. After a timeout, the list is incomplete. If this broker is not registered, returns an
+   * empty list immediately
    */
   async findPeers(count: number, timeoutMs: number): Promise<string[]> {
     const { clock } = this.#platform;
@@ -73,7 +80,9 @@ export class ZooKeeperPresence {
     return [...this.#addresses].flatMap(([node, address]) => (node === this.#node ? [] : [address]));
   }
 
-  /** Removes this broker's node. The next run may have another name, and would mistake the node for another broker. */
+  /**
+   * Removes this broker's znode. After a restart, the broker may have a different name, and would mistake the old znode for another broker.
+   */
   async leave(): Promise<void> {
     this.#hasLeft = true;
     if (this.#endSession !== undefined) await waitUpTo(this.#platform.clock, pollIntervalMs, this.#endSession());
@@ -85,7 +94,8 @@ export class ZooKeeperPresence {
     const connection = network.connect(this.#address, { timeoutMs: sessionTimeoutMs });
     const send = (...fields: Buffer[]) => connection.write([sized(Buffer.concat(fields))]);
     const closed = Promise.withResolvers<void>();
-    // Try to create this broker's node at every poll, because the node of the previous run may still exist.
+    // Try to create this broker's znode at every poll. Earlier attempts may have failed, because the znode from before a restart still
+    // existed.
     const poll = () => {
       if (this.#hasLeft) return;
       this.#endSession = () => {
@@ -116,7 +126,8 @@ export class ZooKeeperPresence {
       closed.resolve();
       void sleep(clock, pollIntervalMs).then(() => this.#connect());
     });
-    // The protocol version, the last transaction, the timeout, and no previous session or password.
+    // Send ZooKeeper's connect request: the protocol version, the last transaction id, the session timeout, and an empty session id and
+    // password.
     send(int(0), Buffer.alloc(8), int(sessionTimeoutMs), Buffer.alloc(8), sized(Buffer.alloc(16)));
   }
 
@@ -137,7 +148,10 @@ export class ZooKeeperPresence {
     }
   }
 
-  /** Whether the node may be left over from a killed run of this broker that had another address. Such a node soon expires. */
+  /**
+   * Whether the znode may belong to this same broker, from before it was killed and restarted with a different address. Such a znode
+   * expires soon.
+   */
   #mayBePreviousRun(node: string): boolean {
     const hasId = [node, this.#node].some((each) => /@\d+$/.test(each));
     return !hasId && this.#earlier!.nodes.has(node) && this.#platform.clock.monotonic() < this.#earlier!.expireAtMs;

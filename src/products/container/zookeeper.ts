@@ -9,33 +9,34 @@ const replicationSettings = [
   'min.insync.replicas',
 ];
 
-/** A broker without peers, whose settings are for ZooKeeper. */
+/** A broker that has no configured peers, and whose settings were written for a ZooKeeper-based cluster. */
 export interface ZooKeeperBroker {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
   /** Distinguishes this broker from the other brokers of its cluster. */
   readonly name: string;
-  /** Whether its settings need other brokers. */
+  /** Whether the broker's settings can work only in a cluster with other brokers. */
   readonly isOneOfSeveral: boolean;
   /**
-   * The broker's inter-broker address, and how many brokers its settings need. Set only if it is one of several brokers, and the others can
-   * reach it.
+   * The broker's inter-broker address, and the number of brokers that its settings require. Set only if the broker is one of several, and
+   * the other brokers can reach that address.
    */
   readonly member: { readonly address: string; readonly count: number } | undefined;
-  /** Returns the error for the case that ZooKeeper knows another broker. */
+  /** Creates the error that stops this broker if ZooKeeper lists another broker. */
   readonly refuse: (other: string) => UserError;
 }
 
 /**
- * Refuses a broker that expects other brokers, because it would form a cluster of its own. load.ts lifts the refusal if ZooKeeper lists
- * those brokers. A container sees only its own settings, so a broker starts if they show no sign of others. Call this only for a broker
- * without peers.
- * @returns undefined if the broker has no ZooKeeper
+ * Refuses to start a broker whose settings expect other brokers, because it would form a separate cluster. load.ts still starts the broker
+ * if ZooKeeper lists the other brokers. A container sees only its own settings, so the broker starts if its settings show no sign of other
+ * brokers. Call this only for a broker without configured peers.
+ * @returns undefined if the broker has no ZooKeeper address
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
   const connect = setUp.zooKeeper;
   const hasOldId = setUp.own.has('broker.id') && !setUp.own.has('node.id');
-  // `broker.id` without `node.id` suggests a ZooKeeper set-up from which the user has only removed ZooKeeper.
+  // Also check a container that has `broker.id` but no `node.id`. It probably comes from a ZooKeeper set-up in which the user has removed
+  // ZooKeeper and changed nothing else.
   if (connect === undefined && !(isContainer && hasOldId)) return undefined;
   const evidence = findEvidenceOfOthers(setUp, hostName);
   if (evidence === undefined) warnIfNotFirst(setUp, hostName);
@@ -65,10 +66,13 @@ function refuseOneOfSeveral(setUp: SetUp, evidence: string, hostName: string): v
   );
 }
 
-/** Warns if the id or the name suggests other brokers. A single broker may have any id and name, so it still starts. */
+/**
+ * Warns if the broker's id or host name suggests that the cluster has other brokers. The broker still starts, because a single broker may
+ * have any id and name.
+ */
 function warnIfNotFirst(setUp: SetUp, hostName: string): void {
   const laterName = namesOf(setUp, hostName).find((name) => numberInName(name) > 1);
-  // First brokers have ids such as 0, 1, 101 or 1001.
+  // The first broker of a cluster usually has an id such as 0, 1, 101 or 1001.
   const hint = Number(idOf(setUp)) % 100 > 1 ? `its id is ${idOf(setUp)}` : laterName && `its name is ${laterName}`;
   if (hint === undefined) return;
   setUp.notes.push(
@@ -76,11 +80,12 @@ function warnIfNotFirst(setUp: SetUp, hostName: string): void {
   );
 }
 
-/** Finds a setting with which a single Apache Kafka broker could not work. */
+/** Looks for a sign that the cluster has other brokers: a setting that could not work in Apache Kafka with only one broker. */
 function findEvidenceOfOthers(setUp: SetUp, hostName: string): string | undefined {
   const replicated = replicationSettings.find((name) => Number(setUp.get(name)) > 1);
   if (replicated !== undefined) return `${setUp.sourceOf(replicated)} is ${setUp.get(replicated)}`;
-  // Confluent's image keeps Kafka's default of three replicas for committed offsets, so files for one broker set this to 1.
+  // Confluent's image keeps Kafka's default of three replicas for the offsets topic. So a Compose file for a single broker sets
+  // `offsets.topic.replication.factor` to 1.
   const isForConfluent = setUp.own.has('advertised.listeners') && !setUp.own.has('listeners') && !setUp.isForBitnami;
   const numbered = namesOf(setUp, hostName).find((name) => numberInName(name) >= 0);
   if (numbered !== undefined && isForConfluent && setUp.get('offsets.topic.replication.factor') === undefined)

@@ -5,8 +5,8 @@ import { toOptionError } from './read-set-up.ts';
 import { waitUntil } from './wait-until.ts';
 
 /**
- * Creates the parts of a description that the cluster lacks. Resolves when all reachable brokers have applied every earlier metadata
- * change.
+ * Creates everything in a cluster description that does not exist in the cluster yet. Resolves when all reachable brokers have applied all
+ * metadata changes so far.
  * @throws OptionError, KafkaError
  */
 export async function applySetUp(

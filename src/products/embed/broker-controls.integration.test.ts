@@ -18,7 +18,7 @@ async function send(broker: number, method: string, path: string, body?: object)
   return response.json();
 }
 
-test('a broker can be stopped over HTTP, even by its own server, and started again by another broker', async () => {
+test('a broker can be stopped over HTTP, even through its own HTTP server, and started again through another broker', async () => {
   const leader = await cluster.waitFor.leader('orders');
   const other = (leader % 3) + 1;
 

@@ -9,7 +9,7 @@ const stoppedStates: ReadonlySet<string> = new Set(['stopped', 'stopping', 'kill
 export class BrokerControls implements ClusterControls {
   readonly #brokers: () => readonly EmbeddedBroker[];
   readonly #log: Logger;
-  /** The last start or stop of each broker. A broker can start only after it has stopped. */
+  /** Runs the starts and stops of each broker one at a time, because a broker can start only after it has stopped. */
   readonly #changes = new Map<number, Semaphore>();
 
   constructor(brokers: () => readonly EmbeddedBroker[], log: Logger) {

@@ -38,7 +38,7 @@ test.each([
   ['assign lookUp idle fetch fetch', false, 'it has only begun to fetch'],
   ['assign lookUp fetch idle', false, 'it has stalled'],
   ['assign lookUp fetch idle fetch assign fetch', false, 'it has only begun to fetch its new assignment'],
-])('after "%s", a member has paused an unfetched partition: %s, because %s', (history, expected) => {
+])('after the steps "%s", a partition that the member does not fetch counts as paused: %s, because %s', (history, expected) => {
   const { steps, hasPaused } = member();
 
   const verdicts = history.split(' ').map((step, index, all) => {

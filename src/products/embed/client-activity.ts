@@ -7,7 +7,10 @@ import { BoundedMap, getOrInsert } from '#util';
 
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
 const reconnectMs = 10_000;
-/** How long to wait for a consumer that may still be starting. It is several times the longest empty fetch of a test cluster. */
+/**
+ * How long to wait for a consumer that may still be starting. The value is several times as long as an empty fetch can wait in a test
+ * cluster.
+ */
 export const maxDoubtMs = 2_000;
 /** Maximum size of each map, so that memory stays bounded in a cluster that is never reset. */
 const maxEntries = 10_000;
@@ -15,10 +18,13 @@ const maxEntries = 10_000;
 const recordApis = new Set(['Produce', 'Fetch', 'ShareFetch']);
 const memberApis = /^(JoinGroup|SyncGroup|OffsetCommit|\w*Heartbeat)$/;
 
-/** Monotonic time in milliseconds, but different for each event, so that it orders the events of all brokers. */
+/** Monotonic time in milliseconds. No two events get the same value, so the values define an order of the events on all brokers. */
 type Moment = number;
 
-/** 'lost': a fault has closed the connection, so its client may still be running. 'gone': the client has closed it, or has not come back. */
+/**
+ * The state of a client. 'lost': a fault has closed the connection, so the client may still be running. 'gone': the client has closed the
+ * connection itself, or has not reconnected in time.
+ */
 export type Presence = 'connected' | 'lost' | 'gone';
 
 interface Client {
@@ -26,9 +32,9 @@ interface Client {
   readonly broker: number;
   readonly clientId: string;
   readonly connectedAt: Moment;
-  /** The topics that it has written or read. */
+  /** The topics that the client has written or read. */
   readonly topics: Set<string>;
-  /** The partitions of its fetch session, as `topic-partition`. */
+  /** The partitions of the client's fetch session, as `topic-partition`. */
   readonly session: Set<string>;
   readonly fetchedAt: Map<string, Moment>;
   /** The group that the client is joining, while its first JoinGroup is pending. Old clients have no member id until the response. */
@@ -39,9 +45,12 @@ interface Client {
 
 interface Member {
   client: Client;
-  /** When it sent its last request. */
+  /** When the member sent its last request. */
   seenAt: Moment;
-  /** When the member got its first assignment, and its current assignment. Infinite while it waits for an assignment. */
+  /**
+   * When the member got its first assignment (`firstAssignedAt`) and its current assignment (`assignedAt`). Infinite while the member waits
+   * for an assignment.
+   */
   firstAssignedAt: Moment;
   assignedAt: Moment;
   /** When the member was first seen fetching its current assignment. */
@@ -60,8 +69,9 @@ interface GroupMessage {
 }
 
 /**
- * Tracks the clients of a test cluster across all brokers: who is connected, and which topics and groups they use. Waits, resets and the
- * report of a failed test rely on this. No single broker has this information, because a fetch names no group.
+ * Tracks the clients of a test cluster across all brokers: which clients are connected, and which topics and groups they use. The `waitFor`
+ * methods, `reset` and the report of a failed test need this information. No single broker has it, because a Fetch request does not name a
+ * group.
  */
 export class ClientActivity {
   /** The errors since the last reset, and how often each has occurred. */
@@ -78,7 +88,10 @@ export class ClientActivity {
   readonly #topicsCreatedAt = new BoundedMap<string, Moment>(maxEntries);
   /** When each group last got a new member. */
   readonly #newMemberAt = new BoundedMap<string, Moment>(maxEntries);
-  /** When the last ListOffsets succeeded, by client id and partition. 'pending' while the client waits for it, or has to retry. */
+  /**
+   * When the last ListOffsets request succeeded, by client id and partition. 'pending' while the client waits for the response, or has to
+   * retry the request.
+   */
   readonly #lookups = new BoundedMap<string, Moment | 'pending'>(maxEntries);
   #now: Moment = 0;
 
@@ -117,20 +130,23 @@ export class ClientActivity {
     if (!text.includes('MEMBER_ID_REQUIRED')) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
   }
 
-  /** Called when a broker starts. Its earlier connections are lost, and their clients could not come back until now. */
+  /**
+   * Called when a broker starts. The connections to its previous incarnation are lost, and their clients could not reconnect before now.
+   */
   noteStart(broker: number): void {
     for (const client of this.#clients.values())
       if (client.broker === broker && !client.connection.isClosedByClient) client.lostAt = this.#clock.monotonic();
   }
 
-  /** Whether the client of a group member is still there. */
+  /** Returns whether the client of a group member is connected, has lost its connection, or is gone. */
   presenceOf(groupId: string, memberId: string): Presence {
     const clients = [...this.#clients.values()];
     const member = this.#members.get(memberId);
     const client = member?.client ?? clients.find(({ joiningGroup }) => joiningGroup === groupId);
     const presence = client === undefined ? 'gone' : this.#presenceOf(client);
     if (presence !== 'gone' || member === undefined) return presence;
-    // Look for other signs of life, because librdkafka itself closes the connection to its coordinator after a broker has failed.
+    // A closed connection does not prove that the client has stopped, so look for later activity with the same client id. librdkafka closes
+    // the connection to its coordinator by itself after a broker has failed.
     const isSignOfLife = ({ clientId, connectedAt, fetchedAt }: Client) =>
       clientId === member.client.clientId && [connectedAt, ...fetchedAt.values()].some((moment) => moment > member.seenAt);
     return this.#present().some(isSignOfLife) ? 'lost' : 'gone';
@@ -143,8 +159,8 @@ export class ClientActivity {
   }
 
   /**
-   * Counts the open connections with a member's client id that have fetched a partition since the member got its assignment.
-   * @returns undefined for a member without a Kafka connection, such as one of the HTTP API
+   * Counts the open connections that use the member's client id and have fetched the partition since the member got its assignment.
+   * @returns undefined for a member without a Kafka connection, such as a consumer of the HTTP API
    */
   countFetchers(memberId: string, partition: string): number | undefined {
     const member = this.#members.get(memberId);
@@ -155,8 +171,9 @@ export class ClientActivity {
   }
 
   /**
-   * Whether a member has paused a partition that it does not fetch. True if the member knows its start offset there, and keeps fetching
-   * other partitions. A single fetch proves nothing, because an application may look up the offsets before its client does.
+   * Guesses whether a member does not fetch a partition because the member has paused it. True if the member knows its start offset in that
+   * partition, and keeps fetching other partitions. A single fetch is not enough, because the application may look up the offsets before
+   * its client library does.
    * @param assigned all partitions of the member
    */
   hasPaused(memberId: string, partition: string, assigned: readonly string[], isCommitted: boolean): boolean {
@@ -164,7 +181,7 @@ export class ClientActivity {
     const own = this.#connected().filter(({ clientId }) => clientId === member.client.clientId);
     const lastFetch = Math.max(0, ...own.flatMap(({ fetchedAt }) => assigned.map((name) => fetchedAt.get(name) ?? 0)));
     if ((member.fetchingSince ?? 0) <= member.assignedAt) member.fetchingSince = lastFetch;
-    // A member keeps its positions in a cooperative rebalance, so a lookup for an earlier assignment counts.
+    // Also accept a ListOffsets request from an earlier assignment, because a member keeps its positions in a cooperative rebalance.
     const lookup = this.#lookups.get(`${member.client.clientId} ${partition}`) ?? 0;
     return lookup !== 'pending' && (isCommitted || lookup > member.firstAssignedAt) && lastFetch - member.fetchingSince! >= maxDoubtMs;
   }
@@ -250,7 +267,7 @@ export class ClientActivity {
         this.#lookups.set(`${clientId} ${nameOf({ topic, partition })}`, errorCode === 'NONE' ? this.#tick() : 'pending');
   }
 
-  /** Called for a request of a member, and again with its response. */
+  /** Updates what is known about a group member. Called once when the member's request arrives, and again with the response. */
   #noteMember(client: Client, api: string, request: GroupMessage, response?: GroupMessage): void {
     const groupId = request.groupId!;
     const memberId = response?.memberId || request.memberId;

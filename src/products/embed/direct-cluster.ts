@@ -21,7 +21,10 @@ export class DirectCluster extends CachingCluster {
     this.#brokers = brokers;
   }
 
-  /** @param method the public method that is being called. Omit it in a call that is already in progress */
+  /**
+   * Throws if the cluster is closed. @param method the name of the public method that is being called. Omit it when checking again in the
+   * middle of a call
+   */
   checkOpen(method?: string): void {
     if (this.state === 'open') return;
     throw new Error(method ? `${method}(): the cluster is closed. Start a new one.` : 'The cluster was closed during the wait.');

@@ -63,7 +63,7 @@ export class EmbeddedBroker {
   #delayMs = 0;
   /** Functions that reject the pending requests of this library. */
   readonly #pendingRequests = new Set<() => void>();
-  /** True if this broker cannot connect to the given address, because the broker at that address is isolated. */
+  /** Returns true if this broker cannot connect to the given address, because the broker at that address is isolated. */
   isCutOff: (address: Address) => boolean = () => false;
 
   constructor(options: EmbeddedBrokerOptions) {

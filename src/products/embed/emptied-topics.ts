@@ -11,14 +11,14 @@ const deletionTimeoutMs = 5_000;
 
 /**
  * The topics that the last reset has emptied instead of deleting them, because clients use them.
- *
- * A consumer may not have read all deleted records. After OFFSET_OUT_OF_RANGE, it would either stop, or jump to the end and miss the next
- * test's first records. So brokers continue its fetch after the deleted records, as if compaction had removed them.
+ * A consumer may not have read all deleted records. After OFFSET_OUT_OF_RANGE, the consumer would either stop, or jump to the end and miss
+ * the next test's first records. So the brokers return no error for such a fetch. They return the records after the deleted range, as if
+ * compaction had removed that range.
  */
 export class EmptiedTopics {
-  /** Names of the emptied topics that the options do not declare. A test may create them as if they did not exist. */
+  /** Names of the emptied topics that are not listed in the cluster's options. A test may create these topics as if they did not exist. */
   undeclared = new Set<string>();
-  /** By topic id and partition. */
+  /** The offsets at which the current test's records start, by topic id and partition. */
   readonly #firstOffsets = new Map<string, bigint[]>();
 
   /** The offset at which the current test's records start. */
@@ -35,7 +35,8 @@ export class EmptiedTopics {
     let endOffset: bigint | undefined;
     return retryUntil(cluster.clock, `emptying ${name}-${index}`, async () => {
       const partition = leaderOf(cluster, name, index);
-      // Records above the high watermark belong to the last test too. Deleting fails until they are committed.
+      // Also delete the records above the high watermark, because the last test wrote them too. The deletion fails until those records are
+      // committed.
       if (endOffset === undefined || endOffset > partition.log.logEndOffset) endOffset = partition.log.logEndOffset;
       if (endOffset > partition.highWatermark) return `only ${partition.highWatermark} of ${endOffset} records are committed`;
       firstOffsets[index] = endOffset;
@@ -44,7 +45,9 @@ export class EmptiedTopics {
   }
 }
 
-/** Whether a topic has the partitions and replicas of a description, so that it need not be created again. */
+/**
+ * Whether an existing topic has the partitions and replicas that a topic description requires. If so, the topic need not be created again.
+ */
 export function hasShapeOf({ partitions: existing }: TopicImage, { partitions, replicationFactor }: DescribedTopic): boolean {
   const replicas = existing[0]!.replicas.length;
   return (partitions ?? existing.length) === existing.length && (replicationFactor ?? replicas) === replicas;

@@ -39,7 +39,10 @@ export async function untilMarkersWritten(
   );
 }
 
-/** The list also names brokers that are loading a coordinator, because their transactions are unknown. */
+/**
+ * Lists the transactions whose markers are not written yet. The list also has an entry for each broker that is still loading a coordinator,
+ * because the transactions of that broker are unknown.
+ */
 async function listEndingTransactions(cluster: DirectCluster): Promise<string[]> {
   const listOf = async ({ id }: { id: number }) => {
     try {

@@ -88,7 +88,7 @@ test('a Metadata response with an injected error still contains the brokers and 
   });
 });
 
-test('a Fetch error injected for one topic fails the whole incremental fetch, but only this topic in the full fetch that follows', async () => {
+test('a Fetch error injected for one topic fails a whole incremental fetch, and then only that topic in the next full fetch', async () => {
   await cluster.createTopics({ both: { partitions: 1, replicationFactor: 3 } });
   await cluster.moveLeader('both', 0, await cluster.waitFor.leader('audit'));
   const leader = cluster.broker(await cluster.waitFor.leader('audit')).address;

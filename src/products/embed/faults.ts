@@ -10,7 +10,7 @@ import { type RecordedRequest, type RequestFilter, RequestRecorder } from './rec
 
 /** Injects faults into the requests of a cluster, and stores the requests of clients. */
 export class FaultInjector {
-  /** Gets the requests of clients that no injected fault has answered, during a run of `explore`. */
+  /** During a run of `explore`, receives each client request that no injected fault has already answered. */
   explorer: Interceptor | undefined;
   readonly #clock: Clock;
   readonly #isBroker: (clientId: string | null) => boolean;

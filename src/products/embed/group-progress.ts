@@ -4,16 +4,19 @@ import type { ClientActivity } from './client-activity.ts';
 import type { DirectCluster } from './direct-cluster.ts';
 import { describeAllGroups } from './groups.ts';
 
-/** Why a new record might not reach a group. An uncertain obstacle may be intended by the application, and may never go away. */
+/**
+ * A reason why a new record might not reach a group. If the obstacle is marked as uncertain, the application may have caused it on purpose,
+ * and it may never go away.
+ */
 interface Obstacle {
   readonly reason: string;
   readonly isCertain: boolean;
 }
 
 /**
- * Checks that a new record would reach a stable group. Most clients start at the latest offset, and look it up only after the rebalance. A
- * client's first fetch shows that the lookup is done. Clients also look up the offsets of paused partitions, but never fetch those
- * partitions.
+ * Checks that the members of a stable group would receive a new record. Most clients start at the latest offset, and look up that offset
+ * only after the rebalance. So this function requires a first fetch, which shows that the lookup is done. Paused partitions are an
+ * exception: clients look up their offsets, but never fetch them.
  */
 export async function findObstacle(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
   // Other protocols, such as that of Kafka Connect, assign no partitions.
@@ -21,8 +24,8 @@ export async function findObstacle(cluster: DirectCluster, clients: ClientActivi
   const assigned = group.members.flatMap(({ partitions }) => partitions!);
   if (assigned.length === 0) return { reason: 'its members have no partitions. Create their topics before they start', isCertain: true };
   const obstacle = group.type === 'share' ? await findUnstartedShare(cluster, group) : await findUnfetched(cluster, clients, group);
-  // An unassigned partition may mean that a cooperative rebalance is between its two rounds. This is uncertain, because a custom assignor
-  // may leave partitions out.
+  // An unassigned partition may mean that a cooperative rebalance is between its two rounds. Mark this obstacle as uncertain, because a
+  // custom assignor may leave partitions unassigned on purpose.
   const [unassigned] = otherPartitions(cluster, assigned);
   return obstacle ?? (unassigned && { reason: `${nameOf(unassigned)} is not assigned`, isCertain: false });
 }
@@ -41,8 +44,8 @@ async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, gr
     );
   const unfetched = owned.find(({ fetchers }) => fetchers === 0);
   if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
-  // A fetch names only a client id, which members of other groups often share. So all members with that id must have fetched, unless one
-  // has paused the partition.
+  // A Fetch request identifies its sender only by the client id, and members of different groups often share a client id. So require a
+  // fetch from every member with that client id, unless one of them has paused the partition.
   const all = (await describeAllGroups(cluster)).filter(({ type }) => type !== 'share').flatMap(ownersIn);
   const connected = Map.groupBy(
     all.filter(({ groupId, memberId }) => clients.presenceOf(groupId, memberId) !== 'gone'),
@@ -71,7 +74,8 @@ export async function explainLag(
   only: string | undefined,
 ): Promise<string | undefined> {
   const { group, offsets } = await describeGroupWithLag(cluster, groupId);
-  // Wait until the rebalance ends. Members show no partitions during it, so the topics without a commit are unknown.
+  // Wait until the rebalance ends. During a rebalance, members report no assigned partitions. So the topics that the group reads but has
+  // not committed are unknown.
   if (only === undefined && group.state !== 'Stable' && group.state !== 'Empty') return `state ${group.state}`;
   const known = offsets.filter(({ topic }) => only === undefined || topic === only);
   if (known.length === 0) return 'no committed offsets';
@@ -94,7 +98,7 @@ export async function explainLag(
   );
 }
 
-/** The remaining partitions of the same topics. */
+/** Returns the partitions that are not in `given`, but belong to the same topics as the given partitions. */
 function otherPartitions({ image }: DirectCluster, given: readonly TopicPartition[]): TopicPartition[] {
   const names = new Set(given.map(nameOf));
   return [...new Set(given.map(({ topic }) => topic))]

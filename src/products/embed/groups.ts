@@ -16,7 +16,7 @@ export async function describeAllGroups(cluster: DirectCluster): Promise<Describ
 }
 
 /**
- * Removes the members whose clients are gone, and deletes the groups without other members.
+ * Removes the group members whose clients have stopped. Deletes each group that then has no members.
  * @returns the remaining members
  */
 export function resetGroups(cluster: DirectCluster, clients: ClientActivity): Promise<GroupMember[]> {
@@ -33,8 +33,8 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
   const { connected = [], lost = [], gone = [] } = Object.groupBy(group.members, presenceOf);
   await removeMembers(cluster, group, gone);
   if (connected.length + lost.length === 0) await deleteGroup(cluster, groupId);
-  // Keep a lost member, because it may come back. But remove it when the next test starts its own consumer, which must not wait for the
-  // session timeout.
+  // Keep a member that has lost its connection through a fault, because it may reconnect. But remove the member when the next test starts a
+  // new consumer, so that the new consumer need not wait for the session timeout.
   const removeLost = () =>
     removeMembers(
       cluster,

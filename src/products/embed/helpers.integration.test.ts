@@ -88,7 +88,7 @@ test('records() waits for a matching record if `until` is given, and reads only 
   expect(await readValues('orders', { partition: 1 })).toEqual(['here']);
 });
 
-test('a waitFor method reports the last state when it times out, and the abort reason when it is aborted', async () => {
+test("a waitFor method reports the last observed state on a timeout, and the signal's reason on an abort", async () => {
   await cluster.produce('audit', { key: 'a', value: 'paid' });
   const abort = new AbortController();
   const waiting = cluster.waitFor.records('audit', { n: 2, signal: abort.signal });

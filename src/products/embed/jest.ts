@@ -11,7 +11,7 @@ import { startCluster } from './start-cluster.ts';
  */
 export function globalSetup(options: ClusterOptions = {}): () => Promise<void> {
   return async () => {
-    // In watch mode, Jest calls the global setup before every run.
+    // Close the previous cluster, because in watch mode Jest calls the global setup before every run.
     await sharedCluster.cluster?.close();
     sharedCluster.cluster = await startCluster(options);
     // Without unref(), Jest with --detectOpenHandles would not exit while the cluster is running.

@@ -61,7 +61,10 @@ export class KafkaCluster implements AsyncDisposable {
   readonly #parts: ClusterParts;
   readonly #handles: readonly BrokerHandle[];
   readonly #producer: RecordProducer;
-  /** The description from the options and the last reset. Its schemas encode the seed records of new topics. */
+  /**
+   * The cluster description from the options and from the last reset. The seed records of new topics are encoded with the schemas in this
+   * description.
+   */
   #description: Description;
   #closing: Promise<void> | undefined;
 
@@ -102,7 +105,7 @@ export class KafkaCluster implements AsyncDisposable {
     return this.httpUrl;
   }
 
-  /** The topics of the options and of the last reset. @internal */
+  /** The topics that were declared in the cluster's options or in the last call of `reset`. @internal */
   get declaredTopics(): Description['topics'] {
     return this.#description.topics;
   }
@@ -157,7 +160,8 @@ export class KafkaCluster implements AsyncDisposable {
   async createTopics(topics: Topics): Promise<void> {
     const described = readOptions({ topics }, { subjects: this.#description.schemas.map(({ name }) => name) }).topics;
     const { direct, emptied } = this.#parts;
-    // Treat a topic as missing if it has survived the reset only because a client uses it.
+    // Allow creating a topic that should no longer exist: the last reset has only emptied it instead of deleting it, because a client uses
+    // it.
     const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
     const reused = leftOver.filter((topic) => hasShapeOf(direct.image.topics.byName(topic.name)!, topic));
     const replaced = leftOver.filter((topic) => !reused.includes(topic));
@@ -207,15 +211,15 @@ export class KafkaCluster implements AsyncDisposable {
   }
 
   /**
-   * Finds the bugs of a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka may
+   * Finds bugs in a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka cluster may
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
    * @experimental
    * @returns the faults that the test has survived
-   * @throws ExploreError with the story of each bug
+   * @throws ExploreError that describes each bug step by step
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
     const declared = this.#description;
-    // Keep the topics that the test has created before.
+    // Topics that the test has created before calling `explore` must also exist after the reset for each run.
     const { image } = this.#parts.direct;
     const others = image.topics.all().filter(({ name }) => !isSystemTopic(name) && declared.topics.every((topic) => topic.name !== name));
     const topics = others.map(({ name, partitions }) => [
@@ -229,7 +233,7 @@ export class KafkaCluster implements AsyncDisposable {
     return exploration;
   }
 
-  /** For tests that run in another process. @internal */
+  /** Creates the driver of `explore` for a test that runs in another process. @internal */
   createExplorer(options: ExploreOptions): Explorer {
     return new Explorer({ ...this.#parts, producer: this.#producer }, options);
   }
@@ -270,12 +274,13 @@ export class KafkaCluster implements AsyncDisposable {
 
   /**
    * Resets the cluster between two tests. Restarts stopped brokers, removes injected faults and the stored requests of clients, and sets
-   * the clock to the host's time. Deletes groups, aborts open transactions and removes dynamic configs and client quotas. Restores the users
-   * and ACLs of the options. Only the topics and schemas of the options remain, with only their seed records and with the same schema ids.
-   *
-   * Running applications keep working. Their groups and members stay. Their topics are emptied, and keep their ids and their offsets.
-   * @param options.topics more topics, until the next reset. They replace initial topics with the same names
-   * @param options.schemas more schemas, until the next reset. They replace initial subjects with the same names
+   * the clock to the host's time. Deletes groups, aborts open transactions and removes dynamic configs and client quotas. Restores the
+   * users and ACLs of the options. Only the topics and schemas of the options remain. The topics contain only their seed records, and the
+   * schemas keep their ids.
+   * Running applications keep working. Their groups and members stay. The topics that they use are emptied, but keep their topic ids and
+   * their offsets.
+   * @param options.topics additional topics, which exist until the next reset. They replace initial topics with the same names
+   * @param options.schemas additional schemas, which exist until the next reset. They replace initial subjects with the same names
    */
   async reset(options: { readonly topics?: Topics; readonly schemas?: Schemas } = {}): Promise<void> {
     await this.#resetTo(await extendDescription(this.#parts.description, options, this.#handles.length));
@@ -291,13 +296,14 @@ export class KafkaCluster implements AsyncDisposable {
     for (const broker of brokers) broker.isolate('none');
     await restoreBrokers(direct, brokers);
     await resetState(this.#parts, description);
-    // Remove the emptied segments, because their timestamps from the future would delay the retention of new records.
+    // If the clock had been advanced, remove the emptied segments now. Their timestamps are in the future, which would delay the deletion
+    // of new records by retention.
     if (wasAhead) await Promise.all(brokers.map(({ broker }) => broker?.runMaintenance()));
   }
 
   /**
-   * Explains a failed test in a few lines: unfinished waits, records per topic, groups with their members and positions, and the errors that
-   * clients got since the last reset. `useCluster` adds it to each failure.
+   * Returns a short report that helps to explain a failed test. It lists unfinished waits, the records per topic, the groups with their
+   * members and positions, and the errors that clients got since the last reset. `useCluster` adds the report to each test failure.
    */
   report(): Promise<string> {
     return reportState(this.#parts.direct, this.#parts.brokers, this.#parts.clients);
@@ -326,7 +332,10 @@ export class KafkaCluster implements AsyncDisposable {
     return this;
   }
 
-  /** Stops all brokers, cleanly if their data is on disk. All other methods then fail, and so do waits in progress. */
+  /**
+   * Stops all brokers. The shutdown is clean if their data is on disk. Afterwards, all other methods fail, including calls that are still
+   * waiting.
+   */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

@@ -63,7 +63,10 @@ export interface ClusterOptions {
   readonly logger?: Logger;
   /** A directory written by {@link KafkaCluster.snapshot}. The cluster starts with its data and does not change the snapshot. */
   readonly fromSnapshot?: string;
-  /** A backup to start from: its URL, or more options. The cluster only reads the bucket, and makes no backup of its own. */
+  /**
+   * A backup to start from: the URL of the backup, or an object with more options. The cluster only reads the bucket, and makes no backup
+   * of its own.
+   */
   readonly restore?: string | RestoreOptions;
   /** Startup timeout in milliseconds. Default 30,000. */
   readonly timeout?: number;
@@ -75,7 +78,10 @@ const maxBrokers = 9;
 const maxPort = 65_535;
 const settingValue = rule('a string, a number or a boolean', (value) => ['string', 'number', 'boolean'].includes(typeof value));
 
-/** Rejects unknown broker settings, so that a misspelled name fails the test. A broker would ignore the unknown setting, as in Kafka. */
+/**
+ * Rejects unknown broker settings, so that a misspelled name fails the test. Without this check, the broker would ignore the setting, as
+ * Apache Kafka does.
+ */
 const setting: Rule = (value, path) => {
   const name = path.slice('config.'.length);
   if (!isKnownBrokerConfig(name)) {

@@ -107,7 +107,10 @@ function isUnchanged(value: unknown): value is string | Uint8Array | null {
   return typeof value === 'string' || value === null || isBytes(value);
 }
 
-/** Returns what a broker stores when the HTTP client sends this value. @throws OptionError if JSON would lose a part of it, or the schema rejects it */
+/**
+ * Encodes a value to the same bytes that a broker stores when the HTTP client sends the value. @throws OptionError if the conversion to
+ * JSON would lose a part of the value, or if the schema rejects the value
+ */
 function encodeJson(value: unknown, index: number, codec: VersionCodec | undefined) {
   try {
     const record = recordJson.parseRecord(toJson({ value }, true), { key: false, value: codec !== undefined });

@@ -42,12 +42,12 @@ const partitionBytes = 1024 * 1024;
 
 /**
  * Reads the records of a topic for {@link KafkaCluster.records}.
- * @param run decides what an explored test sees, and when
+ * @param run in a test that runs under `explore`, decides which records the test sees, and when
  * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; TimeoutError that lists the records found
  */
 export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions, run?: RunControl): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;
-  // Wait for the topic, because the application may be about to create it with its first record.
+  // Wait until the topic exists, because the application may be about to auto-create it by writing the first record.
   const exists = () => (cluster.image.topics.byName(topic) ? { found: true } : `topic ${topic} does not exist`);
   const waits = n !== undefined || until !== undefined;
   if (waits && typeof exists() === 'string') await waitUntil(cluster.clock, `the records of topic ${topic}`, exists, options, run);
@@ -121,7 +121,8 @@ class TopicRecordReader {
     for (const [position, outcome] of await readPartitions(this.#cluster, this.#positions, settings)) {
       if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
       else if (outcome.type === 'batches') await this.#add(position, outcome.fetched);
-      // Keep the requested offset, because a test may wait for one that does not exist yet.
+      // Move the position only if the log was truncated. Otherwise keep the requested offset, because a test may wait for an offset that
+      // does not exist yet.
       else if (outcome.gap.reason === 'truncated') position.offset = outcome.gap.to;
     }
   }
@@ -137,7 +138,7 @@ class TopicRecordReader {
   }
 
   async #add(position: LogPosition, fetched: FetchedPartition): Promise<void> {
-    // Brokers skip the records that a reset has deleted, and report no gap.
+    // Advance to the log start offset, because brokers skip the records that a cluster reset has deleted without reporting a gap.
     if (position.offset < fetched.logStartOffset) position.offset = fetched.logStartOffset;
     for (const { records, nextOffset } of await decodeBatches(this.#cluster, fetched, position.offset)) {
       const { topic, partition } = position;

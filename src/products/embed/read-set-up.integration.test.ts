@@ -29,7 +29,7 @@ test('startCluster applies an init file, and reset restores its records and ACLs
   expect(await state()).toEqual(initial);
 });
 
-test('seed records that retention has deleted do not return at the next start', async () => {
+test('seed records that retention has deleted are not written again when the cluster restarts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-init-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const options = { directory, init: { topics: { orders: { config: { 'retention.ms': 60_000 }, records: ['a', 'b'] } } } };
@@ -44,7 +44,7 @@ test('seed records that retention has deleted do not return at the next start', 
   expect(await cluster.produce('orders', 'c')).toEqual([{ partition: 0, offset: 2n }]);
 });
 
-test('an init object may contain bytes, dates and bigints, and its users and ACLs cause warnings without security', async () => {
+test('an init object may contain bytes, dates and bigints; its users and ACLs cause warnings if security is off', async () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };
   const record = { key: Buffer.from('k'), value: { id: 2n ** 60n }, timestamp: new Date(5000) };

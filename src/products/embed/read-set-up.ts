@@ -17,9 +17,9 @@ import type { ClusterOptions } from './options.ts';
 
 /** The initial state of a cluster, to which a reset returns. */
 export interface SetUp {
-  /** Contains users and ACLs only if the brokers enforce them. */
+  /** The initial content of the cluster. It includes users and ACLs only if the brokers enforce them. */
   readonly description: Description;
-  /** The options, with the settings, users and ACLs of `init`. */
+  /** The options of the cluster, merged with the settings, users and ACLs from the `init` option. */
   readonly options: ClusterOptions;
 }
 
@@ -47,7 +47,7 @@ export async function readSetUp(options: ClusterOptions, brokers: number): Promi
   };
 }
 
-/** Adds topics and schemas to a description. They replace those with the same names. @throws OptionError */
+/** Adds topics and schemas to a cluster description. They replace existing topics and schemas of the same name. @throws OptionError */
 export async function extendDescription(
   base: Description,
   more: { readonly [Key in 'topics' | 'schemas']?: InitOptions[Key] | undefined },

@@ -26,7 +26,7 @@ const coordinatorTypes = [0, 1];
 
 const timeoutMs = 10_000;
 
-/** Restarts stopped brokers, removes network faults, and takes retired brokers back. Resolves when all brokers are unfenced. */
+/** Restarts stopped brokers, removes network faults, and returns retired brokers to service. Resolves when all brokers are unfenced. */
 export async function restoreBrokers(cluster: DirectCluster, brokers: readonly EmbeddedBroker[]): Promise<void> {
   cluster.checkOpen();
   for (const broker of brokers) broker.heal();
@@ -63,7 +63,7 @@ function notReadyReason(brokers: readonly EmbeddedBroker[]): string | undefined 
   return undefined;
 }
 
-/** What a reset works on. */
+/** The parts of a test cluster that a reset needs. */
 export interface ResetParts {
   readonly brokers: readonly EmbeddedBroker[];
   readonly direct: DirectCluster;
@@ -72,8 +72,9 @@ export interface ResetParts {
 }
 
 /**
- * Resets a cluster to the topics, schemas, seed records, users and ACLs of a description, without open transactions or dynamic configs.
- * Running applications keep working: their group members stay, their topics are only emptied, and transactional ids keep their producer ids.
+ * Resets a cluster to the topics, schemas, seed records, users and ACLs of a description. No open transactions or dynamic configs remain.
+ * Running applications keep working: their consumers stay in their groups, their topics are emptied instead of deleted, and their
+ * transactional ids keep the same producer ids.
  */
 export async function resetState({ direct: cluster, brokers, clients, emptied }: ResetParts, description: Description): Promise<void> {
   await removeDynamicConfigs(cluster, brokers);
@@ -82,7 +83,7 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
   await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
   await untilAllMarkersWritten(cluster);
   const ofRegistry = await allowDeletion(cluster);
-  // Read the sockets first, because the last test may just have closed its clients.
+  // Let the event loop process pending socket events first, because the previous test may just have closed its clients.
   await cluster.clock.nextTurn();
   await cluster.clock.nextTurn();
   const members = await resetGroups(cluster, clients);
@@ -109,7 +110,10 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
   clients.reset(deleted);
 }
 
-/** Removes the mark that makes brokers refuse to delete the schema registry's topic. @returns the topics that had the mark */
+/**
+ * Allows the deletion of the schema registry's topic, by removing the topic config that protects it. @returns the topics that had this
+ * config
+ */
 async function allowDeletion(cluster: DirectCluster): Promise<string[]> {
   await untilSameMetadata(cluster);
   const { topics, configs } = cluster.image;
@@ -131,7 +135,8 @@ async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly Em
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const stored = configs.of('broker', resourceName);
     const wanted = new Map<string, string | null>([...stored.keys()].map((name) => [name, null]));
-    // Restore the configured min.insync.replicas, because it takes effect only as a stored cluster-wide config.
+    // Store the configured min.insync.replicas again instead of deleting it. This setting takes effect only when it is stored as a
+    // cluster-wide config.
     if (resourceName === '') wanted.set('min.insync.replicas', brokers[0]!.properties.get('min.insync.replicas') ?? null);
     const entries = [...wanted]
       .filter(([name, value]) => value !== (stored.get(name) ?? null))

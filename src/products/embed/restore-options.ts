@@ -32,7 +32,7 @@ export const restoreRule: Rule = (value, name) => {
   options<RestoreOptions>(fields, ({ bucket }) => bucketRule(bucket, `${name}.bucket`))(value, name);
 };
 
-/** @returns milliseconds since 1970; NaN if the value is no time */
+/** Converts the value of the `at` option to a timestamp. @returns milliseconds since 1970; NaN if the value is not a valid time */
 export function timeOf(at: unknown): number {
   if (typeof at === 'string') return Number(parseTime(at));
   return typeof at === 'number' || builtInTypeOf(at) === 'Date' ? Number(at) : Number.NaN;

@@ -1,16 +1,22 @@
 import type { PlacedRecords, ProducedRecord } from './produce-records.ts';
 import type { ReadRecord } from './record.ts';
 
-/** Hooks through which a run of `explore` intercepts the calls of its test. */
+/** Hooks that let `explore` intercept a test's calls to the cluster during one run of the test. */
 export interface RunControl {
   produce(input: PlacedRecords): Promise<ProducedRecord[]>;
-  /** Whether a wait may end: the fault has played out, and the services are done. @throws the error that has failed the run */
+  /**
+   * Whether the test may stop waiting: the injected fault is over, and the services under test are idle. @throws the error that made this
+   * run of the test fail
+   */
   isSettled(): Promise<boolean>;
-  /** Whether a wait has timed out. The time that a fault takes does not count. @param startedAt monotonic time */
+  /**
+   * Whether a wait of the test has timed out. The duration of an injected fault does not count towards the timeout. @param startedAt
+   * monotonic time
+   */
   isOverdue(startedAt: number, timeoutMs: number): boolean;
   /**
-   * The records of a topic that the test may see. `hasSurplus` means more records than expected: the test then gets all of them, even if it
-   * asked for fewer.
+   * Returns the records of a topic that the test may see. `hasSurplus` is true if there are more records than expected. The test then gets
+   * all records, even if it asked for fewer.
    */
   show(topic: string, records: readonly ReadRecord[]): { records: ReadRecord[]; hasSurplus: boolean };
 }

@@ -52,7 +52,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     );
   const valuesOf = async (topic: string) => (await cluster.records(topic)).map(({ value }) => value);
 
-  test('after waitFor.group, the group gets the next record, even if another group with the same client id reads the topic', async () => {
+  test('after waitFor.group resolves, the group gets the next record, even if another group uses the same client id and topic', async () => {
     cluster.inject({ api: 'ListOffsets', delayMs: 100 });
     const groups = { billing: await consume('billing', 'orders'), shipping: await consume('shipping', 'orders') };
 
@@ -76,7 +76,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await expect(cluster.waitFor.group('bill', 'stable', { timeout: 1 })).rejects.toThrow('group bill does not exist, only billing');
   });
 
-  test('a reset keeps a running member and the id and offsets of its topic, and other topics start at offset 0', async () => {
+  test('a reset keeps a running consumer and the id and offsets of its topic, but other topics restart at offset 0', async () => {
     const { seen } = await consume('billing', 'bills');
     const before = [await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']];
     for (const topic of ['bills', 'orders']) await cluster.produce(topic, { value: 'old', partition: 0 });
@@ -92,7 +92,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     expect([seen, await valuesOf('bills')]).toEqual([['old', 'new'], ['new']]);
   });
 
-  test('a consumer that is behind at a reset skips the deleted records, and gets the new ones', async () => {
+  test('a consumer that lags during a cluster reset skips the deleted records and receives the new records', async () => {
     const blocked = Promise.withResolvers<void>();
     const { seen } = await consume('billing', 'bills', () => blocked.promise);
     await writeBills('in progress');
@@ -108,7 +108,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     expect(seen).toEqual(['in progress', 'new']);
   });
 
-  test('a compacted topic in use has only its seed records and its declared configs after a reset', async () => {
+  test('after a reset, a compacted topic that is in use has only its seed records and its declared configs', async () => {
     await consume('pricing', 'prices');
     const admin = kafka.admin();
     clients.push(admin);
@@ -125,7 +125,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await expect(cluster.produce('prices', 'no key')).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
   });
 
-  test('a reset keeps the topics that an application has created before it started, and a test may create them again', async () => {
+  test('a reset keeps the topics that an application created before it began to consume, and a test may create them again', async () => {
     const admin = kafka.admin();
     clients.push(admin);
     await admin.createTopics({ topics: [{ topic: 'dead-letters', numPartitions: 2 }] });
@@ -138,7 +138,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await cluster.createTopics({ 'dead-letters': 2 });
   });
 
-  test('after the application has stopped, a reset deletes its group, and its topics start at 0', async () => {
+  test('after an application has stopped, a reset deletes its consumer group, and its topics restart at offset 0', async () => {
     const { consumer } = await consume('billing', 'bills');
     await writeBills('old');
     await consumer.disconnect();
@@ -149,7 +149,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     expect(await writeBills('new')).toMatchObject([{ offset: 0n }]);
   });
 
-  test('the report names the wait, the records, the group, its position and the errors of clients', async () => {
+  test('the cluster report shows the pending wait, the records, the group with its position, and client errors', async () => {
     await writeBills('too early');
     cluster.inject({ api: 'FindCoordinator', error: 'COORDINATOR_NOT_AVAILABLE', times: 1 });
     await consume('billing', 'bills');
@@ -217,7 +217,7 @@ const joinStatic = (groupInstanceId: string) => ({
   protocols: [{ name: 'any', metadata: Buffer.alloc(0) }],
 });
 
-test('a reset deletes the groups of a client that has crashed, in every protocol', async () => {
+test('a reset deletes the groups of a crashed client, whichever group protocol it used', async () => {
   await using cluster = await startCluster({ topics: ['orders'] });
   {
     using client = connect(cluster);
@@ -233,7 +233,7 @@ test('a reset deletes the groups of a client that has crashed, in every protocol
   expect(await cluster.report()).toContain('no consumer group');
 });
 
-test('a member that a fault has disconnected survives a reset, but does not block a new member', async () => {
+test('a group member that was disconnected by a fault survives a reset, but does not block a new member', async () => {
   await using cluster = await startCluster();
   using old = connect(cluster);
   await old.send(joinGroup, joinStatic('a'));
@@ -247,7 +247,7 @@ test('a member that a fault has disconnected survives a reset, but does not bloc
   expect((await next.send(joinGroup, joinStatic('b'))).members).toMatchObject([{ groupInstanceId: 'b' }]);
 });
 
-test('a reset removes a disconnected member whose successor has already begun to join', async () => {
+test('a reset removes a disconnected group member if a new member has already begun to join the group', async () => {
   await using cluster = await startCluster();
   using old = connect(cluster);
   await old.send(joinGroup, joinStatic('a'));
@@ -295,7 +295,7 @@ test.each<{ minBytes: number; config: Record<string, boolean>; isEarly: boolean 
   { minBytes: 1, config: {}, isEarly: true },
   { minBytes: 2, config: {}, isEarly: false },
   { minBytes: 1, config: { 'test.timing.enable': false }, isEarly: false },
-])('an empty fetch for $minBytes bytes with $config ends early: $isEarly', async ({ minBytes, config, isEarly }) => {
+])('whether an empty fetch for $minBytes bytes with $config returns early: $isEarly', async ({ minBytes, config, isEarly }) => {
   await using cluster = await startCluster({ topics: ['orders'], config });
   using client = connect(cluster);
   const topicId = (await client.send(metadata, { topics: [{ name: 'orders' }] })).topics[0]!.topicId;
@@ -308,7 +308,7 @@ test.each<{ minBytes: number; config: Record<string, boolean>; isEarly: boolean 
   expect(performance.now() - startedAt < maxWaitMs - 10).toBe(isEarly);
 });
 
-test('a fetch that waits for more bytes during a reset returns no record of the earlier test', async () => {
+test('a fetch that is waiting for more bytes during a reset returns no record from before the reset', async () => {
   await using cluster = await startCluster({ topics: ['orders'] });
   using client = connect(cluster);
   await cluster.produce('orders', 'earlier');

@@ -1,7 +1,7 @@
 import { blockingRunner, type SchemaAccess } from '#client';
 import type { DirectCluster } from './direct-cluster.ts';
 
-/** Gives the helper methods access to the schemas of a reachable broker. If there are no schemas, no schema code is loaded. */
+/** Gives the cluster's helper methods access to schemas through a reachable broker. If there are no schemas, no schema code is loaded. */
 export function schemaAccessOf(cluster: DirectCluster): SchemaAccess {
   const schemas = () => cluster.anyReachableBroker().broker!.schemas;
   return {

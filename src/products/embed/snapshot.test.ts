@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryDisk, SimulatedDisk } from '#platform';
 import { copyDirectory } from './snapshot.ts';
 
-test('a snapshot with the topics orders and Orders is copied only to a case-sensitive disk', () => {
+test('a snapshot with both topics "orders" and "Orders" can be copied only to a case-sensitive disk', () => {
   const source = memoryDisk();
   for (const name of ['Orders-0', 'orders-0']) source.makeDirectory(`/data/${name}`);
   const copyTo = (personality: 'linux' | 'macos') => () => copyDirectory(source, '/data', new SimulatedDisk({ personality }), '/copy');

@@ -174,7 +174,7 @@ test('startCluster reports the last state after a timeout, and the abort reason 
   await expect(startCluster({ signal: AbortSignal.abort(new Error('the tests are over')) })).rejects.toThrow('the tests are over');
 });
 
-test('a cluster accepts harmless Apache Kafka settings in its options and init file, and parses the value False as false', async () => {
+test('a cluster accepts harmless Apache Kafka settings in its options and init file, and parses "False" as false', async () => {
   const config = { 'queued.max.requests': 100, 'controlled.shutdown.enable': false, 'delete.topic.enable': 'False' };
   await using cluster = await startCluster({ topics: ['orders'], config, init: { config: { 'metrics.num.samples': 3 } } });
 

@@ -46,7 +46,7 @@ const defaultHost = '127.0.0.1';
 const wildcardHosts = ['0.0.0.0', '::'];
 const defaultTimeoutMs = 30_000;
 const retryTimeoutMs = 10_000;
-/** Maximum number of ports to try. A free port cannot be used if the snapshot contains it as the port of another broker. */
+/** Maximum number of ports to try for a broker. A free port is skipped if the snapshot lists it as the port of another broker. */
 const maxPortAttempts = 50;
 
 /**
@@ -138,7 +138,8 @@ async function reservePort(
   for (let attempt = 1; ; attempt++) {
     try {
       const reserved = await ReservedPort.bind(network, { hosts: [host], port });
-      // Files in the snapshot may contain this port as the address of another broker.
+      // Check whether another broker had this port in the snapshot, because the snapshot's files may still refer to that broker by this
+      // port.
       const belongsToOther = manifest?.brokers.some(
         (broker) => broker.id !== id && broker.addresses.some((address) => address.port === reserved.port),
       );

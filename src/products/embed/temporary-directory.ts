@@ -7,13 +7,13 @@ const removeWhenInputEnds = `process.stdin.resume().on('close', () =>
   process.getBuiltinModule('node:fs').rmSync(process.env.KAFKA_LITE_REMOVE, { recursive: true, force: true, maxRetries: 10 }))`;
 
 /**
- * The directory of `storage: 'disk'`. A child process removes it if this process ends first. Signal handlers would not do: they would
- * change how the user's process ends, and test runners kill their workers.
+ * The temporary data directory for `storage: 'disk'`. If this process exits without removing the directory, a child process removes it.
+ * Signal handlers are not used, because they would change how the user's process exits, and because test runners kill their workers.
  */
 export class TemporaryDirectory {
   readonly path = `${tmpdir()}/kafka-lite-cluster-${new SystemRandom().uuid()}`;
   readonly #cleaner = spawn(process.execPath, ['-e', removeWhenInputEnds], {
-    // Ctrl-C must not reach it.
+    // Detach the child process that removes the directory, so that Ctrl-C does not kill it.
     detached: true,
     windowsHide: true,
     stdio: ['pipe', 'ignore', 'ignore'],
@@ -21,7 +21,7 @@ export class TemporaryDirectory {
   });
 
   constructor() {
-    // The cluster also works if the cleaner cannot start.
+    // Ignore errors, because the cluster works even if the cleanup process cannot start.
     this.#cleaner.on('error', () => {}).unref();
     (this.#cleaner.stdin as Partial<Socket> | undefined)?.unref?.();
   }

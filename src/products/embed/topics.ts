@@ -18,8 +18,8 @@ export async function createTopics(cluster: DirectCluster, topics: readonly Desc
 }
 
 /**
- * Deletes topics, and creates others with the same or other names. Sends both requests at the same time. Otherwise a connected client could
- * auto-create its topic in between, with the default number of partitions.
+ * Deletes topics and creates new topics, which may have the same names. Sends DeleteTopics and CreateTopics at the same time. Otherwise a
+ * connected client could auto-create its topic in between, with the default number of partitions.
  * @throws KafkaError, UnknownOutcomeError
  */
 export async function replaceTopics(cluster: DirectCluster, deleted: readonly string[], topics: readonly DescribedTopic[]): Promise<void> {
@@ -27,7 +27,7 @@ export async function replaceTopics(cluster: DirectCluster, deleted: readonly st
   let creations: readonly TopicCreation[] = topics.map(toTopicCreation);
   for (let attempt = 1; attempt <= maxReplaceAttempts; attempt++) {
     const [, existed] = await Promise.all([deleteTopics(cluster, names), createMissing(cluster, creations)]);
-    // After a retry, CreateTopics may have arrived before DeleteTopics.
+    // Try again to create the topics that still existed. If a request was retried, CreateTopics may have arrived before DeleteTopics.
     creations = await createMissing(cluster, existed);
     if (creations.length === 0) return;
     // A client has auto-created these topics between the two requests, so replace them again.

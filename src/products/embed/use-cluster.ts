@@ -11,7 +11,7 @@ export interface UseClusterOptions extends ClusterOptions {
 interface StartingTest {
   /** Whether the test is still in progress. An afterEach hook cannot track this, because it misses tests that skip themselves. */
   isRunning(): boolean;
-  /** Arranges that the result of `report` is shown if the test fails. */
+  /** Registers `report`, so that its result is shown if the test fails. */
   explainFailure(report: () => Promise<string>): void;
 }
 

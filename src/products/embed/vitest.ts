@@ -17,7 +17,7 @@ declare module 'vitest' {
   }
 }
 
-/** The argument of a global setup. Vitest 2 has another type for it, and cannot announce a new run in watch mode. */
+/** The argument that Vitest passes to a global setup. Vitest 2 passes a different type, which has no hook for reruns in watch mode. */
 interface TestProject {
   provide(key: 'kafkaLite', value: ClusterInformation): void;
   onTestsRerun?(action: () => Promise<void>): void;
@@ -43,15 +43,18 @@ export default globalSetup();
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
-  // Raise the timeout for files that call explore, because Vitest fixes it before a test runs. Its default of 5 s suits only one run. Each
-  // run of explore has its own limits.
+  // Raise the test timeout for files that call `explore`, which runs a test many times. Vitest's default of 5 s is enough for only one run,
+  // and the timeout cannot change after a test has started. Each run of `explore` has its own limits.
   const { testPath } = expect.getState();
   if (testPath !== undefined && new NodeDisk().readFile(testPath).includes('.explore(')) vi.setConfig({ testTimeout: exploreTimeoutMs });
   return useClusterWith({ beforeAll, beforeEach: beforeEachTest, afterAll }, options);
 }
 
 const beforeEachTest: TestHooks['beforeEach'] = (action) => {
-  /** A test that is retried or repeated keeps its task, but its earlier attempt has ended. */
+  /**
+   * Track the current attempt of each test. Vitest reuses the task object when it retries or repeats a test, although the earlier attempt
+   * has ended.
+   */
   const attempts = new WeakMap<object, object>();
   beforeEach(({ task, onTestFailed }) => {
     const attempt = {};
@@ -61,7 +64,8 @@ const beforeEachTest: TestHooks['beforeEach'] = (action) => {
       explainFailure: (report) =>
         onTestFailed(async () => {
           const error = task.result?.errors?.at(-1);
-          // Add no report to an error of explore. Its story is about an earlier run, not about the current state of the cluster.
+          // Do not append the cluster report to an error from `explore`. Such an error describes an earlier run of the test, not the
+          // current state of the cluster.
           if (error !== undefined && !error.message.includes('KAFKA_FAULT')) error.message += `\n\n${await report()}\n`;
         }),
     });

@@ -31,8 +31,9 @@ export class WaitFor {
   }
 
   /**
-   * Waits until a group is 'stable' or 'empty' (it has no members). A stable group fetches all partitions that it has not paused, so the
-   * next record reaches it, even if it starts at the latest offset. A group that does not exist is neither stable nor empty.
+   * Waits until a group is 'stable' or 'empty' (it has no members). 'stable' means that the members are fetching from all partitions that
+   * they have not paused. So the group receives the next record, even if it starts at the latest offset. A group that does not exist is
+   * neither stable nor empty.
    * @returns the members of the group
    */
   group(
@@ -58,7 +59,10 @@ export class WaitFor {
     });
   }
 
-  /** Waits until the group's lag is at most `lag` in each partition of its topics. With 0, it has committed all their records. */
+  /**
+   * Waits until the group's lag is at most `lag` in each partition of its topics. A lag of 0 means that the group has committed all records
+   * of these topics.
+   */
   lag(groupId: string, lag: number, options: LagWaitOptions = {}): Promise<void> {
     return this.#until(`lag ${lag} of group ${groupId}`, options, async () => {
       return (await explainLag(this.#cluster, groupId, BigInt(lag), options.topic).catch(this.#addOtherGroups)) ?? { found: undefined };
@@ -87,7 +91,10 @@ export class WaitFor {
     });
   }
 
-  /** Adds the existing groups to a GROUP_ID_NOT_FOUND error, because frameworks such as NestJS change the application's group id. */
+  /**
+   * Lists the existing groups in a GROUP_ID_NOT_FOUND error. The list helps because frameworks such as NestJS change the application's
+   * group id.
+   */
   readonly #addOtherGroups = async (error: unknown): Promise<never> => {
     if (!(error instanceof KafkaError) || error.errorName !== 'GROUP_ID_NOT_FOUND') throw error;
     const others = (await listReachableGroups(this.#cluster)).map(({ groupId }) => groupId);

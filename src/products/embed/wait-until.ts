@@ -35,7 +35,7 @@ const pollIntervalMs = 5;
 /** Returns the result, or a description of the current state if the condition is not met. */
 type Check<T> = () => Promise<{ readonly found: T } | string> | { readonly found: T } | string;
 
-/** The waits in progress, by the clock of their cluster. */
+/** The pending waits of each cluster. The key is the cluster's clock. */
 const pendingWaits = new WeakMap<Clock, Set<{ text: string }>>();
 
 /** The timeout expired before a condition was met. The message contains the last observed state. */
@@ -50,7 +50,7 @@ export class TimeoutError extends Error {
 
 /**
  * Polls until a condition is met.
- * @param run decides when a wait of an explored test ends
+ * @param run in a test that runs under `explore`, decides when the wait ends
  * @throws TimeoutError with `what` and the last state; the signal's reason
  */
 export async function waitUntil<T>(
@@ -92,7 +92,10 @@ export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, optio
   return waitUntil(clock, what, checkOrExplain, options, run);
 }
 
-/** Describes the pending waits of a cluster, with their last states. A test runner usually times out before the waits do. */
+/**
+ * Describes the pending waits of a cluster, each with its last observed state. This explains a failed test, because the test runner usually
+ * times out before a wait throws its own error.
+ */
 export function describePendingWaits(clock: Clock): string[] {
   return Array.from(pendingWaits.get(clock) ?? [], ({ text }) => text);
 }

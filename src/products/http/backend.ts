@@ -25,16 +25,18 @@ export interface HttpBackend {
 
 /** How one HTTP client reaches the cluster. */
 export interface ClusterAccess {
-  /** Sends requests with the rights of the client, as long as its login is valid. */
+  /** Sends Kafka requests with the permissions of the HTTP client, as long as the client's login is valid. */
   readonly cluster: Cluster;
   /**
-   * The cluster for work that the client shares with others, such as a batch with records of several clients. It has the rights of the
-   * broker, so the caller must authorize each client for each batch. In a gateway, only clients with the same login share it.
+   * Sends the Kafka requests that serve several HTTP clients at once, such as a batch with records from several clients. These requests
+   * have the permissions of the broker, so the caller must authorize each client for each batch. In a gateway, only clients with the same
+   * login share this object.
    */
   readonly sharedCluster: Cluster;
   /**
-   * Whether the session with the cluster is active. In a broker, this is its session with the controller. In a gateway, it is the session
-   * of the login. Without a session, the latest records may be unknown, so streams end and their clients reconnect.
+   * Whether the session with the cluster is active. In a broker, this is the broker's session with the controller. In a gateway, it is the
+   * session of the client's login. Without a session, the server may not know the latest records, so it ends its streams and their clients
+   * reconnect.
    */
   hasSession(): boolean;
 }
@@ -47,24 +49,27 @@ export interface BrokerInfo {
   readonly logins: HttpLogins;
   readonly audit: HttpAudit['log'];
   readonly metricsSource: MetricsSource;
-  /** The built-in registry. Its code loads on the first call. */
+  /** Returns the built-in schema registry. The first call loads its code. */
   schemaRegistry?(): Promise<BuiltInRegistry>;
   /** The parsed schemas with which this broker validates records. */
   schemaCodecs?(): Promise<SchemaCodecs>;
   readonly schemaContexts?: {
-    /** The context of the schemas of a topic. */
+    /** Returns the schema registry context that holds the schemas of a topic. */
     contextOf(topic: string): string;
     /**
-     * Stores the topic's context with the rights of the broker, unless the topic has a context or does not exist. @returns whether it was
-     * stored
+     * Stores the schema context of a topic, using the permissions of the broker. Does nothing if the topic already has a context or does
+     * not exist. @returns whether the context was stored
      */
     storeContext(topic: string, context: string): Promise<boolean>;
   };
-  /** Authorizes the actions of a client that do not go through its own {@link Cluster}. */
+  /**
+   * Returns the permissions of a client. They authorize the actions that are not sent as Kafka requests through the client's own {@link
+   * Cluster}.
+   */
   rightsOf(client: CallerIdentity): ClientRights;
   /**
-   * Whether a listener would let clients bypass the logins of the cluster. Such a listener serves only health checks. Default: false for
-   * all listeners.
+   * Whether serving HTTP on this listener would let clients bypass the cluster's authentication. Such a listener serves only health checks.
+   * Default: false for all listeners.
    */
   readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /**
@@ -74,16 +79,16 @@ export interface BrokerInfo {
   addressOf(brokerId: number, local?: Address): Address | undefined;
   /** Whether the cluster has an active controller, as far as this broker knows. */
   hasController(): boolean;
-  /** The verdict on health, with the numbers for /readyz. @param waitMs how long to wait for other brokers */
+  /** Returns the health problems, and the counts that /readyz shows. @param waitMs how long to wait for other brokers */
   readHealth(waitMs: number): Promise<{ readonly problems: readonly Problem[]; readonly counts: object }>;
-  /** Why /readyz fails, and the `status` in its response; undefined if it passes. */
+  /** Returns why /readyz fails, and the `status` field for its response. Returns undefined if /readyz passes. */
   findProbeFailure(): { status: string; why: string } | undefined;
   /** The first catch-up of this broker after its start. */
   readonly catchUp: {
     /** Why the catch-up is not complete; undefined if it is. */
     explain(): string | undefined;
   };
-  /** The reasons why a stop of this broker would block writes. Only `partitions` contains topic names. */
+  /** Returns the reasons why stopping this broker would block writes. Topic names appear only in the field `partitions`. */
   findStopObstacles(): Promise<readonly { reason: string; partitions: readonly string[]; isPermanent: boolean }[]>;
   /** The partition must exist. */
   replicaStatus(topic: string, partition: number): ReplicaStatus;
@@ -102,11 +107,11 @@ export interface BrokerInfo {
 export interface ClientRights {
   /** @throws KafkaError if the client is not authorized */
   authorize(operation: AclOperation, resource: Resource): void;
-  /** Checks a permission that only filters a list. The audit log does not contain these denials. */
+  /** Checks a permission in order to decide whether a list may show a resource. A denial is not written to the audit log. */
   mayAsFilter(operation: AclOperation, resource: Resource): boolean;
 }
 
-/** The quotas of a broker (KIP-13, KIP-124). HTTP clients have the same ones as Kafka clients. */
+/** The client quotas of a broker (KIP-13, KIP-124). The same quotas apply to HTTP clients and Kafka clients. */
 export interface ClientQuotas {
   /** False if no client has a quota. */
   readonly isActive: boolean;

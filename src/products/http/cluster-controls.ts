@@ -1,4 +1,4 @@
-/** Faults of a broker that were injected on purpose. */
+/** The faults that have been injected into a broker. */
 export interface BrokerFaults {
   /** `stopped` after a clean shutdown. A `paused` broker keeps its connections, but does not respond. */
   readonly state: BrokerState;
@@ -18,7 +18,8 @@ export type BrokerState = (typeof brokerStates)[number];
 export interface ClusterControls {
   list(): Promise<ReadonlyMap<number, BrokerFaults>>;
   /**
-   * Starts a change. Does not wait for its end, because the broker that sends the response may be the one that stops.
+   * Starts to change the faults of a broker. Does not wait until the change is complete, because the broker that is being stopped may have
+   * to send the HTTP response.
    * @param broker id of a broker in {@link list}
    */
   change(broker: number, changes: Partial<BrokerFaults>): Promise<void>;

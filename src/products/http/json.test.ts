@@ -24,7 +24,7 @@ test.each([
   expect(String(json)).toBe(toJson(response));
 });
 
-test('a long response is encoded while it is serialized, so that it never exists as one string', async () => {
+test('a long response is encoded as UTF-8 while it is serialized, so that it never exists as one string', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { scheduler } = world.node('broker').platform.clock;
   const serialize = (response: unknown) => world.finish(Promise.resolve(scheduler.run(toJsonInSteps(response))));

@@ -1,6 +1,6 @@
 import type { Steps } from '#util';
 
-/** A longer string is escaped or encoded in slices of this length. */
+/** Strings longer than this are escaped or encoded in slices of this length. */
 const sliceLength = 128 * 1024;
 
 /** Serializes a response. Writes integers above 2^53 as strings, because many JSON parsers would round them. */
@@ -9,7 +9,7 @@ export function toJson(value: unknown): string {
 }
 
 /**
- * Serializes a response like {@link toJson}, with a step for each entry of its lists, and for each slice of a long string.
+ * Serializes a response like {@link toJson}, but can pause after each list entry and after each slice of a long string.
  * @returns text, or a buffer with UTF-8 if the response is longer than a slice
  */
 export function* toJsonInSteps(response: unknown): Steps<string | Buffer> {

@@ -27,7 +27,7 @@ function findUnlimited(schema: JsonSchema, place: string): string[] {
 const tooManyValues = `{"value":[${'{"":0},'.repeat(80_000)}0]}`;
 
 describe('the schemas of requests', () => {
-  test('every string has a kind, and every list and map has a maximum size', () => {
+  test('in the request schemas of all routes, every string has a kind, and every list and map has a maximum size', () => {
     const unlimited = routes.flatMap((route) => {
       const { id, params, query, headers, body } = route;
       const schemas = { params, query, headers, body, ...(route.kind === 'raw' && route.requests) };
@@ -37,7 +37,7 @@ describe('the schemas of requests', () => {
     expect(unlimited).toEqual([]);
   });
 
-  test('the check finds strings, lists and maps without limits', () => {
+  test('the check of request schemas finds strings, lists and maps that have no size limit', () => {
     const map = Type.Record(Type.String(), Type.Union([Type.Null(), Type.String()]));
 
     expect(findUnlimited(Type.Object({ list: Type.Array(text('groupId')), map }), 'body')).toEqual([
@@ -105,7 +105,10 @@ describe('limits of all routes', () => {
       ],
     },
     { isActive: false, expected: [] },
-  ])('only the bodies with records count in the byte rates, if quotas are active: $isActive', async ({ isActive, expected }) => {
+  ])('only bodies with records count towards the byte-rate quotas, and only if quotas are active (active: $isActive)', async ({
+    isActive,
+    expected,
+  }) => {
     const counted = start({ isActive });
 
     await produce('test');
@@ -127,7 +130,7 @@ describe('limits of all routes', () => {
     expect(memory.http.usedBytes).toBe(0);
   });
 
-  test('a topic name that is too long gets the error of its route, and is not repeated', async () => {
+  test("a topic name that is too long gets the route's own error, which does not echo the name", async () => {
     start();
     const topic = 'x'.repeat(250);
 

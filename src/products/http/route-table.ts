@@ -78,7 +78,10 @@ export const routes: readonly Route[] = [
 const firstSegmentOf = (url: string) => url.split(/[/?#]/, 2)[1];
 const apisBySegment = new Map(routes.filter(({ api }) => api !== registryApi).map(({ path, api }) => [firstSegmentOf(path), api]));
 
-/** Finds the conventions for a request without a route: those of the routes whose path starts with the same segment. */
+/**
+ * For a request that matches no route, finds the API conventions to use, such as the error format. They come from the routes whose path
+ * starts with the same segment.
+ */
 export function apiOfUrl(url: string): Api {
   if (isRegistryUrl(url)) return registryApi;
   return apisBySegment.get(firstSegmentOf(url)) ?? originalApi;

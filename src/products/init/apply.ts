@@ -20,7 +20,7 @@ import { isBehindOtherWriter, seedTopic } from './seed.ts';
 import { InitError } from './source.ts';
 
 interface ApplyOptions extends DeclaredAccessOptions {
-  /** Returns the registry whose ids the records of the cluster use. Only called if the description has schemas. */
+  /** Returns the schema registry that assigns the schema ids in the cluster's records. Only called if the init description has schemas. */
   registry(): Promise<SchemaRegistry>;
   /** Called for each remaining difference between the description and the cluster. */
   warn(message: string): void;
@@ -29,8 +29,9 @@ interface ApplyOptions extends DeclaredAccessOptions {
 }
 
 /**
- * Creates everything in a description that the cluster lacks, except for `config`, which brokers read when they start. Deletes nothing.
- * Users and ACLs that were removed stay removed. Safe to repeat, and to run on several brokers at the same time.
+ * Creates everything that an init description declares and the cluster lacks. Ignores `config`, because brokers read it when they start.
+ * Deletes nothing, and does not recreate users and ACLs that were removed from the cluster. Safe to repeat, and to run on several brokers
+ * at the same time.
  * @throws InitError if the cluster rejects a topic, a schema or a record; KafkaError, NetworkError
  */
 export async function applyDescription(cluster: Cluster, description: Description, options: ApplyOptions): Promise<void> {
@@ -50,7 +51,7 @@ export async function applyDescription(cluster: Cluster, description: Descriptio
   await Promise.all((await addSchemas(cluster, description, options)).map((topic) => seed(cluster, topic, options)));
 }
 
-/** Returns the topics, with encoded seed records. */
+/** Registers the schemas of the description. Returns the topics of the description, with their seed records encoded by these schemas. */
 async function addSchemas({ clock }: Cluster, description: Description, options: ApplyOptions): Promise<readonly DescribedTopic[]> {
   if (description.schemas.length === 0) return description.topics;
   const [{ applySchemas }, registry] = await Promise.all([import('./schemas/apply-schemas.ts'), options.registry()]);
@@ -73,7 +74,9 @@ async function findTopics(cluster: Cluster, topics: readonly DescribedTopic[]): 
   });
 }
 
-/** Validates all topics first, so that a mistake in one of them changes nothing. Returns the names of the new topics. */
+/**
+ * Creates the missing topics, and returns their names. Validates all topics first, so that no topic is created if one of them is invalid.
+ */
 async function createMissingTopics(cluster: Cluster, topics: readonly DescribedTopic[]): Promise<Set<string>> {
   const created = new Set<string>();
   if (topics.length === 0) return created;
@@ -82,7 +85,7 @@ async function createMissingTopics(cluster: Cluster, topics: readonly DescribedT
     const { response } = await sendToController(cluster, createTopics, request, ({ topics }) => topics[0]);
     const mistakes = response.topics.flatMap(({ name, errorCode, errorMessage }) => {
       if (errorCode === 'NONE' && !validateOnly) created.add(name);
-      // Another broker may have been faster.
+      // TOPIC_ALREADY_EXISTS is no failure, because another broker may have created the topic first.
       if (errorCode === 'NONE' || errorCode === 'TOPIC_ALREADY_EXISTS') return [];
       const error = new KafkaError(errorCode, errorMessage ?? errorCode);
       if (isRetriable(errorCode)) throw error;
@@ -93,7 +96,10 @@ async function createMissingTopics(cluster: Cluster, topics: readonly DescribedT
   return created;
 }
 
-/** Adds partitions and changes settings. A change that the cluster rejects is a warning, because the topic works without it. */
+/**
+ * Adds partitions to an existing topic, and changes its settings. If the cluster rejects a change, this only causes a warning, because the
+ * topic works without the change.
+ */
 async function updateTopic(cluster: Cluster, topic: DescribedTopic, known: KnownTopic, { warn }: ApplyOptions): Promise<void> {
   const { name, partitions, replicationFactor, configs, place } = topic;
   const count = known.partitions.length;
@@ -156,7 +162,10 @@ async function addAcls(cluster: Cluster, acls: readonly Acl[], options: ApplyOpt
   );
 }
 
-/** An offline partition causes only a warning. Otherwise one lost broker would keep all others from restarting. */
+/**
+ * Writes the seed records of a topic. An offline partition causes only a warning. Otherwise, the loss of one broker would prevent all other
+ * brokers from restarting.
+ */
 async function seed(cluster: Cluster, topic: DescribedTopic, { warn, emptied }: ApplyOptions): Promise<void> {
   const describe = (problem: string, fix?: string) => topic.place.at('records').describe(undefined, problem, fix);
   try {

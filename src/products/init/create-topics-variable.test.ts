@@ -21,7 +21,7 @@ test.each([
   expect(read(text, separator)).toEqual({ topics, notes: [] });
 });
 
-test('a wrong entry and too many replicas in KAFKA_CREATE_TOPICS cause only warnings', () => {
+test('an invalid entry or too many replicas in KAFKA_CREATE_TOPICS cause only a warning', () => {
   expect(read('a:x:1,b:1:3')).toEqual({
     topics: ['b 1'],
     notes: [

@@ -6,13 +6,13 @@ import { InitError } from './source.ts';
 const variable = 'KAFKA_CREATE_TOPICS';
 
 /**
- * Reads KAFKA_CREATE_TOPICS as the Docker image wurstmeister/kafka does: `name:partitions:replicas[:cleanup.policy]`, separated by commas
- * or by one of the characters in KAFKA_CREATE_TOPICS_SEPARATOR. A mistake causes only a warning, because it does not stop that image
- * either.
+ * Reads KAFKA_CREATE_TOPICS as the Docker image wurstmeister/kafka does. Each entry has the form
+ * `name:partitions:replicas[:cleanup.policy]`. Entries are separated by commas, or by one of the characters in
+ * KAFKA_CREATE_TOPICS_SEPARATOR. An invalid entry causes only a warning, because the wurstmeister image also starts in that case.
  */
 export function readCreateTopicsVariable(context: ReadContext): Description {
   const { [variable]: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = context.environment;
-  // The image's documentation writes a line break in the notation of Bash.
+  // Remove Bash's `$'...'` quoting, because the documentation of the wurstmeister/kafka image uses it to set a line break as the separator.
   const separators = [...(given || ',').replace(/^\$*'(.*)'$/s, '$1').replaceAll('\\n', '\n'), '\n'];
   const unquoted = text.trim().replace(/^(["'])(.*)\1$/s, '$2');
   const entries = separators.reduce((parts, separator) => parts.flatMap((part) => part.split(separator)), [unquoted]);
@@ -21,7 +21,8 @@ export function readCreateTopicsVariable(context: ReadContext): Description {
 
 function readEntry(entry: string, context: ReadContext): Partial<Description> {
   const [name = '', partitions, replicas, rest = ''] = entry.split(':').map((part) => part.trim());
-  // The image passes the last field to a shell, so users append further settings to it.
+  // Accept further `--config` settings in the last field. Users append them there, because the wurstmeister/kafka image passes this field
+  // to a shell.
   const [policy, ...more] = rest.split(/\s+--config[= ]\s*/);
   const config = Object.fromEntries([...(policy ? [['cleanup.policy', policy]] : []), ...more.map((setting) => setting.split(/=(.*)/))]);
   const toNumber = (field: string | undefined) => (field ? (/^\d+$/.test(field) ? Number(field) : field) : undefined);

@@ -45,8 +45,8 @@ export type SeedRecord =
   | string
   | {
       /**
-       * Text, bytes, or null for a tombstone. Other values are written as JSON. If the topic has a schema, it encodes every value except
-       * bytes and null.
+       * Text, bytes, or null for a tombstone. Other values are written as JSON. If the topic has a schema, every value except bytes and
+       * null is encoded with that schema.
        */
       readonly value: unknown;
       /** A key that is neither text nor bytes needs a key schema for the topic. */
@@ -66,11 +66,11 @@ export type Schemas = Readonly<Record<string, OneOrMore<string | SchemaOptions>>
 
 /** A schema in Avro, Protobuf or JSON Schema. It needs either `file` or `schema`. */
 export interface SchemaOptions {
-  /** Path of the file, relative to the init file or else to the working directory. */
+  /** Path of the schema file, relative to the init file. Without an init file, the path is relative to the working directory. */
   readonly file?: string;
   /** The text of the schema. Avro and JSON Schema may also be an object. */
   readonly schema?: string | object;
-  /** Default: inferred from the extension or the text. */
+  /** The format of the schema. By default, it is inferred from the file extension or from the schema text. */
   readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF';
   /** Other schemas that this one uses. `name` is an Avro full name, a JSON `$ref` or an import path. The default version is the last one. */
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version?: number }[];
@@ -128,7 +128,7 @@ export interface DescribedRecord extends RecordInput {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly partition: number | undefined;
-  /** The key and value as JSON, if the schemas of the topic must still encode them. */
+  /** The key and value as JSON. Set if they still have to be encoded with the schemas of the topic. */
   readonly json?: { readonly key?: GivenJson | undefined; readonly value?: GivenJson | undefined; readonly place: Place };
 }
 

@@ -21,7 +21,10 @@ const anonymousUser = 'ANONYMOUS';
 
 export interface KnownUsers {
   readonly names: readonly string[];
-  /** Collects warnings about names that look misspelled. If undefined, `names` lists all users, and any other name is a mistake. */
+  /**
+   * Collects warnings about user names that look misspelled. If this is undefined, `names` lists all users of the cluster, and any other
+   * user name is an error.
+   */
   readonly notes: string[] | undefined;
 }
 

@@ -23,9 +23,12 @@ export interface ReadContext {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Number of brokers in the cluster; undefined if it is not known yet. */
   readonly brokers?: number | undefined;
-  /** All users that ACLs may name. Undefined if the cluster may have other users than those of the description. */
+  /** All users that ACLs may refer to. Undefined if the cluster may also have users that the description does not declare. */
   readonly allUsers?: readonly string[] | undefined;
-  /** The subjects of other descriptions that this one is merged with. They encode its seed records too. */
+  /**
+   * The schema subjects of other descriptions that will be merged with this description. Their schemas also encode the seed records of this
+   * description.
+   */
   readonly subjects?: readonly string[] | undefined;
 }
 
@@ -62,7 +65,10 @@ export function readFrom(input: unknown, root: Place, context: ReadContext): Des
   return description;
 }
 
-/** Checks the content of the schemas, and the seed records against them. Loads the parsers only if there are schemas. @throws InitError */
+/**
+ * Checks that the schemas are valid, and that the seed records match them. Loads the schema parsers only if there are schemas. @throws
+ * InitError
+ */
 export async function verifyDescription(description: Description): Promise<void> {
   if (description.schemas.length > 0) (await import('./schemas/apply-schemas.ts')).verifySchemas(description);
 }
@@ -71,7 +77,7 @@ function byLine(a: Source['mistakes'][number], b: Source['mistakes'][number]): n
   return a.line - b.line;
 }
 
-/** True if `checkShape` has removed a part of the value. Further messages about the value would mislead. */
+/** True if `checkShape` has removed an invalid part of the value. Further error messages about such a value would be misleading. */
 function hasWrongShape(checked: unknown, given: unknown): boolean {
   if (checked === undefined) return true;
   if (typeof checked !== 'object' || checked === null) return false;
@@ -122,7 +128,8 @@ function readSettings(kind: 'topic' | 'broker', given: InitOptions['config'], pl
       continue;
     }
     const problem = isDefined ? findProblem(() => checkConfig(kind, name, parsed.value)) : undefined;
-    // The message of the broker starts with the name and the value.
+    // Report only the part from "must be" on, because the broker's message starts with the setting's name and value, which `report` already
+    // shows.
     if (problem !== undefined) place.at(name).report(value, problem.slice(problem.lastIndexOf(': must be') + 2));
     else settings.set(name, parsed.value);
   }
@@ -151,8 +158,8 @@ function readUser(
   if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
     return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
   const { passwordEnv } = given;
-  // Reject a password that looks like a variable. It would be used literally, so every reader of the file would know it, and later starts
-  // would keep it.
+  // Reject a password that looks like a reference to an environment variable. Variables are not expanded, so the literal text would become
+  // the password. Every reader of the file would then know the password, and later starts would not change it.
   const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
   if (variable !== undefined && place.source.file !== undefined)
     return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
@@ -162,7 +169,10 @@ function readUser(
   return place.at('passwordEnv').report(undefined, `the environment variable ${passwordEnv} is not set`, 'Set it to the password');
 }
 
-/** Returns warnings about users and ACLs that a cluster does not check. @param fix how to turn on logins and ACLs */
+/**
+ * Returns warnings if the description declares users or ACLs, but the cluster does not check passwords or ACLs. @param fix advice on how to
+ * turn on logins and ACLs
+ */
 export function explainUnusedAccess(
   { users, acls }: Description,
   cluster: { readonly checksPasswords: boolean; readonly checksAcls: boolean },

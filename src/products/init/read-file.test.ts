@@ -38,7 +38,7 @@ test('numbers in records and settings keep their digits', async () => {
   expect(topics[0]!.records.map(({ value }) => String(value))).toEqual(['{"id":9007199254740993,"total":1.10}', '18446744073709551616']);
 });
 
-test('records come from a file beside the init file, and passwords from variables', async () => {
+test('records are read from a file next to the init file, and passwords from environment variables', async () => {
   const { topics, users } = await read('topics: { a: { records: a.ndjson } }\nusers: { bob: { passwordEnv: BOB } }', {
     'a.ndjson': '\uFEFF{"value":"one"}\r\n\r\n{"value":{"base64":"dHdv"}}\r\n',
   });
@@ -109,7 +109,7 @@ test.each([
   ['users: alice:secret', '1:8: users="***": must be'],
   ['config: { ssl.keystore.passwords: x }', '1:11: config.ssl.keystore.passwords="***": unknown'],
   ['- orders', '1:1: must be an object with topics, schemas, config, users or acls.'],
-])('the file %j is rejected with its line', async (content, message) => {
+])('an init file with the content %j is rejected, and the error has the line number', async (content, message) => {
   await expect(read(content)).rejects.toThrow(`/app/k.yaml:${message}`);
 });
 
@@ -138,7 +138,7 @@ test.each<[unknown, boolean]>([
   [{ topics: { a: { records: [{ key: 'k' }] } } }, false],
   [{ users: { a: '' } }, false],
   [{ acls: [{ topic: 'a', allow: 'read' }] }, false],
-])('the published schema and the program agree whether %j is valid', (input, isValid) => {
+])('the published JSON Schema and the init file reader agree on whether %j is valid', (input, isValid) => {
   const expectation = expect(() => readDescription(input, { disk: memoryDisk(), environment: {} }));
 
   expect(matchesSchema(input)).toBe(isValid);
@@ -153,7 +153,7 @@ test.each([
   ['topics: { a: { records: [{ value: .inf }] } }', '1:35: YAML would change this number'],
   ['topics: { a: { records: [{ value: { zip: 01234 } }] } }', '1:42: YAML would change this number'],
   ['topics: { a: { records: [{ value: +4915112345 }] } }', '1:35: YAML would change this number'],
-])('%s is refused, because it would lose data or give access', async (content, message) => {
+])('the init file %s is rejected, because it would lose data or grant unintended access', async (content, message) => {
   await expect(read(content)).rejects.toThrow(message);
 });
 

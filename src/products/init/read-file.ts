@@ -11,7 +11,7 @@ const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
 /** Reads and validates an init file. JSON needs no parser of its own, because it is valid YAML. @throws InitError with all mistakes */
 export async function readInitFile(file: string, context: ReadContext): Promise<Description> {
-  // Reject a pipe, because its second reader would get an empty description.
+  // Reject a pipe, because it can be read only once. The next process that reads it would get an empty description.
   if (namesPipe(file))
     throw new InitError([`${file}: the init file cannot be a pipe, because each start of a broker reads it again. Save it in a file.`]);
   let text: string;
@@ -19,7 +19,7 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
     text = decodeText(context.disk.readFile(file));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // Docker creates a directory if the source of a mount is missing.
+    // Give a hint about Docker for EISDIR, because Docker creates a directory if the file to mount does not exist.
     const fix = error.code === 'EISDIR' ? 'It is a directory. In a container, check the source of the mount' : 'Check the path';
     throw new InitError([`${file}: cannot read the init file (${error.code}). ${fix}.`]);
   }
@@ -28,7 +28,7 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false, merge: true, stringKeys: true });
   const syntaxErrors = prepare(yaml, document).map(({ offset, problem }) => ({ ...lines.linePos(offset), problem }));
   if (syntaxErrors.length > 0) {
-    // One typo often causes several errors in its line.
+    // Report only the first syntax error of each line, because one typo often causes several errors.
     const firstOfLines = [...Map.groupBy(syntaxErrors, ({ line }) => line).values()].map(([first]) => first!);
     throw new InitError(firstOfLines.map(({ line, col, problem }) => `${file}:${line}:${col}: ${problem}.`));
   }
@@ -36,7 +36,9 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
   return readFrom(toValue(document, file), root, context);
 }
 
-/** Keeps the digits of all numbers, and returns the syntax errors. */
+/**
+ * Returns the syntax errors of a YAML document. Also replaces numbers with ExactNumber where a JavaScript number would change their digits.
+ */
 function prepare({ visit }: Yaml, document: Document): { offset: number; problem: string }[] {
   const errors = [...document.errors, ...document.warnings].map(({ code, pos, message }) => ({
     offset: pos[0],
@@ -75,7 +77,9 @@ function toValue(document: Document, file: string): unknown {
   }
 }
 
-/** Finds the position of a path, or of its longest part that is in the file. */
+/**
+ * Finds the position in the file of the value at a key path. If the file lacks that value, uses the longest prefix of the path that exists.
+ */
 function locate(
   { isAlias, isMap, isNode, isScalar, isSeq }: Yaml,
   document: Document,
@@ -90,7 +94,7 @@ function locate(
     const parent = isAlias(node) ? node.resolve(document) : node;
     const pair = isMap(parent) ? parent.items.find(({ key }) => isScalar(key) && key.value === step) : undefined;
     node = isSeq(parent) ? parent.items[Number(step)] : pair?.value;
-    // A nested value starts in a later line than its key.
+    // For a list or map, point to its key, because the value itself starts on a later line.
     const isAtKey = pair !== undefined && (part === 'key' || !isScalar(node));
     offset = startOf(isAtKey ? pair.key : node) ?? offset;
   }

@@ -14,7 +14,7 @@ interface RecordRules extends Pick<DescribedTopic, 'partitions' | 'configs'> {
 export function readRecords(records: TopicOptions['records'], place: Place, topic: RecordRules, disk: Disk): DescribedRecord[] {
   if (typeof records === 'string') return readRecordFile(records, place, topic, disk);
   return (records ?? []).flatMap((record, index) => {
-    // Skip undefined parts, because another check has already reported them.
+    // Skip a record that is undefined or has undefined fields, because an earlier check has already reported these parts as invalid.
     if (record === undefined || (typeof record === 'object' && !('value' in record) && Object.values(record).includes(undefined)))
       return [];
     const key = typeof record === 'string' ? undefined : record.key;
@@ -68,7 +68,8 @@ function parseRecord(toJson: () => string, place: Place, { partitions, configs, 
       return place.report(undefined, 'a record of a compacted topic needs a key', 'Add key');
     const lacking = (['key', 'value'] as const).find((part) => json?.[part] !== undefined && !hasSchema[part]);
     if (lacking !== undefined) return place.report(undefined, `the ${lacking} was decoded with a schema`, 'Add this schema to schemas');
-    // An exported record is written with its original bytes, unless it names the schema that decoded them.
+    // An exported record is written with its original bytes. The exception is a key or value that names the schema with which it was
+    // decoded: it is encoded again.
     const [givenKey, givenValue] = [json?.key, json?.value].map((given) =>
       sourceOffset === undefined || given?.schema ? given : undefined,
     );

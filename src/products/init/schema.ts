@@ -16,9 +16,12 @@ type JsonType = 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
 interface Schema {
   readonly type?: readonly JsonType[];
   readonly description?: string;
-  /** Explains a value with a wrong type or size. Not published. */
+  /** Error text for a value with a wrong type or size. Omitted from the published JSON Schema. */
   readonly rule?: string;
-  /** The fix for an unknown key that resembles no known one. Default: the list of keys. Not published. */
+  /**
+   * The advice for an unknown key that is not similar to any known key. By default, the advice lists the valid keys. Omitted from the
+   * published JSON Schema.
+   */
   readonly unknownKeyFix?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly additionalProperties?: Schema | false;
@@ -26,7 +29,7 @@ interface Schema {
   readonly minimum?: number;
   readonly maximum?: number;
   readonly minLength?: number;
-  /** The following keywords only help editors. Later checks cover them, with better messages. */
+  /** The following keywords are only for editors. This program checks the same rules in a later step, with better error messages. */
   readonly required?: readonly string[];
   readonly examples?: readonly string[];
 }
@@ -216,7 +219,10 @@ export function initJsonSchema(): string {
   return `${JSON.stringify(schema, (key, value: unknown) => (key === 'rule' || key === 'unknownKeyFix' ? undefined : value), 2)}\n`;
 }
 
-/** Reports all parts of a value that violate a schema. Returns a copy in which they are undefined, so that the rest can be checked further. */
+/**
+ * Reports all parts of a value that violate a schema. Returns a copy of the value in which the invalid parts are undefined, so that later
+ * checks can run on the rest.
+ */
 export function checkShape(schema: Schema, value: unknown, place: Place): unknown {
   if (value === undefined) return undefined;
   if (!hasTypeAndSize(schema, value)) return place.report(value, schema.rule!);
@@ -247,7 +253,7 @@ function typeOf(value: unknown): string {
   return value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
 }
 
-/** The names that other tools use for our keys. */
+/** The names that other tools use for the keys of an init file. */
 const synonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['replicas', ['replicationFactor']],
   ['settings', ['config']],

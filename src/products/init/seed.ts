@@ -30,12 +30,14 @@ const maxSeedingMs = 300_000;
  */
 export async function seedTopic(cluster: Cluster, { name, records, place }: DescribedTopic, isEmptied = false): Promise<boolean> {
   if (records.length === 0) return true;
-  // A failed condition means that another broker is ahead. Its records count only when they are committed.
+  // Retry if a conditional append fails, which means that another broker has written further seed records. Those records count as written
+  // only when they are committed.
   return retry(cluster.clock, { backoff: backoffs.request, timeoutMs: maxSeedingMs, isRetriable: isBehindOtherWriter }, async () => {
     const topic = await lookUpTopic(cluster, name);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
     const ends = isEmptied ? topic.partitions.map(() => 0) : await readOffsets(cluster, topic, latestTimestamp);
-    // Compare the totals of all partitions, because keys map to different partitions once partitions have been added.
+    // Compare the record count of the whole topic, not of each partition, because keys map to different partitions once partitions have
+    // been added.
     if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
     const count = topic.partitions.length;
     const byPartition = Map.groupBy(
@@ -48,7 +50,7 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
     const seeds = ends.map((_, partition) => byPartition.get(partition) ?? []);
     if (!(await endsWithSeeds(cluster, topic, seeds, ends))) return false;
     const settings = await describeSettings(cluster, { kind: 'topic', name });
-    // Half of the limit, because the size of a batch is estimated.
+    // Use at most half of `max.message.bytes`, because the size of a batch is only estimated.
     const batchBytes = Math.min(maxBatchBytes, Number(settings.find(({ name }) => name === 'max.message.bytes')!.value) / 2);
     const writes = [...byPartition].map(([partition, own]) =>
       writeFrom(cluster, topic, partition, own, isEmptied ? undefined : ends[partition]!, batchBytes),

@@ -14,7 +14,7 @@ const maxValueLength = 100;
 
 export type Path = readonly (string | number)[];
 
-/** A number in a file that JavaScript would change, such as 9007199254740993 or 1.10. */
+/** A number in an init file whose digits would change as a JavaScript number, such as 9007199254740993 or 1.10. */
 export class ExactNumber {
   readonly #text: string;
 
@@ -54,13 +54,16 @@ export class Place {
     return new Place(this.source, [...this.path, ...steps]);
   }
 
-  /** Resolves a path that the description contains. In a file, it is relative to this file. */
+  /** Resolves a file path that the description contains. If the description comes from an init file, the path is relative to that file. */
   resolvePath(path: string): string {
     const { file } = this.source;
     return file === undefined || isAbsolute(path) ? path : join(dirname(file), path);
   }
 
-  /** Formats a message, as in `init.yaml:3:17: topics.orders.partitions=0: must be ...`. @param value undefined to show none */
+  /**
+   * Formats a message, as in `init.yaml:3:17: topics.orders.partitions=0: must be ...`. @param value the value to show in the message, or
+   * undefined to omit it
+   */
   describe(value: unknown, problem: string, fix?: string, part: 'key' | 'value' = 'value'): string {
     const position = this.source.locate?.(this.path, part);
     const path = this.path.map((step, index) => (typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`)).join('');
@@ -69,13 +72,13 @@ export class Place {
     return [position && `${this.source.file}:${position.line}:${position.col}`, subject, sentences.join(' ')].filter(Boolean).join(': ');
   }
 
-  /** Adds a mistake to the source. */
+  /** Adds an error about this value to the errors that the description's {@link Source} collects. */
   report(value: unknown, problem: string, fix?: string, part: 'key' | 'value' = 'value'): undefined {
     this.source.mistakes.push({ line: this.source.locate?.(this.path, part).line ?? 0, text: this.describe(value, problem, fix, part) });
   }
 }
 
-/** True if the value at this path may be a password, even if it has a mistake. */
+/** True if the value at this path may be a password, even if the description is malformed there. */
 function isSecret(path: Path): boolean {
   const [section, name] = path[0] === 'init' || path[0] === 'security' ? path.slice(1) : path;
   if (section === 'config') return /password|secret|jaas|keystore\.key$/i.test(String(name));

@@ -98,7 +98,7 @@ export interface ScrapeContext {
    * without traffic are omitted.
    */
   readonly maxSeries: number;
-  /** Collectors pause after each item of a long loop. */
+  /** Collectors call `pause` after each item of a long loop, so that they do not block the event loop. */
   readonly scheduler: Pick<Scheduler, 'pause'>;
 }
 

@@ -10,7 +10,10 @@ export const contentTypes: Readonly<Record<MetricsFormat, string>> = {
   openmetrics: Registry.OPENMETRICS_CONTENT_TYPE,
 };
 
-/** Number of series per call of prom-client, which cannot pause. A call per series would format the HELP line each time. */
+/**
+ * Number of series that one call to prom-client formats. The number is limited, because prom-client cannot yield to the event loop. One
+ * call per series would format the HELP line each time.
+ */
 const seriesPerChunk = 500;
 
 /** Formats metrics as text. Avoids prom-client's metric classes, which are slower because they hash the labels of each series. */

@@ -6,17 +6,20 @@ import { ownCommand } from './own-command.ts';
 /** Share of a broker's memory for V8's heap. Buffers with requests and records are outside the heap. */
 const heapShare = 0.5;
 /**
- * A small broker gets more than `heapShare` for its heap, as far as the rest of its memory allows. Compiled code alone can take 70 MB of
- * the heap.
+ * A broker with little memory gets a larger heap than `heapShare` gives: up to `megabytes`, as long as `restMegabytes` remain outside the
+ * heap. Compiled code alone can take 70 MB of the heap.
  */
 const smallHeap = { megabytes: 112, restMegabytes: 80 };
-/** Share of a broker's memory for one of the two semi-spaces with V8's youngest objects. V8 soon uses all of this memory. */
+/** Share of a broker's memory for each of the two semi-spaces of V8's young generation. V8 soon uses all of this memory. */
 const semiSpaceShare = 1 / 64;
-/** With V8's default of 32 MB, a broker needs the same CPU time, but 60 MB more memory under load, and 20 MB more after its start. */
+/**
+ * Maximum size of a V8 semi-space. V8's default of 32 MB saves no CPU time, but needs 60 MB more memory under load, and 20 MB more after
+ * the broker's start.
+ */
 const maxSemiSpaceMegabytes = 8;
 /**
- * Keep V8's default heap limit, which includes the young objects, if it is at most this share of the broker's memory. A restart would only
- * delay the start.
+ * Keep V8's default heap limit if it is at most this share of the broker's memory. That limit includes the young generation. In this case,
+ * restarting the process with another limit would only delay the start.
  */
 const maxDefaultHeapShare = 2 / 3;
 
@@ -50,7 +53,10 @@ export function restartWithHeapLimit(properties: ConfigTexts, containerBytes: nu
   process.execve(command, [command, ...args, ...process.argv.slice(2)], { ...process.env, ...environment } as Record<string, string>);
 }
 
-/** Infinite if only the machine limits the broker, because V8's default fits the machine. */
+/**
+ * Returns the memory limit of the broker. Returns infinity if neither `memory.max.bytes` nor a container sets a limit, because V8's default
+ * heap size already fits the machine.
+ */
 function memoryBytesOf(properties: ConfigTexts, containerBytes: number | undefined): number {
   return resolveBrokerMemory(Number(properties.get('memory.max.bytes') ?? -1), containerBytes) ?? Number.POSITIVE_INFINITY;
 }

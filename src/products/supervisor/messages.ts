@@ -4,23 +4,26 @@ import type { BrokerFaults } from '#http';
 export type MessageToSupervisor =
   /** The broker listens on its port. */
   | { readonly type: 'listening' }
-  /** The broker stops, because its terminal was closed. On Windows, `up` gets this signal only after its brokers have exited. */
+  /**
+   * The broker is stopping, because its terminal was closed (SIGHUP). On Windows, `up` itself gets SIGHUP only after its brokers have
+   * exited.
+   */
   | { readonly type: 'hangup' }
   /**
-   * The reason why the broker cannot serve requests yet; undefined when it is ready.
-   * A retired broker stays outside the cluster.
+   * Reports the readiness of the broker. `problem` is the reason why the broker cannot serve requests yet, and is undefined when the broker
+   * is ready. A retired broker does not join the cluster.
    */
   | { readonly type: 'readiness'; readonly problem?: string; readonly isRetired?: boolean }
-  /** The broker may need this much longer to stop, for its last upload. */
+  /** The broker may need `delayMs` of extra time to stop, for its last upload to the bucket. */
   | { readonly type: 'stopping'; readonly delayMs: number }
-  /** Lists the faults of all brokers, after an optional change. */
+  /** Asks `up` for the injected faults of all brokers. If `change` is set, `up` first changes the faults of one broker. */
   | { readonly type: 'faults'; readonly request: number; readonly change?: readonly [broker: number, changes: Partial<BrokerFaults>] };
 
 /** Messages from `up` to a broker. */
 export type MessageToBroker =
   /** Shut down cleanly. A signal would not work on Windows, where every signal from another process kills the receiver. */
   | { readonly type: 'stop' }
-  /** `up` has already finished starting, so it does not print why this broker is not ready. */
+  /** Tells a restarted broker that `up` has already finished its own start. So `up` does not print why this broker is not ready. */
   | { readonly type: 'restarted' }
   /** Faults that the broker applies to its own network. */
   | { readonly type: 'network'; readonly delayMs: number; readonly isIsolated: boolean }

@@ -47,9 +47,9 @@ export class SupervisedBroker {
   readonly plan: PlannedBroker;
   /** True once the broker responds to its peers, even if it is not ready yet. */
   hasStarted = false;
-  /** True if the broker has started with the data of a retired broker, so that it does not get ready. */
+  /** True if the broker has started with the data of a retired broker. Such a broker does not become ready. */
   isRetired = false;
-  /** True if the broker has reported an error when it was stopped, such as records that the bucket lacks. */
+  /** True if the broker has reported an error during its shutdown, for example that some records were not uploaded to the bucket. */
   hasFailedToStop = false;
   readonly #clock: Clock;
   readonly #events: SupervisorEvents;
@@ -86,11 +86,11 @@ export class SupervisedBroker {
 
   start(): void {
     this.#startedAt = this.#clock.monotonic();
-    // The broker's stdout goes to our stderr, because our stdout has only the ready message.
+    // Redirect the broker's stdout to the stderr of `up`, because the stdout of `up` must contain only the ready message.
     const [command, ...args] = ownCommand();
     const child = spawn(command, [...args, ...this.plan.args], {
       stdio: ['ignore', 2, 2, 'ipc'],
-      // A detached `up` has no console, so Windows would show a new one for each broker.
+      // Hide the console window. A detached `up` has no console, so Windows would open a new console for each broker.
       windowsHide: true,
       env: { ...process.env, ...this.plan.environment },
     });
@@ -111,8 +111,8 @@ export class SupervisedBroker {
   }
 
   /**
-   * Changes the faults of the broker, without waiting until they take effect. After a stop, the broker does not run until the state is
-   * `running` again.
+   * Changes the injected faults of the broker, without waiting until they take effect. A broker whose state is set to `stopped` stays down
+   * until the state is set to `running` again.
    */
   change(changes: Partial<BrokerFaults>): void {
     if (this.#isClosed) return;
@@ -215,8 +215,8 @@ export class SupervisedBroker {
       this.start();
       return;
     }
-    // Do not restart a broker with invalid settings, or one that failed before it listened. In the second case, another process has
-    // probably taken the port.
+    // Do not restart a broker that has invalid settings, or that failed before it listened on its port. In the second case, another process
+    // has probably taken the port.
     if (code === exitCodes.usage || (code === exitCodes.failed && !this.#hasListened)) {
       this.#events.onPermanentFailure(this.plan);
       return;

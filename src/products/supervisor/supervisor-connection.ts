@@ -27,7 +27,8 @@ export class SupervisorConnection implements ClusterControls {
     this.network = new ProcessNetwork(platform);
     const stop = Promise.withResolvers<void>();
     this.stopRequested = stop.promise;
-    // Node keeps early messages for the first listener, but not an early disconnect.
+    // Check whether `up` has already disconnected. Node buffers messages until the first listener is added, but does not buffer the
+    // disconnect event.
     if (process.connected === false) stop.resolve();
     process.on('disconnect', stop.resolve);
     process.on('SIGHUP', () => this.#send({ type: 'hangup' }));
@@ -52,12 +53,12 @@ export class SupervisorConnection implements ClusterControls {
     this.#send({ type: 'listening' });
   }
 
-  /** Keeps `up` from killing the broker for this much longer. */
+  /** Asks `up` to wait `delayMs` longer for the shutdown of this broker before it kills the broker. */
   extendStop(delayMs: number): void {
     this.#send({ type: 'stopping', delayMs });
   }
 
-  /** Tells `up` when the broker is ready, and until then, why it is not. This is faster than an HTTP request of `up`. */
+  /** Reports to `up` why the broker is not ready yet, and then that the broker is ready. This is faster than if `up` asked over HTTP. */
   async reportReadiness(status: Pick<Broker['status'], 'readiness' | 'isRetired'>): Promise<void> {
     let reported: string | undefined;
     for (;;) {

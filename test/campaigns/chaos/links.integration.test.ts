@@ -45,7 +45,7 @@ test('a link without faults transfers data in both directions, and closes the co
   expect(await connection.next()).toBe('closed');
 });
 
-test('a one-way cut delays the data of one direction until the cut ends', async () => {
+test('a link that is cut in one direction holds back the data of that direction until the cut ends', async () => {
   const connection = await RawConnection.open(port);
   connection.send(buildFrame('a'));
   await connection.next();

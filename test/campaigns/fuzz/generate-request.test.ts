@@ -26,7 +26,7 @@ test('generated requests cover every supported API and every HTTP route', () => 
   expect(expected.filter((name) => !names.has(name))).toEqual([]);
 });
 
-test('requests for goals are dry runs, so that the fuzzer retires none of its brokers', () => {
+test('generated requests that set cluster goals are dry runs, so that the fuzzer retires no broker', () => {
   const request = {
     method: 'PUT',
     path: '/v1/goals/retire/{broker}',
@@ -39,7 +39,7 @@ test('requests for goals are dry runs, so that the fuzzer retires none of its br
   expect(String(encodeFuzzRequest({ ...common, number: 0, ...request }, new KnownValues()))).toMatch('PUT /v1/goals/retire/1?dryRun=true ');
 });
 
-test('long names keep their length, and differ in each copy of a list and in each request of a series', () => {
+test('generated long names keep their length, and are unique across repeated list elements and repeated requests', () => {
   const body = { groups: repeated(longName('group-1', 16_384), 2, true), includeAuthorizedOperations: false };
   const bytes = encodeFuzzRequest({ ...common, number: 0, api: 'DescribeGroups', version: 5, body }, new KnownValues());
 
@@ -81,7 +81,7 @@ test('shrinkRequests removes all requests, fields and repetitions that are not n
   expect(smallest).toEqual([{ ...request(3), delivery: 'whole', body: { topics: [{ partitions }] } }]);
 });
 
-test('a huge list in a huge list is shortened, even if its elements are empty', () => {
+test('a generated request with huge nested lists is limited in size, even if the list elements are empty', () => {
   const body = repeated(repeated({}, 100_000, false), 10_000, false);
   const request = { ...common, number: 0, method: 'POST', path: '/v1/acls', headers: {}, body };
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { runTable } from './run-table.ts';
 import { reportedSituations, situations } from './situations.ts';
 
-test('the broker names the true cause of lag in each situation with kafkajs, and no wrong one', { timeout: 400_000 }, async () => {
+test('the broker reports the true cause of lag, and no wrong cause, in each scenario with kafkajs', { timeout: 400_000 }, async () => {
   const lines: string[] = [];
 
   const { table, problems } = await runTable({

@@ -269,7 +269,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     expect(await prometheus.value('sum(kafka_server_replicamanager_isrexpands_total)')).toBeGreaterThan(0);
   });
 
-  test("the dashboard's tiles show no value if the remaining brokers cannot know it", async () => {
+  test("the dashboard's tiles show no value if the brokers that are still running cannot know the value", async () => {
     await Promise.all([2, 3].map((id) => brokers.kill(id)));
 
     // The group `slow` may be behind by now.

@@ -4,7 +4,7 @@ import { DifferenceCheck } from './difference-check.ts';
 const row = { here: 'Refused.', kafka: 'Accepted.', because: 'Security: it is unsafe.', where: [/^write: errorCode "INVALID_RECORD"/] };
 const refused = { where: 'write: errorCode', ours: '"INVALID_RECORD"', kafka: '"NONE"' };
 
-test('a documented difference is reported until it is observed, and does not match any other difference', () => {
+test('a documented difference is reported as wrong until it is observed, and does not excuse any other difference', () => {
   const check = new DifferenceCheck([row]);
 
   expect(check.observe([{ ...refused, where: 'read: errorCode' }])).toEqual(['read: errorCode "INVALID_RECORD" / "NONE"']);
@@ -13,7 +13,7 @@ test('a documented difference is reported until it is observed, and does not mat
   expect(check.findWrongRows()).toEqual([]);
 });
 
-test('a documented difference is reported if it refuses what Kafka accepts, for a reason other than data loss or security', () => {
+test('a documented difference is reported if our broker rejects what Kafka accepts, unless for data safety or security', () => {
   const check = new DifferenceCheck([{ ...row, because: 'It looks like a mistake.' }]);
 
   check.observe([refused]);

@@ -31,7 +31,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Ap
     await both?.stop();
   });
 
-  test('after a change of its credential, the connection of a user differs only as documented', async () => {
+  test("after a user's credential changes, an open connection behaves as in Apache Kafka, except as documented", async () => {
     const check = new DifferenceCheck(loginDifferences);
 
     for (const change of ['the user was removed', 'the password was changed'] as const) {

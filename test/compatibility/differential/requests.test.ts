@@ -60,7 +60,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing the responses of 
     expect(await runCases(groupChangeCases, both.ports, check)).toEqual([]);
   }, 180_000);
 
-  test('every documented difference was observed, and every refusal protects data or security', () => {
+  test('every documented difference was observed, and our broker is stricter than Kafka only for data safety or security', () => {
     expect(check.findWrongRows()).toEqual([]);
   });
 });

@@ -31,7 +31,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Ap
   });
 
   // The commands must run before the requests, because some of the requests change only one of the two brokers.
-  test("Kafka's tools have the same exit code on both brokers, and print the same if they succeed", async () => {
+  test("Kafka's tools have the same exit code with our broker and Apache Kafka, and the same output if they succeed", async () => {
     const different: string[] = [];
     for (const command of securityToolCommands) {
       const [ours, kafka] = [await run(command, both.ports.ours), await run(command, both.ports.kafka)];
@@ -58,7 +58,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined)('comparing our broker and Ap
     expect(await runCases(cases, both.ports, check)).toEqual([]);
   }, 180_000);
 
-  test('every documented difference was observed, and every refusal protects data or security', () => {
+  test('every documented difference was observed, and our broker is stricter than Kafka only for data safety or security', () => {
     expect(check.findWrongRows()).toEqual([]);
   });
 });

@@ -52,7 +52,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
     });
   });
 
-  test('each broker setting is defined here, or ignored for a documented reason', () => {
+  test('each broker setting of Apache Kafka is either defined in this project, or ignored for a documented reason', () => {
     const names = settings.filter(({ resource }) => resource === 'broker').map(({ name }) => name);
 
     expect(names.length).toBeGreaterThan(300);
@@ -69,7 +69,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
     expect(properties.filter((property) => isRefused(() => checkBrokerProperties(new Map([property]), [])))).toEqual([]);
   });
 
-  test('the validators of brokers, topics and groups accept what those of Kafka accept, except for the listed settings', () => {
+  test('our validators of broker, topic and group configs accept every value that Kafka accepts, except for listed settings', () => {
     const defined = settings.filter(({ resource, name }) => resource !== 'broker' || brokerConfigs.has(name));
 
     const refused = defined.filter(({ resource, name, values }) =>
@@ -79,7 +79,7 @@ describe.skipIf(program === undefined)('the settings of Apache Kafka', () => {
     expect(refused.map(({ name }) => name)).toEqual(Object.keys(refusedSettings));
   });
 
-  test('a plugin class is refused only if it makes access decisions', () => {
+  test('a setting that names a plugin class is rejected only if the plugin would make access decisions', () => {
     const names = settings.map(({ name }) => name).filter((name) => /\.(class|providers|assignors|reporters)\b/.test(name));
 
     const refused = names.filter((name) => isRefused(() => checkBrokerProperties(new Map([[name, 'org.example.Plugin']]), [])));

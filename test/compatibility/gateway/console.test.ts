@@ -91,7 +91,7 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     await expectNoProblems(page);
   });
 
-  test('shows an overview without the charts, which need a history', async () => {
+  test('the console shows the overview without the charts, because they need a history of metrics', async () => {
     const page = await open('/');
 
     await page.getByRole('region', { name: 'Busiest topics' }).getByRole('link', { name: 'orders' }).waitFor();
@@ -101,7 +101,7 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     await expectNoProblems(page);
   });
 
-  test('shows the brokers without buttons for goals, and says that Apache Kafka does not list its clients', async () => {
+  test('the console shows the brokers without buttons for goals, and says that Apache Kafka cannot list connected clients', async () => {
     const cluster = await open('/cluster');
     await cluster.getByRole('heading', { name: 'Metadata quorum' }).waitFor();
     const clients = await open('/clients');

@@ -40,7 +40,7 @@ test.each([
   { command: 'quorum recover --data=BROKER', code: 2 },
   { command: 'join-token --data=BROKER', code: 2 },
   { command: 'doctor --data=BROKER', code: 1 },
-])('`$command` refuses a newer data directory, and changes nothing', async ({ command, code }) => {
+])('`$command` rejects a data directory that has a newer format, and changes nothing', async ({ command, code }) => {
   const directory = await unpack(programVersion(), 'killed');
   raiseFormat(directory);
   const before = readFiles(dirname(directory));
@@ -54,7 +54,7 @@ test.each([
   expect(readFiles(dirname(directory))).toEqual(before);
 });
 
-test('`restore` does not delete the interrupted restore of a newer version', async () => {
+test('`restore` does not delete the files of an interrupted restore that a newer version has started', async () => {
   const [directory, bucket] = [await unpack(programVersion(), 'stopped'), await unpack(programVersion(), 'bucket')];
   raiseFormat(directory);
   writeFileSync(join(directory, ownFiles.unfinishedRestore), '{}');
@@ -68,7 +68,7 @@ test('`restore` does not delete the interrupted restore of a newer version', asy
   expect(readFiles(directory)).toEqual(before);
 });
 
-test('an embedded cluster refuses a newer data directory before any broker starts', async () => {
+test('an embedded cluster rejects a data directory that has a newer format before any broker starts', async () => {
   const directory = await unpack(programVersion(), 'killed');
   raiseFormat(directory);
   const before = readFiles(dirname(directory));
@@ -78,7 +78,7 @@ test('an embedded cluster refuses a newer data directory before any broker start
   expect(readFiles(dirname(directory))).toEqual(before);
 });
 
-test('an embedded cluster refuses a snapshot with newer data, or with a newer manifest', async () => {
+test('an embedded cluster rejects a snapshot whose data or manifest has a newer format', async () => {
   const fromSnapshot = await unpack(programVersion(), 'snapshot');
   const manifest = join(fromSnapshot, 'cluster.json');
 

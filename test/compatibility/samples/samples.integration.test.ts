@@ -26,7 +26,7 @@ const atStop = {
 const atKill = { ...atStop, orders: [...atStop.orders, lastValue], committedOffset: 2n };
 const users = { users: [user.name], acceptsPassword: true };
 
-test('this version has samples. If not, run `npm run samples`', () => {
+test('sample data exists for the current version. If not, run `npm run samples`', () => {
   expect(listVersions()).toContain(programVersion());
 });
 
@@ -40,7 +40,7 @@ describe.each(listVersions())('the samples of %s', (version) => {
     return () => now.mockRestore();
   });
 
-  test('a stopped broker starts with all its data', async () => {
+  test('a broker starts with all data from the sample directory of a cleanly stopped broker', async () => {
     expect(await startAndRead(await unpack(version, 'stopped'))).toMatchObject({ ...atStop, ...users });
   });
 

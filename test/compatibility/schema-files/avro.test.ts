@@ -44,7 +44,7 @@ test('there are hundreds of files from five projects, some with imports', () => 
   expect(files.filter((file) => importsOf(file).length > 0).length).toBeGreaterThan(10);
 });
 
-test('each file has the canonical text of Apache Avro, and its payloads round-trip in both directions', async () => {
+test('each file gets the same canonical text as in Apache Avro, and its payloads round-trip in both directions', async () => {
   const schemas = files.map((file) => finishSteps(parseSchema(textOf(file))));
   const payloads = schemas.map((schema) => schema.encode(schema.example()).toString('base64'));
   const answers = askApacheAvro(files.map((file, index) => [{ ...textOf(file), payload: payloads[index]! }]));
@@ -63,7 +63,7 @@ test('each file has the canonical text of Apache Avro, and its payloads round-tr
   expect(failures).toEqual({});
 }, 120_000);
 
-test('each file, except one that is too large, registers with its imports as references and round-trips a record', async () => {
+test('each file, except one oversized file, can be registered with its imports as references, and round-trips a record', async () => {
   const registry = createTestRegistry();
   const requestOf = (file: FileInJar): SchemaRequest => ({
     schemaType: 'AVRO',

@@ -67,11 +67,11 @@ test('the jars have more than 100 .proto files from 8 projects', () => {
 describe.each([...schemas])('%s', (path, schema) => {
   const imports = allImportsOf(path);
 
-  test('has the descriptor that protoc writes', () => {
+  test('the parsed file has the same descriptor that protoc writes', () => {
     expect(comparable(readBase64(descriptorOf(schema)))).toEqual(comparable(descriptors.get(path)!));
   });
 
-  test('has a stable canonical text, and the same normalized text as its descriptor', () => {
+  test('the file has a stable canonical text, and the same normalized text as its descriptor', () => {
     const [text, normalized] = [textOf(schema), textOf(schema, true)];
 
     expect(textOf(parse(text, imports))).toBe(text);
@@ -79,7 +79,7 @@ describe.each([...schemas])('%s', (path, schema) => {
     expect(textOf(parse(base64Of(path), imports), true)).toBe(normalized);
   });
 
-  test('has examples that survive the round trip, with the bytes that @bufbuild/protobuf writes', () => {
+  test('example messages of the file survive a round trip, and encode to the same bytes as in @bufbuild/protobuf', () => {
     for (const name of schema.recordNames) {
       const example = schema.example(name);
       const payload = schema.encode(example, name);

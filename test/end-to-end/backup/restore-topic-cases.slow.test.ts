@@ -49,7 +49,7 @@ function intercept(wrap: (key: number, request: unknown, send: () => Promise<unk
   return { clock, retryTimeoutMs, metadata, hasLiveMetadata, decompression, refresh: (names) => cluster.refresh(names), send } as Cluster;
 }
 
-test('a compacted log keeps its start, its gaps and its end on all replicas, even beyond 2^32', async () => {
+test('a restored compacted log keeps its start offset, gaps and end offset on all replicas, even beyond offset 2^32', async () => {
   const start = 2n ** 32n + 1n;
   const divided = batchAt(start - 1n, { records: ['deleted', 'kept'].map((key) => ({ key, value: '' })) });
   const log = { batches: [divided, batchAt(start + 10n), batchAt(2n ** 33n)], startOffset: start, endOffset: 2n ** 33n + 5n };
@@ -64,7 +64,7 @@ test('a compacted log keeps its start, its gaps and its end on all replicas, eve
   expect(warnings).toEqual(['gaps has 3 replicas instead of 4.']);
 });
 
-test('a restore continues after an interruption and after lost responses, and keeps producers and other restores out', async () => {
+test('a topic restore resumes after an interruption or lost responses, and blocks producers and other restores', async () => {
   const point = fakePoint([{ batches: [0n, 1n, 2n, 3n].map((offset) => batchAt(offset)) }]);
   const options = { topic: 'orders', as: 'resumed' };
   const stop = new AbortController();
@@ -87,7 +87,7 @@ test('a restore continues after an interruption and after lost responses, and ke
   await expect(restoreTopic(cluster, point, options)).rejects.toThrow('has had records');
 });
 
-test('an existing empty topic gets the missing partitions and settings, and old records cause a warning', async () => {
+test('a restore into an existing empty topic adds the missing partitions and settings, and warns about old records', async () => {
   await createTopic(cluster, { name: 'empty', partitions: 1, settings: { 'segment.ms': '77777' } });
   const settings = { 'segment.ms': '11111', 'retention.ms': '60000' };
   const point = fakePoint([{ batches: [batchAt(0n)] }, { batches: [batchAt(3n, { timestamp: 1000 })] }], { settings });
@@ -99,7 +99,7 @@ test('an existing empty topic gets the missing partitions and settings, and old 
   expect(warnings[0]).toContain('config set topic empty retention.ms=-1');
 });
 
-test('a tiered topic becomes an ordinary one in a cluster without a bucket', async () => {
+test('a tiered topic is restored as an ordinary topic if the cluster has no bucket', async () => {
   const point = fakePoint([{ batches: [batchAt(0n)] }], { settings: { 'remote.storage.enable': 'true' } });
 
   const { warnings } = await restoreTopic(cluster, point, { topic: 'orders', as: 'tiered' });
@@ -108,7 +108,7 @@ test('a tiered topic becomes an ordinary one in a cluster without a bucket', asy
   expect(warnings[0]).toContain('remote.storage.enable');
 });
 
-test('an empty topic stays unchanged if a producer writes to it just before it is reserved', async () => {
+test('a restore leaves an empty target topic unchanged if a producer writes to it just before the restore reserves it', async () => {
   await createTopic(cluster, { name: 'raced', partitions: 1 });
   await kafka.refresh();
   const racing = intercept(async (_, request, send) => {

@@ -151,7 +151,7 @@ test('the export of a topic warns if its restore has not finished', async () => 
   expect(exported).toMatchObject({ code: 0, errors: expect.stringContaining('the restore of partial has not finished') });
 });
 
-test('a cluster is restored to the time before a bad write, and a damaged object is named with the last good point', async () => {
+test('a cluster is restored to the time before a bad write, and a damaged object is reported with the last good restore point', async () => {
   await client.createTopic('prices', 1);
   const producer = await connectProducer();
   await producer.send({ topic: 'prices', messages: messagesOf(0, 'good') });

@@ -65,7 +65,7 @@ async function countBrowserDialogs(page: Page): Promise<() => number> {
   return () => count;
 }
 
-test.skipIf(!hasChromium)('the console asks for a login itself, and acts as the person who logged in', async () => {
+test.skipIf(!hasChromium)('the console shows its own login form, and acts with the rights of the user who logged in', async () => {
   const page = await open('/topics');
   const dialogs = await countBrowserDialogs(page);
   await page.reload();
@@ -94,7 +94,7 @@ test.skipIf(!hasChromium)('without DESCRIBE on the cluster, the overview shows t
   await expectNoProblems(page);
 });
 
-test.skipIf(!hasChromium)('after a password change, the console asks again and keeps the view', async () => {
+test.skipIf(!hasChromium)('after a password change, the console asks for a login again and stays on the current view', async () => {
   const page = await open('/groups?search=bill');
   await logIn(page, 'bob', 'secret');
   await page.getByTitle('Logged in as bob').waitFor();

@@ -46,7 +46,7 @@ async function expectNoProblems(page: Page): Promise<void> {
   expect(browser.errors).toEqual([]);
 }
 
-test.skipIf(!hasChromium)('the list of groups shows their topics and lag, and can be sorted by it', async () => {
+test.skipIf(!hasChromium)('the list of groups shows their topics and lag, and can be sorted by lag', async () => {
   await api.commitGroupOffsets({ group: 'unused', offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
   const page = await browser.open(cluster.url(1, '/console/groups'), { viewport: { width: 1500, height: 800 } });
   const rows = page.getByRole('region', { name: 'Groups' }).getByRole('row');
@@ -85,16 +85,19 @@ test.skipIf(!hasChromium)('a group shows its members, where it reads, and its la
   await page.getByText('order-9', { exact: false }).first().waitFor();
 });
 
-test.skipIf(!hasChromium)('the lag trend of a partition starts with the history of the broker', async () => {
-  const samples = async () => (await api.getGroup({ group: 'billing', history: true })).offsets[0]!.history?.length;
-  await expect.poll(samples, { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(2);
+test.skipIf(!hasChromium)(
+  'the lag chart of a partition starts with the samples that the broker recorded before the page was opened',
+  async () => {
+    const samples = async () => (await api.getGroup({ group: 'billing', history: true })).offsets[0]!.history?.length;
+    await expect.poll(samples, { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(2);
 
-  const page = await browser.open(cluster.url(1, '/console/groups/billing'));
+    const page = await browser.open(cluster.url(1, '/console/groups/billing'));
 
-  const points = await page.getByRole('img', { name: 'Recent lag of orders-0' }).locator('polyline').getAttribute('points');
-  expect(points!.split(' ').length).toBeGreaterThanOrEqual(3);
-  await page.close();
-});
+    const points = await page.getByRole('img', { name: 'Recent lag of orders-0' }).locator('polyline').getAttribute('points');
+    expect(points!.split(' ').length).toBeGreaterThanOrEqual(3);
+    await page.close();
+  },
+);
 
 test.skipIf(!hasChromium)('a group that has never committed has an unknown lag, and is in the overview', async () => {
   const kafka = new Kafka({ clientId: 'newcomer', brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING });
@@ -171,32 +174,35 @@ test.skipIf(!hasChromium)('a share group shows its start offsets and settings', 
   await expectNoProblems(page);
 });
 
-test.skipIf(!hasChromium)('a reset waits for the members to leave, and shows the next records before it changes the offsets', async () => {
-  const page = await browser.open(cluster.url(3, '/console/groups/billing'));
-  await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
-  const dialog = page.getByRole('dialog');
-  await dialog.getByText('Group billing has 1 member.').waitFor();
-  await dialog.getByText(`${clientId} at 127.0.0.1`).waitFor();
-  expect(await dialog.getByRole('button', { name: 'Reset offsets' }).isDisabled()).toBe(true);
+test.skipIf(!hasChromium)(
+  "an offset reset waits for the group's members to leave, and previews the next records before it changes the offsets",
+  async () => {
+    const page = await browser.open(cluster.url(3, '/console/groups/billing'));
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Group billing has 1 member.').waitFor();
+    await dialog.getByText(`${clientId} at 127.0.0.1`).waitFor();
+    expect(await dialog.getByRole('button', { name: 'Reset offsets' }).isDisabled()).toBe(true);
 
-  await consumer.disconnect();
-  await dialog.getByText('The group reads 8 records again.').waitFor();
-  await dialog.getByLabel('New position').selectOption({ label: 'Back by a number of records' });
-  await dialog.getByLabel('Records per partition').fill('3');
-  await dialog.getByText('The group reads 6 records again.').waitFor();
-  await dialog.getByLabel('Topic').selectOption('orders');
-  await dialog.getByLabel('Partitions').fill('1');
+    await consumer.disconnect();
+    await dialog.getByText('The group reads 8 records again.').waitFor();
+    await dialog.getByLabel('New position').selectOption({ label: 'Back by a number of records' });
+    await dialog.getByLabel('Records per partition').fill('3');
+    await dialog.getByText('The group reads 6 records again.').waitFor();
+    await dialog.getByLabel('Topic').selectOption('orders');
+    await dialog.getByLabel('Partitions').fill('1');
 
-  await dialog.getByText('The group reads 3 records again.').waitFor();
-  await dialog.getByText('order-3 {"total":3}').waitFor();
-  await expectNoProblems(page);
-  await dialog.getByRole('button', { name: 'Reset offsets' }).click();
-  await page.getByText('Reset 1 offset of group billing.').waitFor();
-  expect((await api.getGroupOffsets({ group: 'billing' })).offsets).toMatchObject([
-    { partition: 0, offset: 4 },
-    { partition: 1, offset: 1 },
-  ]);
-});
+    await dialog.getByText('The group reads 3 records again.').waitFor();
+    await dialog.getByText('order-3 {"total":3}').waitFor();
+    await expectNoProblems(page);
+    await dialog.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByText('Reset 1 offset of group billing.').waitFor();
+    expect((await api.getGroupOffsets({ group: 'billing' })).offsets).toMatchObject([
+      { partition: 0, offset: 4 },
+      { partition: 1, offset: 1 },
+    ]);
+  },
+);
 
 test.skipIf(!hasChromium)('a group is deleted after a dialog that says what is lost', async () => {
   await api.commitGroupOffsets({ group: 'old', offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });

@@ -169,7 +169,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await whileWriting(() => expectAgreement(['fail disk-unwritable', 'warn under-replicated'], 'full-disk')).finally(smallDisk.empty);
   });
 
-  test('damaged records are reported even if they are on another broker than the one that is asked', async () => {
+  test('a broker reports damaged records even if the damage is on another broker', async () => {
     const partition = (await api.listPartitions({ topic: 'orders' })).partitions.find(({ replicas }) => replicas[0] === 2)!.partition;
     const segment = join(brokers.dataDirectoryOf(2), `orders-${partition}`, `${'0'.repeat(20)}.log`);
     // A starting broker checks the batches after the last entry of the index, and would simply copy those again.

@@ -118,14 +118,14 @@ async function command(...args: string[]): Promise<string> {
 const eventually = { timeout: 120_000, interval: 1_000 };
 
 describe.each(groups)('a group with the cause $cause', ({ cause, title, evidence }) => {
-  test('gets it from /v1, with evidence and a lag time above 0', async () => {
+  test('/v1 returns this cause of lag, with the facts that support it and a lag time above 0', async () => {
     await expect
       .poll(async () => (await api.getGroup({ group: cause })).causes[0], eventually)
       .toMatchObject({ cause, level: 'problem', title, evidence: expect.stringMatching(evidence) });
     expect((await api.getGroup({ group: cause })).lagSeconds).not.toBe(0);
   });
 
-  test('gets it from `group describe`, with the next step', async () => {
+  test('`group describe` prints this cause of lag, and what to do next', async () => {
     const output = await command('group', 'describe', cause);
 
     expect(output).toMatch(`${title}: `);
@@ -133,7 +133,7 @@ describe.each(groups)('a group with the cause $cause', ({ cause, title, evidence
     expect(output).toMatch('Next step: ');
   });
 
-  test.skipIf(!hasChromium)('gets it from the console', async () => {
+  test.skipIf(!hasChromium)('the console shows this cause of lag', async () => {
     const page = await browser.open(cluster.url(2, `/console/groups/${cause}`));
     const causes = page.getByRole('region', { name: 'Why the group is behind' });
 
@@ -147,14 +147,14 @@ describe.each(groups)('a group with the cause $cause', ({ cause, title, evidence
   });
 });
 
-test('a group that keeps up has no cause, and a history of its lag', async () => {
+test('a group that keeps up has a lag history, but no cause of lag', async () => {
   const { causes, history = [] } = await api.getGroup({ group: 'healthy', history: true });
 
   expect(causes).toEqual([]);
   expect(history.length).toBeGreaterThan(2);
 });
 
-test('`doctor` and `group list` name the cause of each group', async () => {
+test("`doctor` and `group list` print the cause of each group's lag", async () => {
   const [doctor, list] = await Promise.all([command('doctor'), command('group', 'list')]);
 
   for (const { cause, title } of groups) {

@@ -109,25 +109,28 @@ test.skipIf(!hasChromium)('the list hides empty columns, combines filters, and w
   await page.close();
 });
 
-test.skipIf(!hasChromium)('a value of 1 MB opens at its match, below its headers, and does not freeze the page', async () => {
-  await client.createTopic({ name: 'large', partitions: 1 });
-  const items = Array.from({ length: 40_000 }, (_, id) => ({ id, n: id === 39_000 ? 'needle' : 'é' }));
-  await client.writeRecords({ topic: 'large', records: [{ value: { items }, headers: { source: 'shop' } }] });
-  const page = await open('large', '?text=needle');
-  await textsOf(page, 'tbody mark').toEqual(['needle']);
-  await takeLongTasks(page);
+test.skipIf(!hasChromium)(
+  "a value of 1 MB opens at the search match, is shown below the record's headers, and does not freeze the page",
+  async () => {
+    await client.createTopic({ name: 'large', partitions: 1 });
+    const items = Array.from({ length: 40_000 }, (_, id) => ({ id, n: id === 39_000 ? 'needle' : 'é' }));
+    await client.writeRecords({ topic: 'large', records: [{ value: { items }, headers: { source: 'shop' } }] });
+    const page = await open('large', '?text=needle');
+    await textsOf(page, 'tbody mark').toEqual(['needle']);
+    await takeLongTasks(page);
 
-  await page.locator('tbody a').click();
-  await textsOf(page, '.json-view mark').toEqual(['needle']);
+    await page.locator('tbody a').click();
+    await textsOf(page, '.json-view mark').toEqual(['needle']);
 
-  expect(await page.locator('.json-line').count()).toBeLessThan(500);
-  // Usually below 0.2 s. Rendering all lines takes more than 10 s.
-  expect(Math.max(0, ...(await takeLongTasks(page)))).toBeLessThan(3_000);
-  expect((await page.getByRole('complementary').getByText('shop').boundingBox())!.y).toBeLessThan(800);
-  await button(page, 'Fold all').click();
-  await textsOf(page, '.json-line').toEqual(['{', '  "items": […] 40,000 items', '}']);
-  await page.close();
-});
+    expect(await page.locator('.json-line').count()).toBeLessThan(500);
+    // Usually below 0.2 s. Rendering all lines takes more than 10 s.
+    expect(Math.max(0, ...(await takeLongTasks(page)))).toBeLessThan(3_000);
+    expect((await page.getByRole('complementary').getByText('shop').boundingBox())!.y).toBeLessThan(800);
+    await button(page, 'Fold all').click();
+    await textsOf(page, '.json-line').toEqual(['{', '  "items": […] 40,000 items', '}']);
+    await page.close();
+  },
+);
 
 test.skipIf(!hasChromium)('a record with a schema is edited as JSON, and encoded again with its key and headers', async () => {
   await client.createTopic({ name: 'edited', partitions: 1 });

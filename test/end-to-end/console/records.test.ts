@@ -121,23 +121,26 @@ test.skipIf(!hasChromium)('a search finds records by text, JSON path, key and he
   expect(await findAccessibilityProblems(page)).toEqual([]);
 });
 
-test.skipIf(!hasChromium)('the live tail counts records while it is paused, and continues where it has stopped', async () => {
-  await createTopic('live');
-  const page = await openRecords('live', '?from=live');
-  const received = page.locator('.received');
-  await page.getByText('Live', { exact: true }).waitFor();
-  await write('live', ['warm up']);
-  await received.getByText('1 received').waitFor();
+test.skipIf(!hasChromium)(
+  'the live tail counts new records while it is paused, and then resumes at the position where it was paused',
+  async () => {
+    await createTopic('live');
+    const page = await openRecords('live', '?from=live');
+    const received = page.locator('.received');
+    await page.getByText('Live', { exact: true }).waitFor();
+    await write('live', ['warm up']);
+    await received.getByText('1 received').waitFor();
 
-  await page.getByRole('button', { name: 'Pause' }).click();
-  const records = Array.from({ length: 1_000 }, (_, number) => ({ value: { number } }));
-  await client.writeRecords({ topic: 'live', partition: 0, records });
-  await page.getByText('1,000 new records below.').waitFor();
-  expect(await shownValues(page)).toContain('warm up');
-  await page.getByRole('button', { name: 'Resume' }).click();
+    await page.getByRole('button', { name: 'Pause' }).click();
+    const records = Array.from({ length: 1_000 }, (_, number) => ({ value: { number } }));
+    await client.writeRecords({ topic: 'live', partition: 0, records });
+    await page.getByText('1,000 new records below.').waitFor();
+    expect(await shownValues(page)).toContain('warm up');
+    await page.getByRole('button', { name: 'Resume' }).click();
 
-  await page.locator('tbody .value', { hasText: '{"number":999}' }).waitFor();
-  expect(await received.innerText()).toBe('1,001 received');
-  expect(await findAccessibilityProblems(page)).toEqual([]);
-  expect(browser.errors).toEqual([]);
-});
+    await page.locator('tbody .value', { hasText: '{"number":999}' }).waitFor();
+    expect(await received.innerText()).toBe('1,001 received');
+    expect(await findAccessibilityProblems(page)).toEqual([]);
+    expect(browser.errors).toEqual([]);
+  },
+);

@@ -87,41 +87,44 @@ test.skipIf(!hasChromium)('the editor explains a syntax error and an incompatibi
   expect(await registry.getConfig('users-value')).toEqual({ compatibilityLevel: 'FULL' });
 });
 
-test.skipIf(!hasChromium)('a record from the example keeps all digits, and topic, record and schema link to each other', async () => {
-  await client.createTopic({ name: 'orders', partitions: 1, config: { 'value.payload.validation': 'true' } });
-  const { id } = await register('orders-value', avro('Order', idField));
-  const page = await browser.open(urlOf('/topics/orders'), { colorScheme: 'dark' });
-  const dialog = page.getByRole('dialog');
-  const value = dialog.getByLabel('Value', { exact: true });
+test.skipIf(!hasChromium)(
+  "a record sent from the schema's example keeps all digits, and the topic, record and schema pages link to each other",
+  async () => {
+    await client.createTopic({ name: 'orders', partitions: 1, config: { 'value.payload.validation': 'true' } });
+    const { id } = await register('orders-value', avro('Order', idField));
+    const page = await browser.open(urlOf('/topics/orders'), { colorScheme: 'dark' });
+    const dialog = page.getByRole('dialog');
+    const value = dialog.getByLabel('Value', { exact: true });
 
-  await link(page, 'Value schema').click();
-  await page.getByLabel('Schema text').locator('.json-string').getByText('"Order"').waitFor();
-  await button(page, 'Send record').click();
-  await dialog.getByText('encodes it with version 1 of orders-value').waitFor();
-  await expect.poll(() => value.inputValue()).toMatch(/^\{\n {2}"id": \d+\n\}$/);
-  await value.fill('{"id": "seven"}');
-  await button(dialog, 'Send').click();
-  await dialog.getByRole('alert').getByText('seven').waitFor();
-  await expectNoProblems(page);
-  await value.fill('{"id": 9007199254740993}');
-  await button(dialog, 'Send').click();
+    await link(page, 'Value schema').click();
+    await page.getByLabel('Schema text').locator('.json-string').getByText('"Order"').waitFor();
+    await button(page, 'Send record').click();
+    await dialog.getByText('encodes it with version 1 of orders-value').waitFor();
+    await expect.poll(() => value.inputValue()).toMatch(/^\{\n {2}"id": \d+\n\}$/);
+    await value.fill('{"id": "seven"}');
+    await button(dialog, 'Send').click();
+    await dialog.getByRole('alert').getByText('seven').waitFor();
+    await expectNoProblems(page);
+    await value.fill('{"id": 9007199254740993}');
+    await button(dialog, 'Send').click();
 
-  await page.getByLabel('Subject views').getByText('Topics').click();
-  await link(page, 'Schema id and payload: rejects bad records').waitFor();
-  await link(page, 'orders').click();
-  await page.getByRole('cell', { name: '{"id":9007199254740993}' }).waitFor();
-  await button(page, 'Live tail').click();
-  await page.getByText('Live', { exact: true }).waitFor();
-  await button(page, 'Send record').click();
-  await dialog.getByText('encodes it with version 1 of orders-value').waitFor();
-  await expect.poll(() => value.inputValue()).toContain('"id"');
-  await value.fill('{"id": -9007199254740993}');
-  await button(dialog, 'Send').click();
-  await page.getByRole('cell', { name: '{"id":-9007199254740993}' }).waitFor();
-  await page.locator('tbody a').click();
-  await link(page, `Schema ${id}`).click();
-  await page.waitForURL(urlOf('/schemas/orders-value/schema?version=1'));
-});
+    await page.getByLabel('Subject views').getByText('Topics').click();
+    await link(page, 'Schema id and payload: rejects bad records').waitFor();
+    await link(page, 'orders').click();
+    await page.getByRole('cell', { name: '{"id":9007199254740993}' }).waitFor();
+    await button(page, 'Live tail').click();
+    await page.getByText('Live', { exact: true }).waitFor();
+    await button(page, 'Send record').click();
+    await dialog.getByText('encodes it with version 1 of orders-value').waitFor();
+    await expect.poll(() => value.inputValue()).toContain('"id"');
+    await value.fill('{"id": -9007199254740993}');
+    await button(dialog, 'Send').click();
+    await page.getByRole('cell', { name: '{"id":-9007199254740993}' }).waitFor();
+    await page.locator('tbody a').click();
+    await link(page, `Schema ${id}`).click();
+    await page.waitForURL(urlOf('/schemas/orders-value/schema?version=1'));
+  },
+);
 
 test.skipIf(!hasChromium)(
   'on a narrow screen, a user follows references, and deletes the referrer before the referenced schema',
@@ -160,7 +163,7 @@ test.skipIf(!hasChromium)(
   },
 );
 
-test.skipIf(!hasChromium)('a Protobuf schema has colors, except for digits in names', async () => {
+test.skipIf(!hasChromium)('a Protobuf schema has syntax highlighting, which does not treat digits in names as numbers', async () => {
   const schema = 'syntax = "proto3"; message Address { int32 line2 = 1; }';
   await registry.register('street', { schemaType: 'PROTOBUF', schema, references: [] });
 

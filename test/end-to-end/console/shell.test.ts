@@ -49,7 +49,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     await page.close();
   });
 
-  test('it shows traffic from before it was opened, and the groups that are behind, with less than 100 KB of code', async () => {
+  test('the overview shows traffic from before it was opened and lagging groups, and loads less than 100 KB of code', async () => {
     const api = createClient(cluster.url(1));
     for (const [topic, count] of [['clicks', 500] as const, ['orders', 20] as const]) {
       await api.createTopic({ name: topic, partitions: 3, replicationFactor: 3 });
@@ -84,7 +84,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     await page.close();
   });
 
-  test('it names a broker that is down, and links to the topics that are affected', async () => {
+  test('the overview names a broker that is down, and links to the affected topics', async () => {
     await cluster.kill(3, 'SIGTERM');
     const page = await browser.open(cluster.url(1, '/console/'));
 

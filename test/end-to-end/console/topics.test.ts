@@ -46,7 +46,7 @@ async function settingOf(topic: string, name: string): Promise<unknown> {
 
 // The tests use the topics of the previous ones.
 describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 }, () => {
-  test('a new cluster shows three commands, which create, write and read a topic', async () => {
+  test('the console of a cluster without topics shows three commands that create, write and read a topic', async () => {
     const page = await open('/topics');
     await page.getByRole('heading', { name: 'There are no topics yet' }).waitFor();
     await expectNoProblems(page);
@@ -61,7 +61,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await page.getByRole('link', { name: 'orders' }).waitFor();
   });
 
-  test('a new topic is checked while the user types, and accepts durations in words', async () => {
+  test('the form for a new topic validates the input while the user types, and accepts durations in words', async () => {
     const page = await open('/topics');
     await page.getByRole('button', { name: 'Create topic' }).click();
     const dialog = page.getByRole('dialog');
@@ -118,7 +118,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await page.close();
   });
 
-  test('a setting is checked before it is saved, says which records it deletes, and can be reset', async () => {
+  test('the console validates a topic setting before saving, says which records it will delete, and can reset it', async () => {
     const page = await open('/topics/payments/settings');
     const change = () => page.getByRole('button', { name: 'Change retention.ms' }).click();
     const value = page.getByRole('dialog').getByLabel('Value');
@@ -142,7 +142,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await expectNoProblems(page);
   });
 
-  test('a topic gets more partitions, and a clone with its settings and records', async () => {
+  test('the console adds partitions to a topic, and clones the topic with its settings and records', async () => {
     const page = await open('/topics/payments');
 
     await page.getByRole('button', { name: 'Add partitions' }).click();

@@ -20,7 +20,7 @@ describe.skipIf(!hasChromium)('the transactions in the console', { timeout: 90_0
     await brokers?.[Symbol.asyncDispose]();
   });
 
-  test('a user aborts a hanging transaction in the list, and an ongoing one on its page', async () => {
+  test('a user aborts a hanging transaction from the transaction list, and an ongoing transaction from its detail page', async () => {
     await openTransaction(brokers, 'billing/1', 'ledger');
     await writeUnverified(brokers, 'orders', { producerId: 4242n, producerEpoch: 0 });
     const page = await browser.open(brokers.url(0, '/console/transactions'));

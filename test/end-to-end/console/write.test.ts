@@ -103,7 +103,7 @@ test.skipIf(!hasChromium)('after an error, the form writes only the records that
   expect((await client.getTopic({ topic: 'retried', totals: true })).records).toBe(12_000);
 });
 
-test.skipIf(!hasChromium)('a dead letter goes back to the topic in its headers, without the headers of the error', async () => {
+test.skipIf(!hasChromium)('a dead letter is resent to the original topic named in its headers, without the error headers', async () => {
   await createTopic('payments');
   await createTopic('dead-letters');
   const value = { base64: '/wD+DQo=' };
@@ -208,25 +208,28 @@ test.skipIf(!hasChromium)('a resent, corrected or imported record keeps its part
   expect(records.map(({ partition }) => partition).sort()).toEqual([3, 3, 3, 3, 4]);
 });
 
-test.skipIf(!hasChromium)('a dead letter of Spring shows its numbers, and its correction keeps the bytes and the partition', async () => {
-  await createTopic('spring');
-  await createTopic('spring-dlt');
-  const key = Buffer.from('00000000000f1206', 'hex');
-  const headers = { 'kafka_dlt-original-topic': 'spring', 'kafka_dlt-original-partition': '\0\0\0\x01', 'bell\x07': '\x1b[2J!' };
-  await client.writeRecords({ topic: 'spring-dlt', partition: 0, records: [{ key, value: 'refused', headers }] });
-  const page = await openRecords('spring-dlt', '/0/0');
+test.skipIf(!hasChromium)(
+  'a Spring dead letter shows its binary numbers decoded, and an edited resend keeps the bytes and the partition',
+  async () => {
+    await createTopic('spring');
+    await createTopic('spring-dlt');
+    const key = Buffer.from('00000000000f1206', 'hex');
+    const headers = { 'kafka_dlt-original-topic': 'spring', 'kafka_dlt-original-partition': '\0\0\0\x01', 'bell\x07': '\x1b[2J!' };
+    await client.writeRecords({ topic: 'spring-dlt', partition: 0, records: [{ key, value: 'refused', headers }] });
+    const page = await openRecords('spring-dlt', '/0/0');
 
-  await page.getByText('Long is a guess').waitFor();
-  await page.getByRole('row', { name: /987654/ }).waitFor();
-  expect(await page.locator('.record-panel dd').allInnerTexts()).toEqual(['spring', '1', '\\u001b[2J!']);
-  expect(await page.locator('main').textContent()).not.toMatch(/[^\P{Cc}\n]/u);
-  await page.getByRole('button', { name: 'Edit and resend' }).click();
-  expect(await page.getByRole('dialog').getByLabel('Key', { exact: true }).inputValue()).toBe('00 00 00 00 00 0f 12 06');
-  await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
-  await page.getByText('Wrote the record to spring, partition 1,').waitFor();
+    await page.getByText('Long is a guess').waitFor();
+    await page.getByRole('row', { name: /987654/ }).waitFor();
+    expect(await page.locator('.record-panel dd').allInnerTexts()).toEqual(['spring', '1', '\\u001b[2J!']);
+    expect(await page.locator('main').textContent()).not.toMatch(/[^\P{Cc}\n]/u);
+    await page.getByRole('button', { name: 'Edit and resend' }).click();
+    expect(await page.getByRole('dialog').getByLabel('Key', { exact: true }).inputValue()).toBe('00 00 00 00 00 0f 12 06');
+    await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
+    await page.getByText('Wrote the record to spring, partition 1,').waitFor();
 
-  expect(await readRecords('spring')).toEqual(await readRecords('spring-dlt'));
-});
+    expect(await readRecords('spring')).toEqual(await readRecords('spring-dlt'));
+  },
+);
 
 test.skipIf(!hasChromium)(
   'an export can be imported into another topic without loss',

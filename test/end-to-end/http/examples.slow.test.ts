@@ -22,7 +22,9 @@ async function exampleCommands(): Promise<string[]> {
   return [...commands.filter((command) => !command.includes('-X DELETE')), ...commands.filter((command) => command.includes('-X DELETE'))];
 }
 
-test('every example command in /docs succeeds when it is pasted, or names something that does not exist', { timeout: 60_000 }, async () => {
+test('every example command in /docs succeeds when pasted, unless it refers to a resource that does not exist', {
+  timeout: 60_000,
+}, async () => {
   const commands = await exampleCommands();
   const script = commands.map((command) => command.replace(/^curl /, `curl --silent --output /dev/null --write-out '%{http_code}\\n' `));
 

@@ -64,7 +64,7 @@ test('HTTP clients of a gateway log in as users of the Kafka cluster, whose ACLs
   expect([await produce('alice', 'orders'), await produce('alice', 'payments'), await produce('bob', 'orders')]).toEqual([200, 403, 403]);
 });
 
-test('clients without a login use the one in --command-config, and Ctrl-C stops the gateway', async () => {
+test('a gateway uses the login from --command-config for clients without a login, and stops on Ctrl-C', async () => {
   const { url, program } = await startGateway(cluster.clientSettings('alice').properties);
 
   expect(await listTopics(url)).toEqual(['orders']);

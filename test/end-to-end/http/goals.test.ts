@@ -33,13 +33,13 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     expect(await api.getGoals()).toMatchObject({ done: true, retiring: [] });
   });
 
-  test('a goal that the cluster cannot have is rejected', async () => {
+  test('a goal that the cluster cannot reach is rejected', async () => {
     await expect(api.retireBroker({ broker: 9 })).rejects.toMatchObject({ status: 404, code: 'BROKER_ID_NOT_REGISTERED' });
     await expect(api.changeReplicationFactor({ topic: 'missing', replicationFactor: 2 })).rejects.toMatchObject({ status: 404 });
     await expect(api.changeReplicationFactor({ topic: 'orders', replicationFactor: 4 })).rejects.toMatchObject({ status: 400 });
   });
 
-  test('throttled goals show their running moves, and a cancel reverts them', async () => {
+  test('throttled goals show their running replica moves, and cancelling the goals reverts these moves', async () => {
     const before = await replicasOfOrders();
     await api.changeReplicationFactor({ topic: 'orders', replicationFactor: 2, throttledRate: 1_024 });
     await api.retireBroker({ broker: 3 });
@@ -68,7 +68,7 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     await expect.poll(async () => (await replicasOfOrders()).map(({ length }) => length)).toEqual([3, 3, 3]);
   });
 
-  test('a retirement that lowers a replication factor needs consent', async () => {
+  test('a broker retirement that lowers a replication factor needs explicit confirmation', async () => {
     const fewerReplicas = [{ topic: 'orders', from: 3, to: 2 }];
     await expect(api.retireBroker({ broker: 3 })).rejects.toMatchObject({
       status: 409,

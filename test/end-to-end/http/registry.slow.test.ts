@@ -32,7 +32,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     await cluster?.close();
   });
 
-  test('is empty at first, and reads create no topic', async () => {
+  test('the registry is empty at first, and read requests create no topic', async () => {
     expect([await get('/subjects'), await get('/schemas'), await get('/contexts')]).toEqual([[], [], ['.']]);
     expect([await get('/config'), await get('/mode')]).toMatchObject([{ compatibilityLevel: 'BACKWARD' }, { mode: 'READWRITE' }]);
     expect([await get('/schemas/ids/1'), await get('/subjects/s/versions')]).toEqual(['error 40403', 'error 40401']);
@@ -62,7 +62,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     expect([await get(`/schemas/guids/${guid}`), await get(`/schemas/guids/${guid}/ids`)]).toEqual([content, [{ context: '.', id: 1 }]]);
   });
 
-  test('checks compatibility at the level of the subject', async () => {
+  test('the registry checks a schema against the compatibility level of its subject', async () => {
     const check = (path: string, body: object) => post(`/compatibility/subjects/evolve/versions${path}`, body);
     expect([await check('', v1), await check('/latest', v1), await check('/1', v1)]).toEqual([
       { is_compatible: true },
@@ -100,7 +100,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     expect([await remove('/subjects/gone?permanent=true'), await get(`/schemas/ids/${id}`)]).toEqual([[1, 2], 'error 40403']);
   });
 
-  test('keeps a referenced version, and converts Protobuf to a descriptor and back', async () => {
+  test('the registry refuses to delete a referenced version, and converts Protobuf to a descriptor and back', async () => {
     const schemaType = 'PROTOBUF';
     await post('/subjects/money/versions', { schemaType, schema: 'syntax = "proto3"; message Money { int64 cents = 1; }' });
     const references = [{ name: 'money.proto', subject: 'money', version: 1 }];
@@ -131,7 +131,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     expect(await get('/subjects/rules/metadata?key=major&value=3')).toMatch(/^error 404/);
   });
 
-  test('accepts ids only in the mode IMPORT', async () => {
+  test('the registry accepts schema ids chosen by the client only in IMPORT mode', async () => {
     const imported = { schema: '"bytes"', id: 500, version: 7 };
     expect([await get('/mode/old'), await post('/subjects/old/versions', imported)]).toEqual(['error 40409', 'error 42205']);
     expect(await put('/mode', { mode: 'IMPORT' })).toBe('error 42205');
@@ -146,7 +146,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     expect(await post('/subjects/new/versions', { schema: '"null"', id: 502 })).toBe('error 42207');
   });
 
-  test('has separate subjects, ids and configs in a context', async () => {
+  test('each context of the registry has its own subjects, ids and configs', async () => {
     const staging = registryClient(() => `${url}/contexts/.staging`);
 
     expect(await staging.post('/subjects/s/versions', { schema: '"long"' })).toMatchObject({ id: 1 });
@@ -201,7 +201,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
   });
 });
 
-test('a list of large schemas must be read in pages, and RemoteRegistry finds their size', async () => {
+test('a list of large schemas must be read in pages, and RemoteRegistry finds a page size that works', async () => {
   await using cluster = await startCluster();
   const { get, post } = registryClient(() => urlOf(cluster, 1));
   const schema = JSON.stringify({ type: 'int', note: 'x'.repeat(900_000) });
@@ -223,7 +223,7 @@ test.each([
   expect(await get('/v1/registry')).toMatchObject({ readOnlyReason: expect.stringContaining(name) });
 });
 
-test('the registry serves the topic of another one, and writes to it only after a takeover', async () => {
+test('the registry serves the _schemas topic that another registry wrote, and writes to it only after a takeover', async () => {
   const key = '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1}';
   const value = JSON.stringify({ subject: 's', version: 1, id: 41, ...v1, deleted: false });
   await using cluster = await startCluster({
@@ -250,7 +250,7 @@ test('a gateway reports a registry that is down or not set', async () => {
   expect(errors).toEqual(['error 50003', 'error 501']);
 });
 
-test('the examples in the documentation print what it shows', async () => {
+test('the examples in the documentation print the documented output', async () => {
   await using cluster = await startCluster();
   const script = codeBlocksOf('docs/schemas/registry.md')
     .map(({ code }) => code.replaceAll('localhost:8080', cluster.broker(1).address))

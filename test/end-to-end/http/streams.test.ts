@@ -34,7 +34,7 @@ const producer = (sequence: number, epoch = 0) => ({
 });
 
 describe('appends through several brokers', () => {
-  test('concurrent appends through two brokers are in the stream once, in the order of their offsets', async () => {
+  test('concurrent appends through two brokers each appear in the stream once, in the order of their offsets', async () => {
     await send('PUT', 'concurrent');
 
     const appends = Array.from({ length: 40 }, async (_, index) => {
@@ -158,7 +158,9 @@ describe('expiry and forged state', () => {
     { stream: 'deleted', changes: { removal: 'deleted' } },
     { stream: 'past', changes: { expiresAt: 1 } },
     { stream: 'idle', changes: { ttl: 3_600 } },
-  ])('after the forged state $changes, only DELETE deletes the topic', async ({ stream, changes }, { expect }) => {
+  ])('if a client forges the stream state $changes, the topic is still deleted only by a DELETE request', async ({ stream, changes }, {
+    expect,
+  }) => {
     await send('PUT', stream, { body: 'entry', 'stream-ttl': '3600' });
     await forge(stream, 1, changes, stream === 'idle' ? 1 : Date.now());
 
@@ -180,7 +182,7 @@ describe('expiry and forged state', () => {
     expect([status, headers.get('stream-ttl')]).toEqual([200, null]);
   });
 
-  test('deleting a fork does not delete a source whose deletion was forged', async () => {
+  test('deleting a fork does not delete its source stream if a forged state marks the source as deleted', async () => {
     await send('PUT', 'ledger', { body: 'entry' });
     await send('PUT', 'copy', { 'stream-forked-from': '/v1/stream/ledger' });
     await forge('ledger', 2, { removal: 'deleted' });

@@ -95,7 +95,7 @@ const denial = /_AUTHORIZATION_FAILED/;
 const omitting: ReadonlySet<string> = new Set(['ListGroups', 'ListTransactions', 'DescribeLogDirs']);
 
 describe('access to Kafka APIs', () => {
-  test('the table contains every Kafka API that clients can use', () => {
+  test('the access table contains every Kafka API that clients can use', () => {
     const forClients = handlers.filter(({ api, access }) => access !== 'broker' && !privateApis.has(api.key)).map(({ api }) => api.name);
 
     expect(Object.keys(accessByApi).sort()).toEqual([...forClients].sort());

@@ -89,7 +89,9 @@ test('the changes of a Kafka admin are logged once with the user, and the commit
   ]);
 });
 
-test.each([1, 2])('a change over HTTP on broker %i names the user, even if another broker makes it', async (id) => {
+test.each([
+  1, 2,
+])('the audit line for a change over HTTP on broker %i names the user, even if another broker executes the change', async (id) => {
   const auth = 'bob:hunter2';
 
   const lines = await linesDuring(async () => {

@@ -56,7 +56,7 @@ describe('the certificate CN=admin', () => {
       { ...required, ...acls, 'super.users': 'User:admin', 'listener.name.brokers.ssl.principal.mapping.rules': rule },
     ],
     ['SASL_SSL', 'it is a super user, and brokers have no login', byName],
-  ])('belongs to a broker on an %s listener if %s', async (protocol, _when, settings) => {
+  ])('the certificate identifies a broker on an %s listener if %s', async (protocol, _when, settings) => {
     expect(await assertIdentityWith(admin, protocol, settings)).toBe('NONE');
   });
 
@@ -91,12 +91,12 @@ describe('the certificate CN=admin', () => {
     ['SASL_SSL', 'brokers have a login', { ...byName, ...required, ...login('BROKERS', 'PLAIN') }, 'requires a login'],
     ['SASL_SSL', 'a rule gives it the name of a super user with a password', byRule, 'does not belong to a broker'],
     ['SASL_SSL', 'there is no authorizer', {}, 'does not belong to a broker'],
-  ])('does not belong to a broker on an %s listener if %s', async (protocol, _when, settings, error, certificate = admin) => {
+  ])('the certificate does not identify a broker on an %s listener if %s', async (protocol, _when, settings, error, certificate = admin) => {
     await expect(assertIdentityWith(certificate, protocol, settings)).rejects.toThrow(error);
   });
 });
 
-test('a PLAINTEXT listener accepts a call-back as proof only if brokers use this listener', async () => {
+test("a PLAINTEXT listener accepts a call-back as proof of a broker's identity only if brokers use this listener", async () => {
   const unknownBroker = await listenAsBroker();
   const [broker] = await startBrokers(1, {});
 
@@ -114,7 +114,7 @@ test('an asserted identity that a call-back has proven on a PLAINTEXT listener i
   expect(await assertIdentityOn(broker!.BROKERS, identity)).toContain('requires a login');
 });
 
-test("a program at the address of a peer cannot send a broker's asserted identity back to it", async () => {
+test("a program at a peer's address cannot authenticate by replaying a broker's asserted identity to that broker", async () => {
   const impostor = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => login('BROKERS', 'PLAIN'), { peers: [impostor.address] });
   await expect.poll(() => impostor.received.length).toBeGreaterThan(0);
@@ -142,7 +142,7 @@ describe('on an inter-broker listener with logins and ACLs', () => {
     await expect(fetchAs(unknownBroker.credentials('alice', 'secret'), address)).rejects.toThrow('the user alice is not a broker');
   });
 
-  test('an asserted identity without its login gives no access', async () => {
+  test('an asserted identity gives no access if the connection has not also logged in', async () => {
     const [address, client] = [await start(), createClient()];
     const identity = (await (await listenAsBroker()).credentials('broker', 'secret').start(address).next(undefined))!;
 
@@ -165,7 +165,7 @@ describe('on an inter-broker listener with logins and ACLs', () => {
   });
 });
 
-test('a broker sends its login for a listener with TLS only over TLS', () => {
+test('a broker sends the credentials for a TLS listener only over TLS connections', () => {
   const logins = new Map([['BROKERS', { sasl: plainClient('broker', 'secret'), needsTls: true }]]);
   const credentials = new BrokerCredentials({ brokerId: 1, random: platform.random, logins });
   credentials.advertise({ host, port: 1 });
@@ -190,7 +190,7 @@ test('a broker logs in again when its session expires, and a session that is not
   await expect(expiring.send(address, fetch, followerFetch)).rejects.toThrow('closed the connection');
 });
 
-test('a broker whose listeners all require a login sends no request to a port that asks for none', async () => {
+test('a broker whose listeners all require a login sends no request to a port that does not ask for a login', async () => {
   const impostor = await listenAsBroker();
   const credentials = new BrokerCredentials({ brokerId: 1, random: platform.random, expectsLogin: true });
   credentials.advertise({ host, port: 1 });

@@ -3,7 +3,9 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../support/ports.ts';
 import { runCommand, temporaryDirectory } from '../cluster.ts';
 
-test('a restart keeps a user removed, adds a new one, and warns about variables without effect', { timeout: 90_000 }, async () => {
+test('a restart does not recreate a removed user, adds a new user, and warns about environment variables without effect', {
+  timeout: 90_000,
+}, async () => {
   const cwd = temporaryDirectory();
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   const [port, internalPort] = (await freePorts(2)) as [number, number];

@@ -54,7 +54,7 @@ test.each([
   expect(await configure('own-unused', topic)).toEqual({ status, text: expect.stringContaining(text) });
 });
 
-test('dead letters have no value until the user who configures the group may read their topic', async () => {
+test('dead letters omit the record value until the user who configured the share group may read the source topic', async () => {
   await configure('own-payroll', 'dlq.mallory');
   const reject = async (value: string) => {
     await cluster.produce('salaries', value);
@@ -72,7 +72,7 @@ test('dead letters have no value until the user who configures the group may rea
   expect((await cluster.records('dlq.mallory', { n: 2 })).map(({ value }) => value)).toEqual([null, 'visible']);
 });
 
-test('a resend writes to the topic that the share group reads, but not to a topic that only forged headers name', async () => {
+test("resending dead letters writes to the share group's source topic, but not to a topic named only in forged headers", async () => {
   const settings = { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'share.auto.offset.reset': 'earliest' };
   await send('admin', 'PATCH', '/v1/groups/packers/config', settings);
   await cluster.produce('jobs', 'real');

@@ -64,7 +64,7 @@ test.each([
   { name: 'SCRAM', logIn: tryWrongProof },
   { name: 'PLAIN', logIn: tryPlain },
   { name: 'HTTP Basic', logIn: (attempt: Attempt) => tryHttp(attempt) },
-])('with $name, 100 connections get 10 guesses and then 4 per second, and others still log in', async ({ logIn }) => {
+])('with $name, 100 connections can try 10 passwords and then 4 per second, and other clients can still log in', async ({ logIn }) => {
   const { port } = await startBroker();
   const startedAt = performance.now();
 
@@ -119,7 +119,7 @@ test('attackers at five addresses behind a gateway do not lock out its other cli
   expect(await tryHttp({ port, user: 'bob', password: 'secret', from: '127.0.0.10' })).toBe('accepted');
 });
 
-test('brokers form a cluster while an attacker at their address claims to be one of them and guesses their password', async () => {
+test("brokers form a cluster while an attacker at their address poses as a broker and guesses the brokers' password", async () => {
   const [first, second] = (await freePorts(2)) as [number, number];
   const broker = await startBroker(1, first, [second]);
   const tryAsBroker = (password: string) => {

@@ -102,7 +102,12 @@ describe('a client without permissions', () => {
     { path: '/metrics', status: 403 },
     { path: '/healthz', status: 200 },
     { path: '/readyz', status: 200 },
-  ])('gets status $status from $init.method $path, and learns no names', async ({ path, init, status, body }) => {
+  ])('a client without permissions gets status $status from $init.method $path, and learns no resource names', async ({
+    path,
+    init,
+    status,
+    body,
+  }) => {
     for (const index of cluster.brokers.keys()) {
       const request = async (name: string) => {
         const named = init?.body === undefined ? init : { ...init, body: String(init.body).replaceAll('NAME', name) };

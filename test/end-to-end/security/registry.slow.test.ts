@@ -56,7 +56,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
       expect(await registryClient(() => url, userInfo).get('/subjects')).toBe('error 40101');
   });
 
-  test('lists only the subjects that a client may read, before it pages', async () => {
+  test('the registry removes the subjects that a client may not read before it splits the list into pages', async () => {
     const lists = await Promise.all([admin, reader, owner, nobody].map(({ get }) => get('/subjects')));
 
     expect(lists).toEqual([['orders-value', 'salaries-value', 'shop/money'], ['orders-value', 'shop/money'], ['orders-value'], []]);
@@ -69,11 +69,11 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
     ':*:salaries-value',
     ':.other:salaries-key',
     'salaries-com.Missing',
-  ])('a denied topic protects the subject %s', async (subject) => {
+  ])('a client that is denied access to a topic cannot access the subject %s', async (subject) => {
     expect(await reader.get(`/subjects/${subject}/versions/1`)).toBe('error 40301');
   });
 
-  test('a schema of a hidden subject looks like one that does not exist', async () => {
+  test('a schema whose subject the client may not read looks like a schema that does not exist', async () => {
     const read = async (id: number) => {
       const response = await fetch(`${url}/schemas/ids/${id}`, { headers: { authorization: `Basic ${btoa('reader:password')}` } });
       return (await response.text()).replace(`Schema ${id}`, 'Schema N');
@@ -83,7 +83,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
     expect(await reader.get(`/schemas/guids/${secret.guid}`)).toBe('error 40403');
   });
 
-  test('the subject in a request does not unlock the same id in another context', async () => {
+  test('naming a readable subject in a request gives no access to the schema with the same id in another context', async () => {
     const { id } = await admin.post('/subjects/:.mine:orders-value/versions', schemaOf('Mine'));
 
     expect(id).toBe(secret.id);
@@ -91,7 +91,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s with ACLs', (server) 
       expect(JSON.stringify(await owner.get(`/schemas/ids/${id}?subject=${subject}`))).not.toContain('Salary');
   });
 
-  test('the owner of a topic reaches no other subject through a reference or an alias, and cannot choose ids', async () => {
+  test('the owner of a topic cannot access other subjects through a reference or an alias, and cannot choose schema ids', async () => {
     const references = [{ name: 'Salary', subject: 'salaries-value', version: 1 }];
     await owner.put('/mode/orders-Imported', { mode: 'IMPORT' });
 

@@ -40,7 +40,7 @@ async function start(memoryBytes = 192 * MiB) {
   return { address: { host, port: broker.port }, memory: broker.telemetry.services.memory, lines, write };
 }
 
-test('a producer whose request does not fit gets an error and goes on, and the memory that the log names is enough', async () => {
+test('a Produce request that exceeds the memory limit fails, later requests succeed, and the log suggests a sufficient limit', async () => {
   const { write, lines } = await start();
 
   await expect(write(12)).rejects.toMatchObject({ type: 'MESSAGE_TOO_LARGE' });
@@ -68,7 +68,7 @@ test('a request with more elements than the memory allows loses its connection, 
   expect(lines.join('\n')).toMatch(/more than 10666 list elements\. Split the request, or raise memory\.max\.bytes/);
 });
 
-test('a waiting Fetch, JoinGroup and SyncGroup hold no memory for requests', async () => {
+test('Fetch, JoinGroup and SyncGroup requests use none of the request memory while they wait', async () => {
   const { address, memory, write } = await start();
   const protocols = Array.from({ length: 1_000 }, (_, index) => ({ name: `protocol-${index}`, metadata: Buffer.alloc(100) }));
   const group = { groupId: 'group', protocolType: 'test', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000, protocols };

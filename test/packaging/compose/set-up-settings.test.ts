@@ -6,7 +6,7 @@ import { setUps } from './set-ups.ts';
 const read = ({ names, environment, files, volumes }: Service) =>
   readContainer({ ...imageEnvironment(), ...environment }, { hostName: names.at(-1)!, files, volumes });
 
-test('the Dockerfile sets no Kafka setting, and does not choose an open broker', () => {
+test('the Dockerfile sets no Kafka setting, and does not choose to run the broker without security', () => {
   expect(imageEnvironment()).toEqual({ KAFKA_LITE_CONTAINER: 'true' });
 });
 

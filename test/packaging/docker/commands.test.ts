@@ -50,7 +50,7 @@ test('commands reach their broker, although it advertises a port that exists onl
   expect(await shell(broker, 'kafka-lite-cluster doctor')).toMatch(/controller/i);
 });
 
-test('in a secure container, commands find the CA, and name the login of the admin', async () => {
+test("in a secure container, CLI commands find the CA, and suggest the file with the admin's login", async () => {
   const broker = await startHealthy({ environment: { KAFKA_LITE_SECURE: 'true' } });
   await until(async () => (await broker.logs()).includes('running on'));
 
@@ -71,7 +71,10 @@ test('the health check fails while /readyz does, and says why', async () => {
   await until(async () => (await check()).stdout === 'ready\n');
 });
 
-test.each(['broker', 'up'])('`%s` names the chown command for a directory of root, and starts after it', async (command) => {
+test.each([
+  'broker',
+  'up',
+])('`%s` suggests a chown command if root owns the data directory, and starts after that command was run', async (command) => {
   const volume = `--volume=${await createTemporary('volume')}:/data:nocopy`;
   const broker = await Container.run({ environment: insecure, flags: [volume, '--user=1001:1002'], command: [command] });
   expect(await broker.exitCode()).toBe(2);

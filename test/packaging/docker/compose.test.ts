@@ -30,7 +30,7 @@ test('the first `docker compose up` starts all services, and publishes their por
   expect(ports.match(/\S+(?=->)/g)?.sort()).toEqual([3000, 8081, 8082, 8083, 9090].map((port) => `127.0.0.1:${port}`));
 });
 
-test('clients get the published ports on this machine, and the host names in a container', async () => {
+test("clients on this machine get the published ports, and clients in a container get the brokers' host names", async () => {
   const inside = await roundTripInside(project.container('kafka-1'), '--bootstrap-server kafka-2:9092');
 
   expect(inside).toEqual(brokers.map((name) => `${name}:9092`));

@@ -63,7 +63,7 @@ test("Bitnami's scripts start a broker as user 1001, and the health check needs 
   await expect.poll(() => broker.exec(healthcheck)).toMatchObject({ code: 0 });
 });
 
-test('users that tools add before kafka-server-start can log in, with the login of a JAAS file', async () => {
+test('users that tools add before kafka-server-start can log in with the credentials from a JAAS file', async () => {
   const script = `set -e
     kafka-storage.sh format -t any -c server.properties --add-scram 'SCRAM-SHA-512=[name=app,password="s=1"]'
     kafka-configs --zookeeper zookeeper:2181 --alter --user shop --add-config 'SCRAM-SHA-512=[password=long]'

@@ -45,7 +45,7 @@ test('brokers and clients in one Docker network need no advertised addresses', a
   expect(await roundTripInside(brokers[0]!, '--bootstrap-server kafka-2:9092')).toEqual(ownAddresses.sort());
 });
 
-test('the Compose file of migration.md creates its topic, and finds it in the volume after `docker compose down`', async () => {
+test('the Compose file of migration.md creates its topic, and the topic is still in the volume after `docker compose down`', async () => {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-recipe-'));
   const file = join(folder.path, 'compose.yaml');
   writeFileSync(file, recipesOf('docs/migration.md')[0]!.replaceAll(/image: \S*kafka-lite-cluster\S*/g, `image: ${image}`));

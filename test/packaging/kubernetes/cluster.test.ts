@@ -113,7 +113,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expect((await attempt('kubectl exec kafka-0 -- touch /var/tmp/file')).stderr).toContain('Read-only file system');
   });
 
-  test('needs the login in its Secret', async () => {
+  test("clients need the login from the release's Secret", async () => {
     await shell(readSecrets);
     const status = (login: string) => curl(`-o /dev/null -w '%{http_code}' ${login} https://kafka.${domain}:9092/v1/topics`);
 
@@ -137,7 +137,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expect(await cli('topic list --names --bootstrap-server=kafka-1.example.org:9094')).toBe('orders\npayments\n');
   });
 
-  test('the login of the ServiceMonitor reads metrics from the pods that it selects, but no records', async () => {
+  test('the login of the ServiceMonitor can read metrics from the selected pods, but cannot read records', async () => {
     const { spec } = JSON.parse(await shell('kubectl get servicemonitor kafka -o json'));
     const [{ basicAuth, tlsConfig, path, port }] = spec.endpoints;
     const read = async ({ name, key }: { name: string; key: string }) => (await readData(plane, 'secrets', name))![key];
@@ -190,7 +190,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expectEnoughReplicas();
   });
 
-  test('growing restarts no broker, moves replicas to the new one, and adds its name to the certificate', async () => {
+  test("scaling up restarts no broker, moves replicas to the new broker, and adds the broker's name to the certificate", async () => {
     const uids = await uidsOf(...brokers);
 
     await shell(grow);
@@ -209,7 +209,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expect(await shell('kubectl get statefulset kafka -o jsonpath={.spec.replicas}')).toBe('4');
   });
 
-  test('a rollback to the deployed revision ends the pending state that Helm keeps after a refused rollback', async () => {
+  test('after a refused rollback leaves the Helm release pending, a rollback to the deployed revision clears that state', async () => {
     const readHistory = async (): Promise<{ revision: number; status: string }[]> => JSON.parse(await shell('helm history kafka -o json'));
     const deployed = (await readHistory()).find(({ status }) => status === 'deployed')!;
 
@@ -247,7 +247,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
 });
 
 describe('a release with one broker that is down', { timeout: timeoutMs }, () => {
-  test('can grow, and the new pods wait for that broker instead of forming a second cluster', async () => {
+  test('the release can scale up, and the new pods wait for the stopped broker instead of forming a second cluster', async () => {
     await shell('helm install small deploy/kubernetes --set replicas=1,insecure=true; kubectl rollout status statefulset/small-kafka');
     await cli('topic create kept', 'small-kafka-0');
     kubelet.held.add('small-kafka-0');
@@ -261,14 +261,14 @@ describe('a release with one broker that is down', { timeout: timeoutMs }, () =>
     expect((await get(1, '/readyz/caught-up?wait=3s')).stdout).toContain('not formed yet: it needs 3 of the 3 brokers');
   });
 
-  test('cannot shrink, because nobody can confirm a retirement', async () => {
+  test('the release cannot scale down, because no running broker can confirm that a broker was retired', async () => {
     const { code, stdout, stderr } = await attempt(scale('small', 1));
 
     expect(code).toBe(1);
     expect(stdout + stderr).toContain('Cannot check that the brokers to remove are retired');
   });
 
-  test('has three voters and its old data when the broker returns', async () => {
+  test('the release has three voters and its old data when the stopped broker returns', async () => {
     kubelet.held.clear();
 
     await shell('kubectl rollout status statefulset/small-kafka');

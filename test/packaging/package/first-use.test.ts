@@ -51,7 +51,7 @@ test("the README's test finds its bug with the packed package", { timeout: 130_0
   expect(stdout + stderr).not.toContain('State of the Kafka cluster');
 });
 
-test('the package contains each file that its exports name, and the tests below know each entry point', () => {
+test('the package contains each file listed in its exports, and the tests in this file cover each entry point', () => {
   const filesOf = (target: string | object): string[] => (typeof target === 'string' ? [target] : Object.values(target).flatMap(filesOf));
   const names = Object.keys(manifest.exports).map((path) => `kafka-lite-cluster${path.slice(1)}`);
 

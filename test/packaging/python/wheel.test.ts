@@ -25,11 +25,11 @@ describe.concurrent('the wheel, in a new virtual environment without Node.js on 
     return stdout.trim();
   }
 
-  test('passes the tests in python/tests', async () => {
+  test('the installed wheel passes the tests in python/tests', async () => {
     expect(await expectSuccess('pytest', ['-q', 'tests'], copy)).toMatch(/^\d+ passed in/m);
   });
 
-  test('runs the examples of docs/python.md and docs/explore.md', async () => {
+  test('the installed wheel runs the examples of docs/python.md and docs/explore.md', async () => {
     const directory = join(python.directory, 'examples');
     mkdirSync(directory);
     const blocks = ['docs/python.md', 'docs/explore.md']
@@ -43,7 +43,7 @@ describe.concurrent('the wheel, in a new virtual environment without Node.js on 
     expect(await expectSuccess('python', ['script.py'], directory)).toBe("{'item': 'tea'}");
   });
 
-  test('has the command, with the version of the npm package and its exit codes', async () => {
+  test('the wheel installs the CLI, which has the same version and exit codes as the npm package', async () => {
     const version = 'from importlib.metadata import version; print(version("kafka-lite-cluster"))';
     const client = 'import os, shutil; print(shutil.which("node"), os.environ["KAFKA_BROKERS"]); exit(7)';
 

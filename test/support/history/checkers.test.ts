@@ -110,12 +110,12 @@ test.each<[when: string, failed: string[], add: (history: History) => unknown]>(
   expect(failedCheckers(history)).toEqual(failed);
 });
 
-test('acknowledged values are unseen without a final reading, and an empty history has no violations', () => {
+test('acknowledged values count as unseen if the log was not read at the end, and an empty history has no violations', () => {
   expect(failedCheckers(sent())).toEqual(['unseen']);
   expect(check(new History())).toEqual([]);
 });
 
-test('a value is reordered if it precedes a value that was acknowledged before it was sent', () => {
+test('value B counts as reordered if it precedes value A in the log, although A was acknowledged before B was sent', () => {
   const history = new History();
   send(history, 'A0').acknowledged();
   send(history, 'B0', { invokedAt: performance.now() + 1 });
@@ -147,7 +147,7 @@ test.each([
   { log: 'A0 A0 B0 B0', failed: ['duplicate'] },
   { log: 'B0 A0', failed: ['reordered'] },
   { log: 'A0 B0', failed: ['inconsistent offset'] },
-])('only a producer without idempotence may leave copies, and its acknowledged copy is checked: $log', ({ log, failed }) => {
+])('only a producer without idempotence may write duplicates, and the acknowledged copy is still checked: $log', ({ log, failed }) => {
   const history = new History();
   send(history, 'A0', { mayBeDuplicated: true }).acknowledged(1);
   send(history, 'B0', { invokedAt: performance.now() + 1 });
@@ -157,7 +157,7 @@ test.each([
   expect(failedCheckers(history)).toEqual(failed);
 });
 
-test('a large value is dirty if its last byte has changed', () => {
+test('the checkers report a large value as dirty if its last byte has changed', () => {
   const history = new History();
   const value = 'a/0/0/'.padEnd(1000, 'x');
   send(history, `${value}1`);
@@ -213,7 +213,7 @@ test.each([
   expect(failedCheckers(history)).toEqual(failed);
 });
 
-test('loadHistory returns the facts that a history has written to its file', async () => {
+test('loadHistory returns the entries that a history has written to its file', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const history = sent(new History(join(directory, 'history.jsonl')));

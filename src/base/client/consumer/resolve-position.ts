@@ -64,7 +64,10 @@ export async function resolvePosition(
   }
 }
 
-/** Finds the first offsets. Partitions that are unavailable start at offset 0, so that the others can be read in the meantime. */
+/**
+ * Finds the log start offset of each partition. An unavailable partition starts at offset 0, so that the other partitions can be read in
+ * the meantime.
+ */
 async function findFirstPositions(cluster: Cluster, requested: readonly SelectedPartition[]): Promise<PartitionPosition[]> {
   const available = requested.filter(({ topic, partition }) => (topic.partitions[partition]?.leader ?? -1) >= 0);
   const places = available.map(({ topic, partition }) => ({ topic: topic.name, partition, timestamp: earliestTimestamp }));
@@ -79,7 +82,7 @@ async function findFirstPositions(cluster: Cluster, requested: readonly Selected
 }
 
 /**
- * Finds the committed offsets of a group. Partitions without one start at the first record.
+ * Finds the committed offsets of a group. A partition without a committed offset starts at its first record.
  * @throws KafkaError GROUP_ID_NOT_FOUND
  */
 async function findCommittedPositions(

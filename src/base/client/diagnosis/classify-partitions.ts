@@ -4,23 +4,29 @@ import { nameOf } from '../metadata.ts';
 import type { GroupFacts, GroupPosition, LagCause } from './facts.ts';
 import type { LatePartition } from './late-partitions.ts';
 
-/** Records that have waited for less than this are normal: consumers commit every 5 s by default. */
+/** A lag below this time is normal, because consumers commit only every 5 s by default. */
 export const normalLagMs = 10_000;
-/** A partition stalls after this time without a commit, or after twice its usual time between commits. */
+/**
+ * A partition counts as stalled after this time without an offset commit. If twice its usual commit interval is longer, that time applies
+ * instead.
+ */
 export const minStallMs = 30_000;
 /**
- * Stall threshold for a partition whose consumer is busy with a backlog in another partition. It is higher, because a consumer reads its
- * partitions in turns.
+ * Time without a commit after which a partition counts as stalled, if its consumer is busy with a backlog in another partition. This is
+ * longer than the normal threshold, because a consumer reads its partitions one after another.
  */
 const minSingleStallMs = 120_000;
 const minRestarts = 3;
-/** Kubernetes waits up to five minutes before it restarts a container again. */
+/**
+ * Longest time since the last restart for which a consumer still counts as restarting. Kubernetes waits up to five minutes before it
+ * restarts a container again.
+ */
 const maxRestartGapMs = 6 * 60_000;
 /** The speed of a consumer is measured over at least this time. */
 const minTrendMs = 20_000;
 /**
- * A consumer has a backlog if each commit leaves at least this much work unread. A healthy consumer leaves only the records that arrive
- * before the next sample.
+ * A consumer has a backlog if, at each commit, it would need at least this time to consume the unread records. A healthy consumer leaves
+ * unread only the records that arrive before the next offset sample.
  */
 const minBacklogMs = 15_000;
 const equalSpeedRatio = 0.9;
@@ -29,16 +35,19 @@ const equalSpeedRatio = 0.9;
 export interface PartitionState {
   readonly cause: LagCause['cause'];
   readonly facts: PartitionFacts;
-  /** The offsets from `facts.offset` to the end of the log. */
+  /** Number of offsets between `facts.offset` and the end of the log. */
   readonly unread: bigint;
-  /** Records per second. Only for the causes that are about speed. */
+  /** Consume rate in records per second. Set only if the cause of the lag concerns the consumer's speed. */
   readonly consumed?: number;
   readonly produced?: number;
-  /** The share of the topic's input, only if this partition gets most of it. */
+  /** This partition's fraction of all records produced to the topic. Set only if the partition gets most of these records. */
   readonly hotShare: number | undefined;
 }
 
-/** Classifies each partition in which records wait, the longest wait first. Omits those that are fine, or about which nothing is known. */
+/**
+ * Determines the cause of the lag for each partition with unread records. The partition whose records have waited longest comes first.
+ * Omits partitions that are healthy or have no data for a diagnosis.
+ */
 export function classifyPartitions(group: GroupFacts, late: readonly LatePartition[]): PartitionState[] {
   const lateNames = new Set(late.map(nameOf));
   const all = group.history?.partitions ?? [];
@@ -72,8 +81,8 @@ type Class = Pick<PartitionState, 'cause' | 'consumed' | 'produced'>;
 function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosition | undefined, isOwnerBusy: boolean): Class | undefined {
   if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
   if (facts.unassignedMs >= 0) return undefined;
-  // Check that the offset has not moved, because the facts can be one sample old. Exclude share groups, where one long job holds back the
-  // start offset.
+  // Check that the committed offset has not moved since the last sample, from which `facts` comes. Exclude share groups, because there a
+  // single slow record keeps the start offset from moving.
   const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
   if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
   const limitMs = Math.max(isOwnerBusy ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
@@ -81,14 +90,15 @@ function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosit
   const isRead = group.members !== 0 || group.history?.readsWithoutMembers;
   if (!isRead || (position?.lagMs ?? normalLagMs) < normalLagMs) return undefined;
   if (group.type === 'share' || facts.waitingMs < limitMs - sampleIntervalMs / 2) return compareSpeeds(facts);
-  // A stall has ended since the last sample. Count the new commit at once, so that the partition has a diagnosis before the next sample.
+  // The consumer was stalled at the last sample, but has committed since then. Use the new commit right away, so that the partition has a
+  // diagnosis before the next sample.
   const consumed = Number((position?.currentOffset ?? facts.offset) - facts.offset);
   if (consumed <= 0 || !facts.owner?.isPresent) return undefined;
   return compareSpeeds({ ...facts, commits: [{ consumed, busyMs: facts.ownedMs + sampleIntervalMs / 2, lag: Number(position!.lag) }] });
 }
 
 function keepsRestarting({ restarts, lastRestartAgeMs, waitingMs, ownedMs }: PartitionFacts): boolean {
-  // If the current consumer has run much longer than the earlier ones, assume that their problem is over.
+  // If the current consumer has run much longer than the earlier consumers did, assume that the restarts have ended.
   const hasSurvived = ownedMs > Math.max(2 * minStallMs, (2 * (waitingMs - ownedMs)) / restarts);
   return restarts >= minRestarts && lastRestartAgeMs < maxRestartGapMs && !hasSurvived;
 }
@@ -108,19 +118,20 @@ function compareSpeeds(facts: PartitionFacts): Class | undefined {
   }
   const speeds = { consumed: (records / busyMs) * 1000, produced: inputOf(facts) };
   if (busyMs < minTrendMs || leastLag < (speeds.consumed * minBacklogMs) / 1000) return undefined;
-  // Also require a large backlog relative to the produce rate, because a short pause lowers the measured consume rate.
+  // Also require a backlog that is large relative to the produce rate. The rates alone can mislead, because a short interruption lowers the
+  // measured consume rate.
   if (facts.commits.at(-1)!.lag < (speeds.produced * minBacklogMs) / 1000) return undefined;
   return { cause: speeds.produced < equalSpeedRatio * speeds.consumed ? 'catching-up' : 'slow', ...speeds };
 }
 
-/** Whether a backlog neither grows nor shrinks by more than the noise of the measurement. */
+/** Whether the consume rate equals the produce rate within the measurement noise, so that the backlog stays the same. */
 export function hasEqualSpeeds({ cause, consumed, produced }: Class): boolean {
   return cause === 'slow' && consumed! >= equalSpeedRatio * produced!;
 }
 
 /**
- * Returns the produce rate in records per second: the average without the largest sample, which may be a single burst. A rise in both of
- * the last two samples counts at once.
+ * Returns the produce rate in records per second. This is the average of the samples, excluding the largest sample, which may be a single
+ * burst. If the last two samples are both above that average, returns the lower of the two.
  */
 function inputOf({ inputs }: PartitionFacts): number {
   if (inputs.length < 2) return inputs[0] ?? 0;
@@ -128,14 +139,14 @@ function inputOf({ inputs }: PartitionFacts): number {
   return Math.max((sum(inputs) - Math.max(...inputs)) / (inputs.length - 1), Math.min(previous!, last!));
 }
 
-/** Whether the offset has moved within {@link minStallMs}, with more to read. */
+/** Whether the committed offset has moved within the last {@link minStallMs}, and unread records remain. */
 export function hasJustCommitted({ commits, waitingMs }: PartitionFacts): boolean {
   return commits.length > 0 && waitingMs >= 0 && waitingMs < minStallMs - sampleIntervalMs;
 }
 
 /**
- * Whether the partition's owner is working through a backlog in it. Ignores records newer than the previous sample, because they may be in
- * flight.
+ * Whether the consumer of this partition is working through a backlog in the partition. Records that arrived after the previous sample do
+ * not count as backlog, because they may still be in flight.
  */
 function keepsOwnerBusy(facts: PartitionFacts): boolean {
   return hasJustCommitted(facts) && facts.ends.some(({ offset, ageMs }) => ageMs > 0 && offset > facts.offset);

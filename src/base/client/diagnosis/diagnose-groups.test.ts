@@ -7,7 +7,7 @@ import { diagnoseGroups } from './diagnose-groups.ts';
 test.each([
   { isolation: 'read_uncommitted', expected: ['unknown'] },
   { isolation: 'read_committed', expected: ['open-transaction'] },
-])('a share group with $isolation at an open transaction has the causes $expected', async ({ isolation, expected }) => {
+])('a share group with $isolation that reaches an open transaction gets the lag causes $expected', async ({ isolation, expected }) => {
   const cluster = new FakeCluster();
   const [log] = cluster.addTopic('orders', 1);
   cluster.append('orders', 0, { records: [{ value: Buffer.from('a'), timestamp: BigInt(Date.now() - 60_000) }] });

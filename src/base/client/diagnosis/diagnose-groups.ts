@@ -11,7 +11,9 @@ import { findOpenTransactions, listProducers } from '../transactions/open-transa
 import { type GroupFacts, type GroupPosition, type GroupToDiagnose, isBlocked, isOvertaken, type Verdict } from './facts.ts';
 import { judgeGroup } from './rules.ts';
 
-/** A diagnosis is needed most when brokers are down. It omits the facts that it cannot get quickly. */
+/**
+ * Short timeout, because a diagnosis is needed most when brokers are down. The diagnosis omits any data that it cannot get in this time.
+ */
 const requestTimeoutMs = 3_000;
 /** Five minutes. */
 const defaultSamples = 30;
@@ -23,8 +25,8 @@ export interface Diagnosis extends Verdict {
 }
 
 /**
- * Answers whether groups are behind, and why. The console, `group describe`, `doctor` and the HTTP API all use this function.
- * Without a history, as in Apache Kafka, it says nothing about what the consumers do.
+ * Determines whether groups are behind, and why. The console, `group describe`, `doctor` and the HTTP API all use this function. Apache
+ * Kafka keeps no history of a group's offsets, and without a history the diagnosis says nothing about the behavior of the consumers.
  * @param maxSamples length of the returned history
  * @returns the diagnoses in the order of `givenGroups`
  */
@@ -51,7 +53,10 @@ export async function diagnoseGroups(
   });
 }
 
-/** A share group reads open transactions unless its settings say otherwise. So by default, no transaction blocks it. */
+/**
+ * Applies the isolation level of a share group. By default, a share group also reads the records of open transactions, so no transaction
+ * blocks it.
+ */
 async function applyIsolation(cluster: Cluster, group: GroupToDiagnose): Promise<GroupToDiagnose> {
   if (group.type !== 'share' || !group.offsets.some(isBlocked)) return group;
   const settings = await ifAvailable(() => requestSettings(cluster, { kind: 'group', name: group.groupId }));

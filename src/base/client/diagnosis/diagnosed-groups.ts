@@ -43,7 +43,10 @@ export async function diagnoseListedGroups(
 
 export interface GroupBehind {
   readonly groupId: string;
-  /** Problems first. A group with only notes, such as one that catches up, needs no action. */
+  /**
+   * The causes of the lag, with those of level `problem` first. A group needs no action if all its causes have the level `note`, for
+   * example while it catches up.
+   */
   readonly causes: readonly LagCause[];
 }
 

@@ -30,7 +30,7 @@ export const causeNames = [
 /** One answer to the question why a group is behind. */
 export interface LagCause {
   readonly cause: (typeof causeNames)[number];
-  /** A `note` needs no action yet. */
+  /** Severity of the cause. A `problem` needs action, and a `note` does not need action yet. */
   readonly level: 'problem' | 'note';
   readonly title: string;
   /** What was observed, with its numbers. */
@@ -46,10 +46,14 @@ export interface LagCause {
 /** Whether a group is behind, and why. */
 export interface Verdict {
   /**
-   * True if records have waited for too long, cannot be read, or are being lost. All lists of groups that are behind use only this flag.
+   * True if records have waited for too long, cannot be read, or are being lost. This flag alone decides whether a group appears in any
+   * list of lagging groups.
    */
   readonly isBehind: boolean;
-  /** Problems first. Never empty if the group is behind. A cause can appear before the group is behind. */
+  /**
+   * The causes of the lag, with those of level `problem` first. Never empty if the group is behind. May also contain causes while the group
+   * is not behind yet.
+   */
   readonly causes: LagCause[];
 }
 
@@ -62,7 +66,7 @@ export interface GroupPosition extends Lag {
 export interface GroupToDiagnose {
   readonly groupId: string;
   readonly type: string;
-  /** As Kafka's tools show it, such as Stable. */
+  /** State of the group as Kafka's tools show it, such as Stable. */
   readonly state: string;
   readonly coordinator: number;
   /** Number of members. Null if unknown. */
@@ -70,7 +74,10 @@ export interface GroupToDiagnose {
   readonly offsets: readonly GroupPosition[];
 }
 
-/** The input of the rules in `rules.ts`. A fact is missing if the cluster does not have it, or if the client may not read it. */
+/**
+ * The data about a group that the rules in `rules.ts` evaluate. A value is missing if the cluster does not have it, or if the client may
+ * not read it.
+ */
 export interface GroupFacts extends GroupToDiagnose {
   /** Milliseconds since 1970. */
   readonly now: number;
@@ -78,7 +85,10 @@ export interface GroupFacts extends GroupToDiagnose {
   /** The replicas of a partition that has no leader. */
   offlineReplicasOf(position: GroupPosition): readonly number[] | undefined;
   retentionOf(position: GroupPosition): Retention | undefined;
-  /** Whether transactions have written to the partition. Only for partitions whose log start offset has passed the group's offset. */
+  /**
+   * Whether transactions have written to the partition. Known only for partitions whose log start offset has passed the group's committed
+   * offset.
+   */
   hasTransactions(position: GroupPosition): boolean;
   /** The oldest open transaction. */
   transactionOf(position: GroupPosition): BlockingTransaction | undefined;
@@ -96,7 +106,7 @@ export interface BlockingTransaction {
   readonly described: DescribedTransaction | undefined;
 }
 
-/** Whether an open transaction keeps the group from reading records. A new group has no lag yet, but can be blocked, too. */
+/** Whether an open transaction keeps the group from reading records. This can also be true for a new group, which has no lag yet. */
 export function isBlocked(position: GroupPosition): boolean {
   return position.waitsForTransaction && (position.currentOffset === null || hasWaitingRecords(position));
 }

@@ -4,7 +4,10 @@ import { hasWaitingRecords } from '../groups/lag.ts';
 import { nameOf, type TopicPartition } from '../metadata.ts';
 import type { GroupFacts, GroupPosition } from './facts.ts';
 
-/** A group is behind when a record has waited this long for its commit. Consumers that commit rarely get {@link slowestUsualCommitMs}. */
+/**
+ * A group is behind when a record has waited this long for the group to commit its offset. For consumers that commit rarely, the limit is
+ * {@link slowestUsualCommitMs} instead.
+ */
 export const behindAfterMs = 30_000;
 
 /** A partition in which a record has waited for too long. */
@@ -23,8 +26,8 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   const afterCommit = offsets.filter(hasWaitingRecords).map((position) => {
     const { topic, partition, currentOffset, lag, lagMs } = position;
     const facts = known.get(nameOf(position));
-    // Ignore the record's age during the first sample interval, because the members may be keeping up with records that have old
-    // timestamps.
+    // Ignore the record's age until the first sample interval has passed. The members may have no backlog, and just be reading new records
+    // that have old timestamps.
     const isNew = members !== 0 && history !== undefined && (facts?.inputs.length ?? 0) === 0;
     const ageMs = isNew ? null : lagMs;
     const waitedMs = facts === undefined ? (ageMs ?? 0) : waitOf(firstUnreadOf(position, facts), ageMs, facts, sampleAgeMs);
@@ -32,7 +35,7 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   });
   const withoutCommit = partitions.flatMap((facts) => {
     const { topic, partition, offset, endOffset, emptyUpTo } = facts;
-    // In a partition without a commit, records count as waiting only while a consumer is present or keeps restarting.
+    // In a partition without a committed offset, records count as waiting only while a consumer is present or keeps restarting.
     const isExpected = members !== 0 || facts.owner?.isPresent || facts.restarts > 1;
     if (facts.isCommitted || committed.has(nameOf(facts)) || offset < 0n || endOffset < 0n || !isExpected) return [];
     return [{ topic, partition, offset, unread: endOffset - offset, waitedMs: waitOf(emptyUpTo, null, facts, sampleAgeMs), facts }];
@@ -43,8 +46,8 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
 }
 
 /**
- * Returns the first unread offset, after any transaction markers. In a share group, also skips one offset per completed record, because one
- * long job holds back the start offset.
+ * Returns the first unread offset, skipping transaction markers. For a share group, also adds the number of records completed after the
+ * start offset, because a single slow record keeps the start offset from moving.
  */
 function firstUnreadOf({ currentOffset, firstUnreadOffset, logEndOffset, lag }: GroupPosition, facts: PartitionFacts): bigint {
   const afterMarkers = firstUnreadOffset ?? (facts.offset === currentOffset ? facts.emptyUpTo : 0n);
@@ -53,8 +56,8 @@ function firstUnreadOf({ currentOffset, firstUnreadOffset, logEndOffset, lag }: 
 }
 
 /**
- * Estimates how long a record has waited. Producers choose timestamps, so the timestamp counts only if it fits the two samples between
- * which the record arrived.
+ * Estimates how long a record has waited. The samples of the log end offset show in which interval the record arrived. The record's
+ * timestamp is used only if it is within that interval, because producers can set any timestamp.
  */
 function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionFacts, sampleAgeMs: number): number {
   const firstWithRecord = facts.ends.find((end) => end.offset > offset);
@@ -66,8 +69,8 @@ function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionF
 }
 
 /**
- * Whether the consumer may just commit rarely: it recently caught up with one late commit, or it is fetching ahead and has no known commit
- * yet.
+ * Whether the consumer may be healthy and just commit rarely. True if it recently caught up with a single commit after a long interval.
+ * Also true if it has no known commit yet, but is fetching beyond the group's offset.
  */
 function mayCommitRarely({ commits, fetch, offset }: PartitionFacts): boolean {
   if (commits.length === 0) return fetch !== null && fetch.ageMs < awayAfterMs && fetch.offset > offset;

@@ -91,7 +91,7 @@ test.each<[string, Situation, string[]]>([
   expect(judge(situation).causes.map(({ cause, level }) => (level === 'note' ? `(${cause})` : cause))).toEqual(expected);
 });
 
-test('a group without commits is behind when its rebalance has waited for 30 s', () => {
+test('a group without committed offsets counts as behind when its rebalance has been waiting for 30 s', () => {
   const verdicts = [20_000, 30_000].map((ms) => judge({ state: 'PreparingRebalance', offsets: [], history: awaiting(ms) }));
 
   expect(verdicts.map(({ isBehind }) => isBehind)).toEqual([false, true]);

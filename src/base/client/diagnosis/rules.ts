@@ -14,14 +14,18 @@ import {
 import { causeNames, type GroupFacts, type GroupPosition, isBlocked, isOvertaken, type LagCause, type Verdict } from './facts.ts';
 import { behindAfterMs, findLatePartitions, type LatePartition } from './late-partitions.ts';
 
-/** A group is about to lose records when it has used this share of the retention. */
+/** A group is about to lose records when its lag reaches this fraction of the retention limit. */
 const retentionShare = 0.8;
 const minRebalances = 4;
 /**
- * Minimum number of rebalances to report for a group that keeps up. It is high, because a rolling restart takes two rebalances per member.
+ * Number of rebalances from which they are reported even though the group is not behind. The number is high, because a rolling restart
+ * causes two rebalances per member.
  */
 const minHarmlessRebalances = 10;
-/** Minimum wait of the oldest record before a group counts as possibly unused. It is longer than any reader takes between commits. */
+/**
+ * A group counts as possibly unused once its oldest unread record has waited this long. This is longer than the commit interval of any
+ * consumer.
+ */
 const minUnusedMs = 60 * 60_000;
 /** Longest absence of a consumer that throttling can explain. A quota delays a fetch only by seconds. */
 const maxThrottledMs = 60_000;
@@ -65,7 +69,7 @@ const rules: Record<LagCause['cause'], Rule> = {
 };
 
 const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('unknown'));
-/** For each cause, the causes that are only its consequences. */
+/** Maps each cause of lag to the other causes that are merely its consequences. */
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
   'blocked-rebalance': causesOfConsumers,
   stuck: ['rebalancing', 'no-members'],
@@ -83,7 +87,8 @@ export function judgeGroup(facts: GroupFacts): Verdict {
   const hasUnreachableRecords = causes.some(
     ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
   );
-  // A group stuck in a rebalance without commits and assignments is behind too: its partitions are unknown, but it reads none of them.
+  // A group also counts as behind if it is stuck in a rebalance and has neither committed offsets nor assignments. Its partitions are
+  // unknown, but it certainly reads none of them.
   const cannotStart = facts.offsets.length === 0 && awaitedMembersOf(facts, behindAfterMs).length > 0;
   return { isBehind: late.length > 0 || hasUnreachableRecords || cannotStart, causes };
 }
@@ -95,7 +100,8 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
   const offsets = facts.offsets.filter(isWanted);
   const waiting = offsets.filter(hasWaitingRecords).sort(longestWaitFirst);
   const topic = waiting[0]?.topic;
-  // The usual advice for a group without members is to delete it. The next resend would then write all dead letters again.
+  // Do not give the usual advice to delete an empty group if this group tracks the resending of dead letters. Without its offsets, the next
+  // resend would write all dead letters again.
   if (topic !== undefined && facts.groupId === resendGroupOf(topic))
     return [
       {
@@ -122,7 +128,8 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
 
 function explains(found: LagCause, cause: LagCause['cause']): boolean {
   if (cause !== 'unknown') return explainedBy[found.cause]?.includes(cause) ?? false;
-  // These two findings explain no lag: retention is a consequence of lag, and an idle partition without an owner causes no lag.
+  // These two causes do not explain a lag. The `retention` cause is a consequence of lag, and an unassigned partition causes no lag while
+  // it is idle.
   return found.cause !== 'retention' && !(found.cause === 'unassigned' && found.level === 'note');
 }
 
@@ -155,8 +162,8 @@ function findDeletedRecords(group: Situation): Finding | undefined {
 }
 
 /**
- * Decides whether a group has lost records. The log start can also pass a group that has read everything, if only markers and aborted
- * records follow its offset.
+ * Decides whether a group has lost records. A log start offset beyond the committed offset does not prove a loss: the deleted offsets may
+ * have held only transaction markers and aborted records.
  */
 function lossIn(group: Situation, position: GroupPosition): 'sure' | 'possible' | 'none' {
   const facts = group.factsOf(position);
@@ -210,7 +217,8 @@ function findOpenTransaction(facts: GroupFacts): Finding | undefined {
   const ongoing =
     described?.state === 'Ongoing' && described.startedAt !== null ? { ...described, startedAt: described.startedAt } : undefined;
   const ageMs = ongoing === undefined ? first.lagMs : Math.max(0, facts.now - ongoing.startedAt);
-  // Ignore a young transaction, because the consumers of a transactional producer wait for one most of the time.
+  // Ignore a transaction that started recently. It is normal for the consumers of a transactional producer to wait for an open transaction
+  // most of the time.
   if (ageMs !== null && ageMs < normalLagMs) return undefined;
   const name = described
     ? `Transaction ${JSON.stringify(described.transactionalId)}`
@@ -294,7 +302,8 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
   const isBehind = late.length > 0;
   if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
-  // Require rebalances that are spread over time. A start and a later failover are no pattern, however many rebalances each takes.
+  // Report only rebalances that are spread over time. A start followed by one failover is not a recurring problem, however many rebalances
+  // each of the two events causes.
   const isPattern = ages.slice(1).every((ageMs, index) => ages[index]! - ageMs <= (2 / 3) * (oldestMs - newestMs));
   if (ages.length < minHarmlessRebalances && !(isBehind && isPattern)) return undefined;
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);
@@ -310,7 +319,8 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
 
 function findNoMembers({ type, members, history, waiting, states, factsOf }: Situation): Finding | undefined {
   const [oldest] = waiting;
-  // Do not advise starting a consumer if one is still present: a hung consumer is also removed from its group.
+  // Do not advise starting a consumer if a consumer is still running. A group can also be empty because the coordinator has removed a hung
+  // consumer.
   const isHeld =
     states.some(({ facts }) => facts.owner?.isPresent) || waiting.map(factsOf).some((facts) => facts?.owner?.isPresent && isAway(facts));
   if (members !== 0 || oldest === undefined || history?.readsWithoutMembers || isHeld) return undefined;
@@ -353,8 +363,8 @@ function perPartition(describe: (state: PartitionState, count: number) => Findin
 }
 
 /**
- * Describes consumers that restart at the same offset. Only this cause advises skipping records, because only restarts show that the
- * consumers cannot get past them.
+ * Describes consumers that keep restarting at the same offset. This is the only diagnosis that advises skipping records, because only such
+ * restarts show that the consumers cannot get past a record.
  */
 function describeRestarts({ facts, unread }: PartitionState, partitions: number): Finding {
   const where = partitions === 1 ? 'at or after this offset' : 'in any of these partitions';

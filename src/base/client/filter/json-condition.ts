@@ -13,7 +13,7 @@ export interface JsonCondition {
   readonly path: readonly JsonStep[];
   readonly operator: Operator;
   readonly operand: string;
-  /** The operand as a number; a bigint if a number would not be exact. Undefined if it is text. */
+  /** The operand as a number, or as a bigint if a number would not be exact. Undefined if the operand is text. */
   readonly number: number | bigint | undefined;
 }
 
@@ -42,7 +42,10 @@ function parseNumber(text: string): number | bigint | undefined {
   return /^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
 }
 
-/** Creates a function that checks whether a value is JSON and meets all conditions. It throws MESSAGE_TOO_LARGE for too many values. */
+/**
+ * Creates a function that checks whether a record value is JSON and meets all conditions. That function throws MESSAGE_TOO_LARGE if the
+ * JSON contains too many values.
+ */
 export function createJsonFilter(conditions: readonly JsonCondition[]): (value: Buffer | null) => boolean {
   const hasLargeIntegers = conditions.some(({ number }) => typeof number === 'bigint');
   const revive = hasLargeIntegers ? keepLargeIntegers : undefined;
@@ -67,7 +70,7 @@ function mayBeJson(value: Buffer): boolean {
   return first !== undefined && (first <= 0x20 || '{["-0123456789tfn'.includes(String.fromCharCode(first)));
 }
 
-/** Replaces integers that JSON.parse has rounded. */
+/** Restores the exact value of large integers that JSON.parse has rounded. */
 function keepLargeIntegers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source;
   return typeof value === 'number' && !Number.isSafeInteger(value) && source !== undefined && /^-?\d+$/.test(source)
@@ -75,7 +78,10 @@ function keepLargeIntegers(_: string, value: unknown, context?: { readonly sourc
     : value;
 }
 
-/** Whether a value at a path matches, from the step `from` on. There can be several values only if the path contains `[*]`. */
+/**
+ * Whether any value at the JSON path matches. The path is followed from the step with the index `from`. A path can select several values
+ * only if it contains `[*]`.
+ */
 function someValueAt(json: unknown, path: readonly JsonStep[], matches: (value: unknown) => boolean, from = 0): boolean {
   let value = json;
   for (let index = from; index < path.length; index++) {
@@ -152,7 +158,7 @@ function parseTime(text: string): bigint | undefined {
   );
 }
 
-/** NaN if the values have no order. */
+/** Compares two values. Returns NaN if they cannot be ordered. */
 function orderOf(a: string | number | bigint, b: typeof a): number {
   if (a < b) return -1;
   if (a > b) return 1;
@@ -167,8 +173,8 @@ function isOrdered(order: number, operator: '<' | '<=' | '>' | '>='): boolean {
 const plainText = /[ !#-.0-[\]-~]+/g;
 
 /**
- * Finds a part of the operand that a JSON value must contain to meet the condition. Only JSON that has escape sequences such as `\u0041` may
- * meet the condition without this text.
+ * Returns a substring of the operand that the raw JSON must contain to meet the condition. The exception is JSON with escape sequences such
+ * as `\u0041`, which may meet the condition without containing the substring.
  */
 export function findTextOfOperand({ operator, operand, number }: JsonCondition): string | undefined {
   if (operator !== '=' && operator !== '~') return undefined;
@@ -178,7 +184,8 @@ export function findTextOfOperand({ operator, operand, number }: JsonCondition):
     const [, digits = ''] = /^-?[1-9](\d*?)0*$/.exec(operand) ?? [];
     return digits.length >= 2 ? digits : undefined;
   }
-  // Objects and arrays are compared as JSON without spaces. So use only text that must be within a string.
+  // Objects and arrays are compared as JSON without whitespace, but the record may contain whitespace. So search only for text that must be
+  // inside a JSON string.
   const isPart = operator === '~' || /^[[{]/.test(operand);
   return longestMatch(operand, isPart ? /[A-Za-z_][\w -]*/g : plainText);
 }

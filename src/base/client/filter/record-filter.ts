@@ -10,7 +10,7 @@ export interface FilterQuery {
   readonly keyBase64?: string;
   /** Headers in the form `name:value`. */
   readonly header?: readonly string[];
-  /** Texts in the key, the value or a header, in any case. */
+  /** Texts to search for in the key, the value and the headers. The search is case-insensitive. */
   readonly contains?: readonly string[];
   /** Conditions for the JSON value, such as `$.customer.country=NZ`. */
   readonly where?: readonly string[];
@@ -19,7 +19,10 @@ export interface FilterQuery {
 /** Text that the bytes of every matching record contain. Records without this text can be skipped without decoding. */
 export interface RequiredText {
   readonly pattern: TextPattern;
-  /** JSON may contain the text with escape sequences such as `\u00f6`. All of them start with this text. Undefined for exact bytes. */
+  /**
+   * The common prefix of the JSON escape sequences, such as `\u00f6`, with which a record may spell the required text. Undefined if the
+   * bytes must match exactly.
+   */
   readonly escapeStart: string | undefined;
 }
 
@@ -33,14 +36,14 @@ export interface RecordFilter {
   matches(record: LogRecord, decoded?: DecodedRecord): boolean;
   /** Whether the filter needs the decoded keys or values. */
   readonly needsPayloads: boolean;
-  /** The key of all matching records, if the filter has one. */
+  /** The key that all matching records have. Undefined if the filter does not require a key. */
   readonly key: Buffer | undefined;
   /** Undefined if the filter does not search for text. */
   readonly requiredText: RequiredText | undefined;
 }
 
 const backslash = 0x5c;
-/** The console and the terminal show `"name": 1`, but most records contain `"name":1`. */
+/** Matches the space after a JSON property name. The console and the terminal show `"name": 1`, but most records contain `"name":1`. */
 const spaceAfterName = /(?<=":) /g;
 const escapedCharacters: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
@@ -80,7 +83,8 @@ export function createRecordFilter(query: FilterQuery): RecordFilter | undefined
       const shown = decoded === undefined ? record : withJson(record, decoded);
       return conditions.every((isMet) => isMet(shown, decoded));
     },
-    // Use the name of a JSON property only if there is no other text, because most records of a topic contain it.
+    // Search for a JSON property name only if the filter has no other text. Most records of a topic contain the name, so few of them could
+    // be skipped.
     requiredText: requireBytes(keyBytes) ?? longestOf([...texts, ...operands]) ?? longestOf(paths),
   };
 }

@@ -1,12 +1,15 @@
 import { KafkaError } from '#protocol/records/index.ts';
 
-/** Maximum length of a pattern. A longer one would be slow to find in text that repeats parts of it. */
+/** Maximum length of a pattern. Searching for a longer pattern would be slow in text that repeats parts of the pattern. */
 export const maxPatternBytes = 250;
 const chunkBytes = 64 * 1024;
 /** Size of the first chunk after a match. It is small, because the next match is often near the previous one. */
 const bytesAfterMatch = 1024;
 
-/** The part of the text that is being searched, in lower case. It is shared, because a search does not pause. */
+/**
+ * Buffer for a lower-case copy of the text that is being searched. All searches share this buffer, which is safe because a search is
+ * synchronous.
+ */
 const chunk = Buffer.from(new ArrayBuffer(chunkBytes));
 const words = new Int32Array(chunk.buffer);
 
@@ -27,7 +30,7 @@ export class TextPattern {
     return this.indexIn(bytes, 0) < Number.POSITIVE_INFINITY;
   }
 
-  /** Returns the position of the next match from a position on; Infinity if there is none. */
+  /** Returns the position of the first match at or after `from`; Infinity if there is no match. */
   indexIn(bytes: Buffer, from: number): number {
     for (let at = from, length = from > 0 ? bytesAfterMatch : chunkBytes; at + this.#bytes.length <= bytes.length; length = chunkBytes) {
       const copied = copyInLowerCase(bytes, at, length);
@@ -47,7 +50,8 @@ function copyInLowerCase(bytes: Buffer, from: number, maxBytes: number): number 
   for (let index = 0; index < count; index++) {
     const word = words[index]!;
     const ascii = word & 0x7f7f7f7f;
-    // The additions set the highest bit of each byte from A (0x41) on, and of each byte after Z (0x5a).
+    // The first addition sets the high bit of each byte that is at least A (0x41). The second addition sets the high bit of each byte above
+    // Z (0x5a).
     const upperCase = (ascii + 0x3f3f3f3f) & ~(ascii + 0x25252525) & ~word & 0x80808080;
     words[index] = word | (upperCase >>> 2);
   }

@@ -18,7 +18,10 @@ export interface GroupMember {
   readonly epoch: number | null;
   /** Partitions assigned to the member. Null if the assignment cannot be decoded, because the group's protocol type is not "consumer". */
   readonly partitions: readonly TopicPartition[] | null;
-  /** Subscribed topics, and a regular expression between slashes. Null if unknown, as during the rebalance of a classic group. */
+  /**
+   * Names of the subscribed topics. A subscribed regular expression is written between slashes. Null if unknown, for example while a
+   * classic group rebalances.
+   */
   readonly subscription: readonly string[] | null;
   /** Partitions for which a member of a streams group has standby replicas. */
   readonly standby?: readonly TopicPartition[];

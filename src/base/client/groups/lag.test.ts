@@ -56,7 +56,7 @@ test('lag is null for a partition without a committed offset', async () => {
   expect(await lagOf(cluster, at(null))).toMatchObject([{ topic: 'orders', partition: 0, logEndOffset: 1n, lag: null, lagMs: null }]);
 });
 
-test('a group without a committed offset waits for a transaction only if the partition starts with that transaction', async () => {
+test('a group without a committed offset counts as blocked by a transaction only if the log starts with that transaction', async () => {
   const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   expect(await lagOf(cluster, at(null))).toMatchObject([{ waitsForTransaction: false }]);
@@ -81,7 +81,7 @@ test('if unread records were deleted, lag counts them, but lagMs is the age of t
   expect(lag!.lagMs).toBe(20_000);
 });
 
-test('lagMs ignores transaction markers and aborted records, but not records that wait for a transaction', async () => {
+test('lagMs ignores transaction markers and aborted records, but counts records behind an open transaction', async () => {
   const cluster = createCluster();
   const [log] = cluster.addTopic('orders', 1);
   cluster.append('orders', 0, { ...recordsWithAge(60_000, 'aborted'), ...producer, isTransactional: true, baseSequence: 0 });

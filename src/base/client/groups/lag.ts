@@ -14,8 +14,8 @@ export interface Lag extends TopicPartition {
    */
   readonly lag: bigint | null;
   /**
-   * Age of the first unread record in milliseconds. It is 0 only if there is none. Transaction markers and records of aborted transactions
-   * do not count, but records that wait behind an open transaction do.
+   * Age of the first unread record in milliseconds. The age is 0 only if there is no unread record. Transaction markers and records of
+   * aborted transactions do not count as unread. Records behind an open transaction do count.
    */
   readonly lagMs: number | null;
   /**
@@ -48,7 +48,10 @@ export interface LagOptions {
 
 const partitionsPerBatch = 64;
 const maxClockSkewMs = 5_000;
-/** Enough for a leader election. A partition that stays offline must not delay the lag of the others for long. */
+/**
+ * Time limit for finding partition leaders. It is long enough for a leader election, but short, so that an offline partition does not hold
+ * up the lag of the other partitions.
+ */
 const findLeadersMs = 1_500;
 
 /**
@@ -85,7 +88,7 @@ export async function lagOf(
     'read_committed',
     deadline,
   );
-  // These results are never cached, because the transaction may still be aborted.
+  // Do not cache records beyond the last stable offset, because their transaction may still be aborted.
   const unstable = known.filter(({ stable }) => firstStable(stable) === 'none').map((ranges) => ranges.unstable);
   const firstUnstable = await new UnreadRecordCache().firstRecords(cluster, unstable, 'read_uncommitted', deadline);
   const now = clock.now();
@@ -110,7 +113,10 @@ export function hasWaitingRecords({ lag }: Pick<Lag, 'lag'>): boolean {
   return lag !== null && lag > 0n;
 }
 
-/** The age is unknown if the record was not read, has no timestamp, or has one in the future. */
+/**
+ * Returns the age of the first unread record. The age is unknown if the record could not be fetched, or if its timestamp is missing or in
+ * the future.
+ */
 function ageOf(first: FirstUnreadRecord | undefined, now: number): number | null {
   if (first === 'none') return 0;
   if (first === undefined || first.timestamp < 0n || first.timestamp > now + maxClockSkewMs) return null;

@@ -44,7 +44,7 @@ export function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
   return listFromEachBroker(cluster, (broker) => listGroupsOfBroker(cluster, broker).catch(emptyIfRetriable));
 }
 
-/** Counts the members of some groups. Groups that were deleted, or have moved to another broker, are omitted. */
+/** Counts the members of the given groups. Omits groups that were deleted or have moved to another coordinator. */
 export async function countGroupMembers(cluster: Cluster, groups: readonly GroupState[]): Promise<Map<string, number>> {
   const count = (coordinator: number, batch: GroupState[]) => countMembers(cluster, coordinator, batch).catch(emptyIfRetriable);
   return new Map(await askCoordinators(cluster, groups, groups.length, count));

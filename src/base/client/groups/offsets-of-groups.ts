@@ -13,7 +13,7 @@ const groupsPerRequest = 250;
 export interface CommittedGroupOffset extends TopicPartition {
   readonly groupId: string;
   readonly offset: bigint;
-  /** The number of incomplete records of a share group. */
+  /** For a share group, the number of records whose processing is not complete. */
   readonly lag?: bigint | undefined;
 }
 
@@ -53,7 +53,7 @@ async function fetchOffsets(cluster: Cluster, coordinator: number, groupIds: rea
   return groups.filter(({ errorCode }) => errorCode === 'NONE');
 }
 
-/** Checks a response with the offsets of several groups. */
+/** Throws if a response with the offsets of several groups contains a retriable error. */
 export function throwIfRetriable(groups: readonly { readonly groupId: string; readonly errorCode: ErrorName }[]): void {
   const failed = groups.find(({ errorCode }) => isRetriable(errorCode));
   if (failed !== undefined)

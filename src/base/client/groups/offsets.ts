@@ -140,7 +140,8 @@ export async function deleteOffsets(cluster: Cluster, groupId: string, places: r
   }));
   const result = await sendToCoordinator(cluster, groupId, offsetDelete, { groupId, topics }, (response) => response, { effect: 'write' });
   const { response } = result;
-  // An empty group is deleted with its last committed offset. An earlier attempt may have deleted that offset.
+  // Deleting the last committed offset of an empty group also deletes the group. So GROUP_ID_NOT_FOUND may mean that an earlier attempt has
+  // succeeded.
   if (response.errorCode === 'GROUP_ID_NOT_FOUND' && result.mayHaveTakenEffect)
     return places.map((place) => ({ ...place, errorCode: 'NONE' }));
   if (response.errorCode !== 'NONE')
@@ -178,7 +179,7 @@ function retriableErrorIn(topics: readonly { readonly partitions: readonly { rea
 }
 
 /**
- * Returns the names of the topics in OffsetFetch responses by id. From version 10 on, these responses contain only ids. Omits deleted topics.
+ * Maps the topic ids in OffsetFetch responses to topic names. From version 10 on, these responses contain only ids. Omits deleted topics.
  */
 export async function readTopicNames(
   cluster: Cluster,

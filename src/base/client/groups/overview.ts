@@ -79,13 +79,13 @@ export function overviewAsJson({ group, offsets, isBehind, causes }: GroupOvervi
 
 /** Lag of a whole group: the total number of offsets, and the longest lag of a partition in seconds. */
 export interface GroupLag {
-  /** Null if it is unknown for all partitions, for example because the group has committed nothing. */
+  /** Total lag in offsets. Null if the lag of every partition is unknown, for example because the group has committed nothing. */
   readonly lag: bigint | null;
-  /** Null if it is unknown for all partitions that may have unread records. */
+  /** Longest lag of a partition in seconds. Null if this lag is unknown for every partition that may have unread records. */
   readonly lagSeconds: number | null;
 }
 
-/** Sums up the partitions of a group. */
+/** Combines the lags of a group's partitions into the lag of the whole group. */
 export function sumOfLags(lags: readonly Lag[]): GroupLag {
   let sum: bigint | null = null;
   let maxLagMs: number | null = null;
@@ -114,7 +114,10 @@ export async function sumLagsByGroup(
   return new Map([...positions].map(([groupId, each]) => [groupId, sumOfLags(each)]));
 }
 
-/** Computes the lag at each committed offset. Each of `groupIds` gets a list, even without offsets. */
+/**
+ * Computes the lag at each committed offset, grouped by group id. The result has a list for every id in `groupIds`, even if the group has
+ * no offsets.
+ */
 export async function positionsByGroup(
   cluster: Cluster,
   groupIds: readonly string[],

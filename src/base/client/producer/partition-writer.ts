@@ -27,7 +27,7 @@ import { isRetriableFailure, withRetry } from '../retry.ts';
 import { UnknownOutcomeError } from '../unknown-outcome.ts';
 import { outcomeOfFailure, outcomeOfResponse, type WriteOutcome } from './write-outcome.ts';
 
-/** Errors with which a leader rejects the producer id or sequence number, not the records. */
+/** Errors with which a leader rejects the producer id or the sequence number of a batch. They do not mean that the records are invalid. */
 const producerErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
   'DUPLICATE_SEQUENCE_NUMBER',
@@ -57,9 +57,9 @@ export interface PartitionWriterOptions {
   /** Producer id and epoch for the first batch. */
   readonly identity?: ProducerIdentity | undefined;
   /**
-   * Allocates a new producer id. Gives up at the monotonic time `until`. Transactional producers do not have this function, because their
-   * producer id belongs to the transactional id. If {@link identity} is undefined too, batches have no sequence number, so a write with an
-   * unknown outcome is not retried.
+   * Allocates a new producer id, and stops trying at the monotonic time `until`. Undefined for transactional producers, because their
+   * producer id belongs to the transactional id. If both this function and {@link identity} are undefined, batches have no sequence number.
+   * A write with an unknown outcome is then not retried.
    */
   readonly newIdentity?: ((until: number) => Promise<ProducerIdentity>) | undefined;
 }
@@ -165,7 +165,7 @@ export class PartitionWriter {
       }
       if (attempt.outcome === 'written' || (unknownError !== undefined && attempt.error.errorName === 'DUPLICATE_SEQUENCE_NUMBER')) {
         if (identity !== undefined) this.#identity = { ...identity, sequence: addToSequence(baseSequence, records.length) };
-        // With DUPLICATE_SEQUENCE_NUMBER, the leader reports that the batch is in the log, but not its offset.
+        // DUPLICATE_SEQUENCE_NUMBER means that the batch is already in the log. The leader does not return the batch's offset in this case.
         return attempt.outcome === 'written' ? attempt.baseOffset : -1n;
       }
       const { error } = attempt;
@@ -211,7 +211,10 @@ export class PartitionWriter {
 export interface WriterSettings extends ProduceSettings, Pick<PartitionWriterOptions, 'compression' | 'identity'> {
   /** Default: `cluster.retryTimeoutMs` for both. */
   readonly retryTimeouts?: WriteTimeouts;
-  /** Default: {@link newIdentity}. With `never`, the writer has only `identity`, or writes without a producer id. */
+  /**
+   * Allocates new producer ids. Default: {@link newIdentity}. With `never`, the writer uses only the producer id in `identity`. If
+   * `identity` is undefined too, it writes without a producer id.
+   */
   readonly newIdentity?: PartitionWriterOptions['newIdentity'] | 'never';
 }
 

@@ -29,7 +29,7 @@ function writeAs(...users: string[]): Promise<(bigint | 'denied')[]> {
   return world.finish(Promise.all(users.map(write)));
 }
 
-test('a batch that waits for a leader is written without the records of a user who has lost access', async () => {
+test("if a user loses access while a shared batch waits for a leader, the batch is written without that user's records", async () => {
   leader.intercept = () => {
     if (leader.sent.length !== 2) return;
     revoked = 'bob';
@@ -40,7 +40,7 @@ test('a batch that waits for a leader is written without the records of a user w
   expect(leader.stored).toEqual(['alice', 'carol']);
 });
 
-test('a batch whose response was lost is retried unchanged, so that all its users learn the outcome', async () => {
+test('a shared batch whose response was lost is retried unchanged, so that every caller learns the outcome of its write', async () => {
   leader.intercept = (sent) => {
     if (leader.sent.length !== 2) return;
     leader.append(sent);
@@ -52,7 +52,7 @@ test('a batch whose response was lost is retried unchanged, so that all its user
   expect(leader.stored).toEqual(['alice', 'bob', 'carol']);
 });
 
-test('invalid records fail only their write and later writes of its series, and the error has their index in that write', async () => {
+test("an invalid record fails only its write and the caller's later writes, and the error gives its index in that write", async () => {
   leader.intercept = ({ batch }) => {
     const recordErrors = [...new RecordBatch(batch).records()].flatMap(({ value }, batchIndex) =>
       String(value) === 'bad' ? [{ batchIndex, batchIndexErrorMessage: 'no schema id' }] : [],

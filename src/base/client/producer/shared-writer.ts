@@ -4,7 +4,7 @@ import { isValidationPostponed } from '#schemas/model/errors.ts';
 import type { PartitionWriter } from './partition-writer.ts';
 import { estimateRecordSize } from './record-size.ts';
 
-/** Maximum size of a batch with several writes. A larger single write gets its own batch. */
+/** Maximum size of a batch that combines several writes. A single write that is larger gets its own batch. */
 export const maxBatchBytes = 256 * 1024;
 export const maxBatchRecords = 5_000;
 /**
@@ -23,8 +23,8 @@ const recordErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
 ]);
 
 /**
- * Writes of one caller to one partition that must keep their order. After one of them has failed, the later ones fail too,
- * so that the log never contains later records without the earlier ones.
+ * A sequence of writes from one caller to one partition, which must stay in order. After one write has failed, all later writes in the
+ * sequence fail too. So the log never contains later records without the earlier records.
  */
 export interface WriteSeries {
   failure?: unknown;
@@ -36,7 +36,10 @@ export interface SharedWriteOptions {
   readonly series?: WriteSeries | undefined;
   /** See {@link PartitionWriter.write}. */
   readonly expectedEndOffset?: bigint | undefined;
-  /** Called right before the records are sent, also after a wait for a leader. If it throws, only this write and its series fail. */
+  /**
+   * Checks the caller's permission right before the records are sent, and again after waiting for a leader. If it throws, only this write
+   * and the other writes of its `WriteSeries` fail.
+   */
   readonly authorize?: (() => void) | undefined;
 }
 
@@ -79,7 +82,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
   /**
    * Writes records to a partition at consecutive offsets, and returns the first offset.
    * @throws UnknownOutcomeError if the records may be in the log; any other error if they are not in the log. The indexes in an
-   * InvalidRecordsError are those in `records`
+   * InvalidRecordsError refer to the `records` argument
    */
   write(topic: Topic, partition: number, records: readonly RecordInput[], options: SharedWriteOptions = {}): Promise<bigint> {
     const { clock, leaderMs } = this.#options;
@@ -130,8 +133,8 @@ export class SharedWriter<Topic extends { readonly id: string }> {
   }
 
   /**
-   * Writes a batch and resolves or rejects each of its writes. The records of one caller must not fail the writes of others. So if the
-   * leader rejects the records without naming the invalid ones, the writes are sent one by one.
+   * Writes a batch, and resolves or rejects each write in the batch. One caller's invalid records must not fail the writes of other
+   * callers. So if the leader rejects the batch without saying which records are invalid, each write is sent again in its own batch.
    */
   async #write(partitionWrites: PartitionWrites, pending: readonly PendingWrite[]): Promise<void> {
     const batch = pending.some(hasFailedSeries) ? pending.filter((write) => !hasFailedSeries(write)) : pending;
@@ -179,7 +182,8 @@ export class SharedWriter<Topic extends { readonly id: string }> {
         valid.push(write);
         continue;
       }
-      // Send the earlier writes of this series first, so that only its later writes fail.
+      // First send the valid earlier writes of the same `WriteSeries`. Once the `WriteSeries` is marked as failed, all its unsent writes
+      // fail.
       if (valid.some((earlier) => earlier.series === series)) await this.#write(partitionWrites, valid.splice(0));
       series.failure ??= new KafkaError(error.errorName, 'not written, because an earlier record for the partition is invalid');
       const relative = own.map(({ batchIndex, message }) => ({ batchIndex: batchIndex - start, message }));
@@ -196,7 +200,10 @@ function countRecords(batch: readonly PendingWrite[]): number {
 /** A batch was not sent, because it contains a write that is no longer authorized. */
 class UnauthorizedWriteError extends Error {}
 
-/** Marks the series of unauthorized writes as failed. @throws UnauthorizedWriteError if there are any */
+/**
+ * Checks the permission for each write in a batch. For each unauthorized write, marks its `WriteSeries` as failed. @throws
+ * UnauthorizedWriteError if any write is unauthorized
+ */
 function authorizeAll(batch: readonly PendingWrite[]): void {
   for (const { authorize, series } of batch) {
     try {

@@ -4,9 +4,12 @@ import { type LogPosition, leaderOf, type ReadOutcome, type ReadSettings, readPa
 
 export interface FetchLoopsOptions<Position> {
   readonly cluster: Cluster;
-  /** The signal ends all loops. No callback is called after that. */
+  /** Settings for the reads. When `signal` aborts, all fetch loops end and no more callbacks are called. */
   readonly settings: ReadSettings & { readonly signal: AbortSignal };
-  /** Processes one response, and moves the positions past its batches. The next fetch of these partitions waits for the promise. */
+  /**
+   * Processes one Fetch response, and must advance the positions past the fetched batches. These partitions are not fetched again until the
+   * returned promise resolves.
+   */
   handle(outcomes: ReadonlyMap<Position, ReadOutcome>): Promise<void>;
   /** Called after a fatal error of a read or of `handle`. The partitions are fetched again, unless the caller removes them. */
   failed(error: unknown, positions: readonly Position[]): void;
@@ -19,7 +22,10 @@ export interface FetchLoopsOptions<Position> {
 export class FetchLoops<Position extends LogPosition> {
   readonly #options: FetchLoopsOptions<Position>;
   readonly #positions = new Set<Position>();
-  /** Positions that a loop is reading. No other loop takes them, even after a leader change, so no batch is read twice. */
+  /**
+   * Positions that a fetch loop is currently reading. No other loop reads from these positions, even after a leader change, so no batch is
+   * read twice.
+   */
   readonly #inFlight = new Set<Position>();
   readonly #leadersWithLoop = new Set<number>();
 
@@ -49,7 +55,7 @@ export class FetchLoops<Position extends LogPosition> {
     }
   }
 
-  /** Reads from one leader, until it has no more partitions to read. */
+  /** Fetches from one leader repeatedly, until none of the partitions to read has this leader. */
   async #loop(leader: number): Promise<void> {
     const { cluster, settings } = this.#options;
     const backoff = new Backoff(backoffs.request);
@@ -66,12 +72,13 @@ export class FetchLoops<Position extends LogPosition> {
     this.#leadersWithLoop.delete(leader);
   }
 
-  /** Returns false after an error. */
+  /** Fetches the partitions once, and passes the results to `handle`. Returns false after an error. */
   async #read(positions: readonly Position[]): Promise<boolean> {
     const { cluster, settings, handle, failed } = this.#options;
     const isWanted = (position: Position) => this.#positions.has(position) && !settings.signal.aborted;
     try {
-      // Read with copies of the positions, because a read may move them. A position that was removed in the meantime must stay unchanged.
+      // Pass copies of the positions, because `readPartitions` may change their offsets. If the caller removes a position during the fetch,
+      // that position must stay unchanged.
       const copies = positions.map((position) => ({ ...(position as LogPosition), position }));
       const outcomes = new Map<Position, ReadOutcome>();
       for (const [{ position, offset, leaderEpoch }, outcome] of await readPartitions(cluster, copies, settings))

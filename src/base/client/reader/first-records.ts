@@ -37,7 +37,10 @@ export function findFirstRecords(
   });
 }
 
-/** @param shared outcome of the fetch for many partitions; undefined if it did not contain this range */
+/**
+ * Finds the first record in one offset range.
+ * @param shared outcome of the combined fetch for many partitions; undefined if that fetch did not include this range
+ */
 async function findFirstInRange(
   cluster: Cluster,
   search: OffsetRange & LogPosition,

@@ -1,8 +1,9 @@
 import type { BoundedPartition, ScanRecords } from './scan.ts';
 
 /**
- * Finds where the last `count` records of each partition start. Subtracting from the end is not enough: transaction markers, aborted
- * records and compacted records also use offsets. Reads backwards in windows that double in size.
+ * Finds the offset at which the last `count` records of each partition start. Subtracting `count` from the end offset is not enough,
+ * because transaction markers, aborted records and compacted records also use offsets. So this function reads backwards, in windows that
+ * double in size.
  * @returns the offsets in the order of `partitions`; the log start offset if a partition has fewer records
  */
 export async function findLastRecords(scan: ScanRecords, partitions: readonly BoundedPartition[], count: bigint): Promise<bigint[]> {

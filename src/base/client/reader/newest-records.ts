@@ -5,21 +5,24 @@ interface PartitionEnd extends BoundedPartition {
   /** Offset from which the records were read. */
   from: bigint;
   records: ReadTimestamp[];
-  /** How many of these records are among the newest records of all partitions. */
+  /** How many records of this partition were selected as being among the newest records of all partitions. */
   selected: number;
 }
 
 interface ReadTimestamp {
   readonly owner: PartitionEnd;
   readonly offset: bigint;
-  /** The lowest timestamp from this record on, so that a record is never newer than a later one in its partition. */
+  /**
+   * The lowest timestamp of this record and all later records in its partition. With this value, timestamps never decrease within a
+   * partition.
+   */
   timestamp: number;
 }
 
 /**
- * Finds the newest records of all partitions together, by their timestamps. Reads each partition backwards, but only as far as necessary,
- * and keeps only offsets and timestamps.
- * @returns the offset of the first of these records in each partition, or the end
+ * Finds the newest records across all partitions, by timestamp. Reads each partition backwards, only as far as necessary, and keeps only
+ * offsets and timestamps.
+ * @returns for each partition, the offset of its first selected record, or its end offset if none of its records was selected
  */
 export async function findNewestRecords(scan: ScanRecords, partitions: readonly BoundedPartition[], count: number): Promise<bigint[]> {
   const ends = partitions.map((each): PartitionEnd => ({ ...each, from: each.end, records: [], selected: 0 }));
@@ -52,7 +55,7 @@ function selectNewest(ends: readonly PartitionEnd[], count: number): number {
   return newest.length < count ? Number.NEGATIVE_INFINITY : newest.at(-1)!.timestamp;
 }
 
-/** Reads the timestamps of the last records in each partition, at most `2 * count`. */
+/** Reads the timestamps of the last records in each partition. Keeps at most `2 * count` timestamps per partition. */
 async function readTimestamps(scan: ScanRecords, ends: readonly PartitionEnd[], count: number): Promise<void> {
   for (const end of ends) end.records = [];
   await scan(

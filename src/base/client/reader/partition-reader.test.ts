@@ -43,7 +43,11 @@ test('a read sends one request to each leader, and a leader that fails affects o
 test.each([
   { offset: 0n, gap: { from: 0n, to: 1n, reason: 'deleted' }, next: 1n },
   { offset: 100n, gap: { from: 3n, to: 100n, reason: 'truncated' }, next: 3n },
-])('a read at offset $offset of a log from 1 to 3 reports a gap, and continues at $next', async ({ offset, gap, next }) => {
+])('if a log has the offsets 1 to 3, a read at offset $offset reports a gap and continues at offset $next', async ({
+  offset,
+  gap,
+  next,
+}) => {
   cluster.topics.get('orders')![0]!.start = 1n;
   const position = positionIn(0, offset);
 
@@ -51,7 +55,7 @@ test.each([
   expect(position.offset).toBe(next);
 });
 
-test('a read sends the epoch of the last record, and goes back to where the log has diverged (KIP-320)', async () => {
+test('a read sends the leader epoch of the last record, and rewinds to the offset at which the log diverged (KIP-320)', async () => {
   const partitions = [{ partitionIndex: 0, errorCode: 'NONE', records: null, divergingEpoch: { epoch: 4, endOffset: 1n } }];
   cluster.intercept = () => ({ errorCode: 'NONE', responses: [{ topicId, partitions }] });
   const position = positionIn(0, 3n, 5);

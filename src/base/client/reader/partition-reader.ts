@@ -9,7 +9,7 @@ import { type KnownPartition, nameOf, type TopicPartition } from '../metadata.ts
 import { isRetriableFailure, TopicDeletedError } from '../retry.ts';
 
 const defaultTimeoutMs = 5_000;
-/** Smallest size limit for a partition, for fetches that read many partitions. */
+/** Lower bound for the per-partition size limit of a fetch that reads many partitions. */
 const minPartitionBytes = 32 * 1024;
 
 /** Position of a reader in one partition. */
@@ -42,9 +42,9 @@ export interface ReadSettings {
   readonly channel?: string;
   /** How long a response may take after `maxWaitMs`. Default: 5 s. */
   readonly timeoutMs?: number;
-  /** Whether the read only measures lag, so that brokers do not count it as traffic of consumers. */
+  /** True if the read only serves to measure lag. Brokers then do not count the read as consumer traffic. */
   readonly isProbe?: boolean;
-  /** Ends the wait for new records. */
+  /** Aborting this signal stops the wait for new records. */
   readonly signal?: AbortSignal;
 }
 
@@ -55,7 +55,7 @@ export type FetchedPartition = FetchResponse['responses'][number]['partitions'][
 export interface FetchedBatches {
   readonly type: 'batches';
   readonly fetched: FetchedPartition;
-  /** Whether the log has no records after these batches. @param offset the end of the last batch */
+  /** Whether these batches reach the end of the log. @param offset the end offset of the last batch */
   isAtEnd(offset: bigint): boolean;
 }
 
@@ -78,17 +78,19 @@ export type ReadOutcome =
   | {
       readonly type: 'gap';
       readonly gap: LogGap;
-      /** Set if the offset was out of range. The leader then cannot tell where a truncated log has diverged. */
+      /**
+       * Set only if the fetch offset was out of range. In that case, the leader cannot tell at which offset a truncated log has diverged.
+       */
       readonly logStartOffset?: bigint;
     }
   /** A temporary error. The metadata was refreshed, so the next read may find a new leader. */
   | { readonly type: 'failure'; readonly error: KafkaError };
 
 /**
- * Reads the next batches of partitions, with one Fetch request for each leader and without retries. All readers of the client use this
- * function. It moves a position past a gap, and corrects the position's leader epoch. The caller must move the position past the batches
- * that it has read.
- * @throws TopicDeletedError; KafkaError or SecurityError if a retry cannot help; the reason of the signal
+ * Reads the next batches of partitions, with one Fetch request for each leader and without retries. All readers in the client use this
+ * function. If the records at a position no longer exist, this function moves the position and corrects its leader epoch. After a
+ * successful read, the caller must advance the position past the batches.
+ * @throws TopicDeletedError; KafkaError or SecurityError if a retry cannot help; the abort reason of the signal
  */
 export async function readPartitions<Position extends LogPosition>(
   cluster: Cluster,
@@ -169,7 +171,8 @@ async function readFromLeader(
     const outcome = failure(error, `broker ${leader}`);
     return positions.map(() => outcome);
   }
-  // Only a response without any records proves that no partition was omitted because of the size limit.
+  // Check whether the whole response is empty. If any partition has records, another partition may be empty only because the response has
+  // reached its size limit.
   const isEmpty = responses.every(({ records }) => records === null || records.length === 0);
   return Promise.all(positions.map((position, index) => interpret(cluster, position, responses[index]!, isEmpty, settings)));
 }
@@ -206,8 +209,8 @@ async function fetchFrom(
       topicId,
       partitions: group.map((position) => ({
         partition: position.partition,
-        // Send the higher epoch, because the metadata may be older than the records already read. A stale leader then returns an error,
-        // instead of reporting these records as truncated.
+        // Send the higher of two leader epochs: the epoch in the metadata, and the epoch of the records already read. The metadata may be
+        // older than these records. With the higher epoch, a stale leader returns an error instead of reporting the records as truncated.
         currentLeaderEpoch: Math.max(knownPartitionOf(cluster, position)!.leaderEpoch, position.leaderEpoch),
         fetchOffset: position.offset,
         lastFetchedEpoch: position.leaderEpoch,
@@ -273,7 +276,10 @@ function interpret(
   return { type: 'batches', fetched, isAtEnd: (offset) => isEmpty || offset >= end };
 }
 
-/** Handles OFFSET_OUT_OF_RANGE: asks the leader for the log start and end offsets, and moves the position to the nearer one. */
+/**
+ * Handles OFFSET_OUT_OF_RANGE. Asks the leader for the log start offset and the log end offset, and moves the position to whichever is
+ * nearer.
+ */
 async function moveIntoRange(cluster: Cluster, position: LogPosition): Promise<ReadOutcome> {
   const { offset } = position;
   // A ListOffsets request can contain a partition only once.

@@ -7,15 +7,16 @@ export interface SelectedPartition {
   readonly partition: number;
 }
 
-/** A partition with its offsets, from its log start offset to its end (exclusive). */
+/** A partition with its offset range, from the log start offset to the end offset (exclusive). */
 export interface BoundedPartition extends SelectedPartition {
   readonly start: bigint;
   readonly end: bigint;
 }
 
 /**
- * Reads the records in ranges of offsets. The HTTP server has its own version, which stays within its memory budget.
- * @param visit gets the index of the range, and its records in order
+ * A function that reads the records in offset ranges. The HTTP server has its own implementation, which stays within the server's memory
+ * budget.
+ * @param visit called for each record in order, with the index of the record's range
  */
 export type ScanRecords = (
   ranges: readonly (SelectedPartition & { readonly from: bigint; readonly until: bigint })[],

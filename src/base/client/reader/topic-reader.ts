@@ -6,7 +6,7 @@ import { ProblemReporter } from '../problem-reporter.ts';
 import { FetchLoops } from './fetch-loops.ts';
 import { describeGap, type FetchedPartition, type LogPosition, positionAfterFetch, type ReadOutcome } from './partition-reader.ts';
 
-/** Settings of readers that run in their own process, with or without a group. */
+/** Fetch settings for readers that run in their own process, with or without a consumer group. */
 export const consumerSettings = {
   maxWaitMs: 500,
   maxBytes: 8 * 1024 * 1024,
@@ -96,7 +96,10 @@ export class TopicReader {
     this.#end.resolve();
   }
 
-  /** Resolves when the previous response was delivered, so that the reader is at most one response ahead for each leader. */
+  /**
+   * Handles one Fetch response. Resolves when the previous response has been delivered, so that the reader prefetches at most one response
+   * per leader.
+   */
   #handle(outcomes: ReadonlyMap<RangePosition, ReadOutcome>): Promise<void> {
     this.#problems.observe(outcomes.values());
     const undelivered: Undelivered[] = [];
@@ -107,7 +110,7 @@ export class TopicReader {
         Object.assign(position, positionAfterFetch(position, outcome.fetched));
       } else if (outcome.type === 'gap') {
         const { gap, logStartOffset } = outcome;
-        // Stop at the end of the truncated log. It may never reach the previous end offset again.
+        // Lower the end offset to the end of the truncated log, because the log may never reach the previous end offset again.
         if (gap.reason === 'truncated' && until !== undefined) position.until = offset;
         const next = gap.reason === 'deleted' ? `at the log start offset ${offset}` : 'there';
         this.#options.note(`${describeGap(gap, logStartOffset !== undefined)}, continuing ${next}.`);
@@ -125,7 +128,8 @@ export class TopicReader {
 
   async #deliver(undelivered: readonly Undelivered[]): Promise<void> {
     for (const { partition, from, until, fetched } of undelivered) {
-      // Decode all parts of these batches, because the next fetch has already started after them.
+      // Repeat until all fetched batches are decoded, because one call of `decodeBatches` may return only a part. The next fetch has
+      // already started at the offset after these batches.
       for (let offset = from; until === undefined || offset < until; ) {
         const batches = await decodeBatches(this.#options.cluster, fetched, offset, { end: until });
         if (batches.length === 0) break;

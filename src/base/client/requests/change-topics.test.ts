@@ -19,7 +19,7 @@ test.each([
   ['topic orders already exists', 'topic orders already exists'],
   ["Topic 'orders' already exists.", "Topic 'orders' already exists."],
   ['too many partitions', 'topic orders: too many partitions'],
-])('an error with the message %j names the topic once', async (errorMessage, expected) => {
+])('the error for a response with the message %j contains the topic name exactly once', async (errorMessage, expected) => {
   const cluster = new FakeCluster();
   cluster.intercept = () => ({ topics: [{ name: 'orders', errorCode: 'INVALID_REQUEST', errorMessage }] });
 

@@ -10,7 +10,10 @@ import { errorOfRetriedRequest } from '../unknown-outcome.ts';
 import { sendToController } from './controller.ts';
 import { createRequestError } from './request-error.ts';
 
-/** How long the controller waits until all brokers know a change, and how long the client waits for the response. */
+/**
+ * Two timeouts for a topic change: how long the controller waits for all brokers to learn of the change, and how long the client waits for
+ * the response.
+ */
 const changeTimeoutMs = 25_000;
 const responseTimeoutMs = 30_000;
 /** In CreateTopics, -1 selects the broker settings num.partitions and default.replication.factor. */
@@ -103,7 +106,7 @@ export function deleteRecordsBefore(
       if (result === undefined) return undefined;
       const { errorCode, lowWatermark } = result;
       if (errorCode === 'NONE') return { value: lowWatermark };
-      // The response has no error message.
+      // Supply an explanation here, because DeleteRecords responses contain no error message.
       const reason =
         errorCode === 'POLICY_VIOLATION' ? 'Records can only be deleted if cleanup.policy contains "delete".' : errorSentence(errorCode);
       return createPartitionError(errorCode, item, reason);

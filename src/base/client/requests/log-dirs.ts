@@ -12,8 +12,8 @@ export interface TopicSize {
   readonly name: string;
   readonly partitions: number;
   /**
-   * The leader of each partition, -1 if it has none. With this, only the leader is asked for the size of a partition, which is faster for
-   * thousands of topics.
+   * The leader of each partition, or -1 if it has none. If given, only the leader is asked for the size of a partition, which is faster
+   * when there are thousands of topics.
    */
   readonly leaders?: readonly number[];
 }
@@ -80,7 +80,7 @@ export async function visitLogDirectories(
     async (broker) => {
       const wanted = topics.filter((topic) => partitionsToRequest(topic, broker).length > 0);
       try {
-        // A response for thousands of topics would block the event loop.
+        // Split the topics over several requests, because one response for thousands of topics would block the event loop.
         for (const batch of chunksOf(wanted, topicsPerRequest)) {
           for (const directory of await describeLogDirectories(cluster, broker, batch, timeoutMs)) visit(broker, directory);
           await cluster.clock.scheduler.pause();

@@ -1,7 +1,8 @@
 import { type ErrorName, errorSentence, KafkaError } from '#protocol';
 
 /**
- * Creates the error for an error code in a response. Its message starts with the subject, unless the response names it already.
+ * Creates the error for an error code in a response. The error message starts with `subject`, unless the message in the response already
+ * contains it.
  * @param subject the resource that the error is about, such as "topic orders"
  */
 export function createRequestError(subject: string, name: ErrorName, message?: string | null): KafkaError {

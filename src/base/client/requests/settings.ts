@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster.ts';
 import { sendToController } from './controller.ts';
 import { createRequestError } from './request-error.ts';
 
-/** Kafka's codes of the resources that have settings. */
+/** Kafka's ConfigResource type codes for topics, brokers and groups. */
 export const settingsOwnerCodes = { topic: 2, broker: 4, group: 32 } as const;
 
 /** A topic, broker or group with settings of its own. */
@@ -23,7 +23,7 @@ export interface SettingsOwner {
 const responseTimeoutMs = 30_000;
 const topicsPerRequest = 500;
 
-/** Where the value of a setting comes from, by Kafka's code. */
+/** Maps Kafka's ConfigSource codes to names that say where the value of a setting comes from. */
 const sourceNames: Readonly<Record<number, string>> = {
   1: 'topic',
   2: 'broker',
@@ -34,7 +34,7 @@ const sourceNames: Readonly<Record<number, string>> = {
   7: 'client metrics',
   8: 'group',
 };
-/** Source of a value that was set for this topic, broker or group itself. */
+/** For each kind of resource, the source name that means that a value was set directly on that topic, broker or group. */
 const ownSources = { topic: 'topic', broker: 'broker', group: 'group' } as const;
 
 export interface Setting {
@@ -98,7 +98,7 @@ function toSetting(config: DescribeConfigsResponse['results'][number]['configs']
 }
 
 /**
- * Changes settings of a topic, broker or group. All of them change, or none.
+ * Changes settings of a topic, broker or group atomically.
  * @param changes new values by name; null resets a setting to its default
  * @throws KafkaError INVALID_CONFIG; NetworkError
  */
@@ -120,8 +120,8 @@ export async function alterSettings(
 }
 
 /**
- * Sends a change to settings. Apache Kafka accepts a change for a single broker only on this broker. Our brokers may reject it there with
- * NOT_CONTROLLER, because their controller accepts the changes for all brokers.
+ * Sends a request that changes settings. Apache Kafka requires that a change to one broker's settings is sent to that broker. A kafka-lite
+ * broker may reject such a request with NOT_CONTROLLER, because its controller handles the changes for all brokers.
  */
 async function sendChange(
   cluster: Cluster,

@@ -1,4 +1,7 @@
-/** Decodes records whose schemas are already known. The thread that searches records also loads this file, so it imports little. */
+/**
+ * Decodes records whose schemas are already known. This file has few imports, because the worker thread that searches records also loads
+ * it.
+ */
 
 import type { ParsedSchema } from '#schemas/model/format.ts';
 import { findPayload, type RecordPart } from '#schemas/model/wire.ts';
@@ -14,10 +17,10 @@ export interface RecordBytes {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
 }
 
-/** The schema that a key or value names, or the reason why it cannot be used. */
+/** The schema that a key or value refers to, or the reason why that schema cannot be used. */
 export type FoundSchema<Found = { readonly schema: ParsedSchema }> = Found | { readonly error: string };
 
-/** The schemas of a record. A part that names no schema has none. */
+/** The schemas of a record's key and value. A key or value without a schema id has no schema. */
 export type RecordSchemas<Found = { readonly schema: ParsedSchema }> = { readonly [Part in RecordPart]?: FoundSchema<Found> | undefined };
 
 /** Whether the key or the value of a record has a schema id or a GUID header. */
@@ -25,7 +28,7 @@ export function namesSchema({ key, value, headers }: RecordBytes): boolean {
   return findPayload('value', value, headers) !== undefined || findPayload('key', key, headers) !== undefined;
 }
 
-/** Decodes the parts of a record that have a schema, without a pause. */
+/** Synchronously decodes the key and the value of a record, if they have a schema. */
 export function decodeRecord(record: RecordBytes, schemas: RecordSchemas): DecodedRecord {
   const decode = (part: RecordPart) => {
     const found = schemas[part];

@@ -1,4 +1,4 @@
-/** Describes work on one payload as plain data, so that the main thread and the record thread run the same tasks. */
+/** Tasks that process one record key or value. They are plain data, so that both the main thread and the worker thread can run them. */
 
 import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { ParsedSchema } from '#schemas/model/format.ts';

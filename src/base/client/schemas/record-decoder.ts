@@ -8,12 +8,18 @@ import { BoundedMap, TokenBucket } from '#util';
 import type { PayloadRunner } from '../thread/payload-runner.ts';
 import { type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
 
-/** How long a reader reuses its last schema without checking the cache and its permissions again. */
+/** How long a reader reuses the schema that it used last, before it checks the schema cache and the user's permissions again. */
 const reuseMs = 1_000;
-/** Limits for registry lookups. Binary data without a schema, such as int64 keys, can look like a new schema id in each record. */
+/**
+ * Rate limit for registry lookups that find no schema. It is needed because binary data without a schema, such as int64 keys, can appear to
+ * have a new schema id in each record.
+ */
 const missesPerSecond = 1;
 const missBurstSeconds = 50;
-/** How long a reader reuses the ids of a topic's own subject. These ids are looked up regardless of the limits. */
+/**
+ * How long a reader caches the schema ids of the subjects `TOPIC-key` and `TOPIC-value`. The rate limit for registry lookups does not apply
+ * to these ids.
+ */
 const ownIdsTtlMs = 10_000;
 /** How long a reader uses only the cache after a registry failure, so that not every record waits for a timeout. */
 const failureTtlMs = 5_000;
@@ -21,17 +27,20 @@ const failureTtlMs = 5_000;
 /** How a reader or writer of records gets schemas. */
 export interface SchemaAccess {
   readonly clock: Clock;
-  /** False if there are certainly no schemas. Then no schema code is loaded. */
+  /** False if it is certain that no schemas exist. In that case, the code for schemas is not loaded. */
   hasRegistry(): boolean | Promise<boolean>;
   codecs(): Promise<SchemaCodecs>;
-  /** The context of the schemas of a topic. @throws KafkaError, NetworkError */
+  /** Returns the schema registry context that a topic uses. @throws KafkaError, NetworkError */
   contextOf(topic: string): string | Promise<string>;
   readonly payloads: PayloadRunner;
-  /** Whether the caller may see a schema. Otherwise, a crafted record would reveal the field names of any schema. */
+  /** Whether the caller may see a schema. Without this check, a caller could craft a record to reveal the field names of any schema. */
   mayRead(codec: Codec, topic: string): boolean | Promise<boolean>;
 }
 
-/** A schema, the reason why there is none, or undefined without a registry. `hasFailed` means that the registry did not answer. */
+/**
+ * Result of a schema lookup: the schema, or the reason why none was found. Undefined if there is no registry. `hasFailed` means that the
+ * registry did not respond.
+ */
 export type SchemaLookup = FoundSchema<Codec> | { readonly error: string; readonly hasFailed: true } | undefined;
 
 interface PartState {
@@ -39,7 +48,10 @@ interface PartState {
   last: { readonly topic: string; readonly id: SchemaId; readonly found: SchemaLookup; readonly until: number } | undefined;
 }
 
-/** Decodes the records of one reader. It contacts no registry, and loads no code, until a record names a schema. */
+/**
+ * Decodes the records of one reader. The decoder contacts the registry and loads the schema code only when it sees the first record with a
+ * schema id.
+ */
 export class RecordDecoder {
   readonly #access: SchemaAccess;
   readonly #parts: Record<RecordPart, PartState> = {
@@ -54,14 +66,17 @@ export class RecordDecoder {
     this.#access = access;
   }
 
-  /** Returns undefined if the record names no schema, and a promise only if a schema must be loaded, or decoding takes long. */
+  /**
+   * Decodes a record. Returns undefined if the record has no schema id. Returns a promise only if a schema must be loaded or decoding takes
+   * long.
+   */
   decode(topic: string, record: RecordBytes): DecodedRecord | undefined | Promise<DecodedRecord> {
     const schemas = this.findSchemas(topic, record);
     if (schemas instanceof Promise) return schemas.then((loaded) => this.decodeWith(loaded, record));
     return schemas && this.decodeWith(schemas, record);
   }
 
-  /** The second half of {@link decode}. */
+  /** Decodes a record with schemas that were already looked up. This is the second step of {@link decode}. */
   decodeWith(schemas: RecordSchemas<Codec>, record: RecordBytes): DecodedRecord | Promise<DecodedRecord> {
     const decode = (part: RecordPart) => {
       const found = schemas[part];
@@ -71,7 +86,7 @@ export class RecordDecoder {
     return both(decode('key'), decode('value'));
   }
 
-  /** The first half of {@link decode}. */
+  /** Looks up the schemas of a record's key and value. This is the first step of {@link decode}. */
   findSchemas(topic: string, record: RecordBytes): RecordSchemas<Codec> | undefined | Promise<RecordSchemas<Codec>> {
     if (!namesSchema(record)) return undefined;
     const find = (part: RecordPart) => {
@@ -82,7 +97,7 @@ export class RecordDecoder {
     return key === undefined && value === undefined ? undefined : both(key, value);
   }
 
-  /** Finds the schema of an id in a record of a topic. */
+  /** Looks up the schema for a schema id that was found in a record of this topic. */
   lookUp(topic: string, part: RecordPart, id: SchemaId): SchemaLookup | Promise<SchemaLookup> {
     const { clock } = this.#access;
     const state = this.#parts[part];
@@ -93,7 +108,7 @@ export class RecordDecoder {
       state.last = { topic, id, found, until: clock.monotonic() + reuseMs };
       return found;
     };
-    // Look up the topic's context only once a registry exists.
+    // Skip the lookup of the topic's schema context until a registry is known to exist.
     const context = this.#codecs && this.#access.contextOf(topic);
     if (context instanceof Promise) return context.then(() => this.lookUp(topic, part, id));
     const cached = context === undefined ? undefined : this.#codecs!.cached(id, context);
@@ -114,8 +129,8 @@ export class RecordDecoder {
   }
 
   /**
-   * Returns the schema ids of the subject `TOPIC-key` or `TOPIC-value`, or none if the registry fails. Used if a topic has too many unknown
-   * ids to look up one by one.
+   * Returns the schema ids of the subject `TOPIC-key` or `TOPIC-value`. Returns an empty set if the registry fails. Used when a topic has
+   * so many unknown schema ids that they cannot be looked up one by one.
    */
   findOwnIds(topic: string, part: RecordPart): ReadonlySet<SchemaId> | Promise<ReadonlySet<SchemaId>> {
     const subject = `${topic}-${part}`;
@@ -144,7 +159,8 @@ export class RecordDecoder {
       this.#codecs = await this.#access.codecs();
       const codec = await this.#codecs.find(id, await this.#access.contextOf(topic));
       const found = await this.#authorize(topic, id, codec);
-      // Count a forbidden schema like a missing one, because the reader must not be able to tell them apart.
+      // A schema that the reader may not see counts towards the rate limit like a missing schema. The reader must not be able to tell the
+      // two cases apart.
       if ('error' in found) misses.take(1, missesPerSecond, clock.monotonic());
       return found;
     } catch (error) {

@@ -22,7 +22,10 @@ export interface SchemaChoice {
 
 export interface EncodingOptions extends Readonly<Record<RecordPart, SchemaChoice>> {
   readonly topic: string;
-  /** False disables encoding. True requires a schema for the values, as if the writer had chosen one. */
+  /**
+   * Whether to encode records with schemas. False disables encoding. True requires a schema for the record values, as if the writer had
+   * chosen a schema explicitly.
+   */
   readonly encode: boolean | undefined;
 }
 
@@ -65,7 +68,10 @@ export class RecordEncoder {
     this.#options = options;
   }
 
-  /** The parts that have a schema. The parser of records must keep their JSON. Valid after {@link findSchemas}. */
+  /**
+   * Which of the key and the value have a schema. The record parser must keep the original JSON of these parts. Valid only after {@link
+   * findSchemas} was called.
+   */
   get parts(): GivenParts {
     return { key: this.#schemas.key !== undefined, value: this.#schemas.value !== undefined };
   }
@@ -112,7 +118,8 @@ export class RecordEncoder {
   }
 
   /**
-   * Encodes a key or value. After a mismatch, checks again with the current schema, because the cached latest version can be a second old.
+   * Encodes a key or value. If it does not match the cached schema, tries again with the current schema, because the cached latest version
+   * can be a second old.
    */
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
@@ -146,8 +153,8 @@ export class RecordEncoder {
     const isRequired = !isEmptyChoice(choice) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
-    // Continue without a schema only if the subject is missing. It may be an alias of a subject that the writer cannot read, and plain JSON
-    // would then break the topic's readers.
+    // Write without a schema only if the subject does not exist. An existing subject may be an alias of a subject that the writer may not
+    // read. Writing plain JSON would then break the topic's readers.
     if (codec === undefined && !isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
@@ -165,7 +172,10 @@ export class RecordEncoder {
   }
 }
 
-/** Lets a schema encode text from a terminal or a URL. Returns undefined for a tombstone, and for bytes that are not UTF-8. */
+/**
+ * Wraps text from a terminal or a URL so that it can be encoded with a schema. Returns undefined for a tombstone, and for bytes that are
+ * not UTF-8.
+ */
 export function asGivenText(bytes: Buffer | null): GivenJson | undefined {
   return bytes !== null && isUtf8(bytes) ? { text: bytes.toString('utf8'), isText: true } : undefined;
 }
@@ -174,7 +184,7 @@ function isEmptyChoice(choice: SchemaChoice): boolean {
   return Object.values(choice).every((each) => each === undefined);
 }
 
-/** Rejects a schema from another context, because the topic's readers would resolve its id to a different schema. */
+/** Rejects a schema that is not in the topic's schema context. The topic's readers would resolve its id to a different schema. */
 function checkContext(codec: Codec, topic: string, context: string): Codec {
   const [subject] = codec.subjects;
   if (splitSubject(subject!).context === context) return codec;
@@ -206,7 +216,7 @@ function* encodePayload(
       return yield* wait(payloads.run(codec, { action: 'encode', json, recordName: message }));
     } catch (error) {
       if (!(error instanceof PayloadError)) throw error;
-      // Report the mistake in the JSON, unless the text does not even look like JSON.
+      // Both attempts have failed. Report the error from encoding the text as JSON, unless the text does not look like JSON at all.
       if (mismatch === undefined || !/^\s*[[{"\d-]/.test(text)) mismatch = error;
     }
   }

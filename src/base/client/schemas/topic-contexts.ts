@@ -7,8 +7,8 @@ import { withRetry } from '../retry.ts';
 const maxAgeMs = 5_000;
 
 /**
- * The schema contexts of topics, for a process without the metadata log. Our brokers return a context to any client that may describe the
- * topic.
+ * Looks up and caches the schema context of each topic, in a process that has no metadata log. Our brokers return a topic's context to any
+ * client that may describe the topic.
  */
 export class TopicContexts {
   readonly #known = new BoundedMap<string, { readonly context: string; readonly until: number }>(1_000);

@@ -17,7 +17,7 @@ function clusterWithOrders(): FakeCluster {
   return cluster;
 }
 
-test('a claim can be renewed again with its old epoch, because the last response may be lost', async () => {
+test("a claim's locks can be renewed with an old share session epoch, because the last response may have been lost", async () => {
   const cluster = clusterWithOrders();
   let expected = 3;
   cluster.intercept = ({ api, request }) => {
@@ -48,7 +48,7 @@ test.each([
   await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
 });
 
-test('a claim contains only the locked records that fit into its memory, so that a worker cannot accept the others', async () => {
+test('a claim omits locked records that exceed its memory limit, so that a worker cannot accept records it never got', async () => {
   const cluster = clusterWithOrders();
   const topics = [...(await readMetadata(cluster, ['orders'])).topics.values()];
   const records = buildRecordBatch({ records: Array(5).fill({ value: Buffer.alloc(1_500_000) }), compression: 'zstd' });
@@ -68,7 +68,7 @@ test('a claim contains only the locked records that fit into its memory, so that
   expect(claimed!.claim.ranges).toMatchObject([{ firstOffset: 1n, lastOffset: 3n }]);
 });
 
-test('preparing a share group succeeds if the member has already left, because the first response was lost', async () => {
+test('preparing a share group succeeds if a retried leave request finds that the member has already left', async () => {
   const cluster = clusterWithOrders();
   const joined = { errorCode: 'NONE', memberEpoch: 1, assignment: { topicPartitions: [{ topicId: range.topicId, partitions: [0] }] } };
   const responses = [joined, { errorCode: 'UNKNOWN_MEMBER_ID' }];
@@ -79,7 +79,7 @@ test('preparing a share group succeeds if the member has already left, because t
   expect(responses).toEqual([]);
 });
 
-test('each run of records with the same outcome is one batch, and only releases have a delay', async () => {
+test('consecutive records with the same outcome form one acknowledgement batch, and only releases have a delay', async () => {
   const cluster = clusterWithOrders();
   let sent: ShareAcknowledgeRequest | undefined;
   cluster.intercept = ({ api, request }) => {

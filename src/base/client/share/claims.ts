@@ -9,20 +9,23 @@ import { readMetadata } from '../read-metadata.ts';
 import { isRetriableFailure } from '../retry.ts';
 import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 
-/** Pauses between the polls of an empty queue, and after errors. */
+/** Backoff between polls of an empty queue, and after errors. */
 const pollDelays = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
-/** A claim ends when its decoded records need this much memory. Further locked records return to the queue when the claim ends. */
+/**
+ * Maximum memory for the decoded records of one claim. Locked records beyond this limit are left out of the claim, and return to the queue
+ * when the claim ends.
+ */
 const maxClaimBytes = 4 * 1024 * 1024;
 
-/** Acknowledgement types of share groups, with Kafka's codes: the actions of a member for a record that it has locked. */
+/** Kafka's acknowledgement type codes for share groups. Each type is an action that a member can take on a record that it has locked. */
 const acknowledgeTypes = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
 type AcknowledgeType = keyof typeof acknowledgeTypes;
 
 /** The outcome of one record of a claim. */
 export interface RecordOutcome {
   readonly type: AcknowledgeType;
-  /** How long a released record waits before its next delivery. Default: the backoff of the group. Apache Kafka ignores it. */
+  /** How long a released record waits before its next delivery. Default: the backoff of the group. Apache Kafka ignores this delay. */
   readonly delayMs?: number | undefined;
 }
 
@@ -58,7 +61,7 @@ export interface ClaimedRecord {
 
 export interface ClaimOptions {
   readonly groupId: string;
-  /** A new id for each claim. */
+  /** Member id in the share group. Each claim must use a new id. */
   readonly memberId: string;
   readonly topics: readonly KnownTopic[];
   readonly limits: ShareFetchLimits;
@@ -80,8 +83,7 @@ export interface ClaimedRecords {
 }
 
 /**
- * Locks records for a new member of a share group (KIP-932). Asks one broker at a time, and returns the records of the first one that
- * has some.
+ * Locks records for a new member of a share group (KIP-932). Asks one broker at a time, and stops at the first broker that returns records.
  * @returns undefined if there are no records within `waitMs`
  * @throws KafkaError, NetworkError
  */
@@ -142,8 +144,8 @@ export async function acknowledgeClaim(
 }
 
 /**
- * Locks the records of a claim for longer. It is safe to repeat this with the same arguments.
- * @param outcomeOf returns `renew` for the records that stay in the claim. The others are acknowledged, if they are still locked
+ * Extends the locks on the records of a claim. It is safe to repeat the call with the same arguments.
+ * @param outcomeOf returns `renew` for the records that stay in the claim. The other records are acknowledged if they are still locked
  * @returns the claim for the next request
  * @throws KafkaError INVALID_RECORD_STATE or SHARE_SESSION_NOT_FOUND if the claim has ended
  */
@@ -158,7 +160,8 @@ export async function renewClaim(
     .filter(({ acknowledgeTypes: [code] }) => code === acknowledgeTypes.renew)
     .map(({ range, firstOffset, lastOffset }) => ({ ...range, firstOffset, lastOffset }));
   const { epoch, lockMs } = await sendOutcomes(cluster, groupId, claim, outcomeOf, 'renew').catch((error: unknown) => {
-    // An earlier attempt may have acknowledged the other records, and its response was lost.
+    // After INVALID_RECORD_STATE, send only the renewals again. An earlier attempt, whose response was lost, may already have acknowledged
+    // the other records.
     if (ranges.length === batches.length || !(error instanceof KafkaError) || error.errorName !== 'INVALID_RECORD_STATE') throw error;
     return sendOutcomes(cluster, groupId, { ...claim, epoch: claim.epoch + 1, ranges }, renewAll, 'renew');
   });
@@ -186,7 +189,7 @@ async function sendOutcomes(cluster: Cluster, groupId: string, claim: Claim, out
     });
   let { epoch } = claim;
   let response = await send(isRenewal ? epoch : -1);
-  // The worker may not have received the responses to its last renewals, so it has an old epoch.
+  // Retry with higher session epochs. The worker's epoch is outdated if the responses to its last renewals were lost.
   for (let lost = 0; isRenewal && response.errorCode === 'INVALID_SHARE_SESSION_EPOCH' && lost < maxLostRenewals; lost++)
     response = await send(++epoch);
   const failed = [response, ...response.responses.flatMap(({ partitions }) => partitions)].find(({ errorCode }) => errorCode !== 'NONE');
@@ -194,7 +197,7 @@ async function sendOutcomes(cluster: Cluster, groupId: string, claim: Claim, out
   return { epoch: epoch + 1, lockMs: response.acquisitionLockTimeoutMs };
 }
 
-/** Whether another broker leads the partitions of a claim. The locks have then ended. */
+/** Whether the partitions of a claim have moved to another leader. If so, the claim's locks are lost. */
 async function hasMoved(cluster: Cluster, { leader, ranges }: Claim): Promise<boolean> {
   const names = new Set(ranges.map(({ topic }) => topic));
   const found = await readMetadata(cluster, names).catch(ignoreError);
@@ -204,7 +207,7 @@ async function hasMoved(cluster: Cluster, { leader, ranges }: Claim): Promise<bo
   });
 }
 
-/** Creates one batch for each run of records with the same outcome. */
+/** Creates one acknowledgement batch for each sequence of consecutive records with the same outcome. */
 function acknowledgementBatchesOf(range: ClaimedRange, outcomeOf: OutcomeOf) {
   const batches: { firstOffset: bigint; lastOffset: bigint; acknowledgeTypes: [number]; releaseDelayMs: number }[] = [];
   for (let offset = range.firstOffset; offset <= range.lastOffset; offset++) {
@@ -218,8 +221,9 @@ function acknowledgementBatchesOf(range: ClaimedRange, outcomeOf: OutcomeOf) {
 }
 
 /**
- * Creates a session for each leader, with brokers and partitions in random order. A broker serves a new session from its first partition
- * on, and each claim has new sessions. With a fixed order, a backlog in the first partition would starve the others.
+ * Creates a share session for each leader, with brokers and partitions in random order. Each claim opens new sessions, and a broker always
+ * starts with the first partition of a new session. So with a fixed order, a backlog in the first partition would starve the other
+ * partitions.
  */
 function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
   const shuffled = topics
@@ -280,7 +284,10 @@ async function claimFrom(
 
 type FetchedPartition = ShareFetchResponse['responses'][number]['partitions'][number];
 
-/** Returns the records that the response has locked, before the offset `end`. Its batches can also contain others. */
+/**
+ * Decodes the records before the offset `end` that the broker has locked for this member. The fetched batches can also contain records that
+ * are not locked for it.
+ */
 async function decodeAcquired(cluster: Cluster, fetched: FetchedPartition, maxBytes: number) {
   const wanted = fetched.acquiredRecords;
   const [from, until] = [wanted[0]!.firstOffset, wanted.at(-1)!.lastOffset + 1n];

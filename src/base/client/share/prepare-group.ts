@@ -8,9 +8,10 @@ const minWaitMs = 5_000;
 const leaveEpoch = -1;
 
 /**
- * Makes sure that a share group has an offset for all partitions of the topics. The group coordinator creates them when a member joins, so
- * this function joins the group, and leaves it immediately.
- * @param waitMs how long to wait for the offsets, but at least 5 s. For its first share group, Apache Kafka must create an internal topic
+ * Makes sure that a share group has a start offset in every partition of the topics. The group coordinator creates these offsets when a
+ * member joins, so this function joins the group and leaves it immediately.
+ * @param waitMs how long to wait for the offsets. At least 5 s is used, because Apache Kafka must create an internal topic for the first
+ * share group
  * @throws KafkaError, NetworkError
  */
 export async function prepareShareGroup(

@@ -63,7 +63,7 @@ export async function alterShareOffsets(
 }
 
 /**
- * Deletes the start offsets of a share group without members, for whole topics.
+ * Deletes all start offsets that a share group has in the given topics. The group must have no members.
  * @throws KafkaError the first error of a topic; NetworkError
  */
 export async function deleteShareOffsets(cluster: Cluster, groupId: string, topics: readonly string[]): Promise<void> {

@@ -3,7 +3,7 @@ import { errorSentence, KafkaError } from '#protocol';
 import { type ShareFetchResponse, shareFetch } from '#protocol/apis/share-fetch.ts';
 import type { Cluster } from '../cluster.ts';
 
-/** In this mode, a response never contains more than the maximum number of records (KIP-1206). */
+/** The acquire mode in which a ShareFetch response never contains more than the requested maximum number of records (KIP-1206). */
 const strictMode = 1;
 
 /** Limits of the records in one response. */
@@ -58,7 +58,7 @@ export class ShareSession {
     return response;
   }
 
-  /** Ends the session, so that other members get the records that it has locked. */
+  /** Ends the share session, which releases its locked records to the other members. */
   async end(): Promise<void> {
     if (this.epoch === 0) return;
     const request = { ...this.#member, shareSessionEpoch: -1, maxWaitMs: 0, minBytes: 1, maxRecords: 0, batchSize: 0 };

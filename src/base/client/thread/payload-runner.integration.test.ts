@@ -23,7 +23,7 @@ const runnerOf = (user: string) => new SharingRunner(new SlowClock(), user, () =
 const integers = codecOf('JSON', { items: { type: 'integer' } });
 const list = (length: number, last = '1') => `[${'1,'.repeat(length - 1)}${last}]`;
 
-test('a small payload is processed inline, and a slow payload gets the same result from the record thread', async () => {
+test('a small payload is processed inline, and a slow payload is processed in the worker thread with the same result', async () => {
   const runner = runnerOf('alice');
   const decode = (json: string) => runner.run(integers, { action: 'decode', payload: Buffer.from(json) });
 
@@ -35,7 +35,7 @@ test('a small payload is processed inline, and a slow payload gets the same resu
   );
 });
 
-test('a few bytes that stand for many values do not block the event loop', async () => {
+test('a small payload that expands to many values does not block the event loop', async () => {
   const nulls = codecOf('AVRO', { type: 'array', items: 'null' });
 
   const decoded = runnerOf('alice').run(nulls, { action: 'decode', payload: Buffer.from('c09a0c00', 'hex') });
@@ -43,7 +43,7 @@ test('a few bytes that stand for many values do not block the event loop', async
   await expect(decoded).resolves.toHaveLength(500_001);
 });
 
-test('users take turns in the record thread, however many tasks one user has', async () => {
+test('the worker thread serves users round-robin, however many tasks one user has', async () => {
   const order: string[] = [];
   const validate = async (user: string) => {
     await runnerOf(user).run(integers, { action: 'validate', payload: Buffer.from(list(20_000)) });
@@ -62,7 +62,7 @@ const longNames = codecOf('AVRO', {
   items: { type: 'record', name: 'Row', fields: [{ name: 'f'.repeat(993), type: 'int' }] },
 });
 
-test('long JSON is built in the thread, even if that takes no time', async () => {
+test('a long JSON result is built in the worker thread, even if building it is fast', async () => {
   const clock = Object.assign(new NodeClock(), { monotonic: () => 0 });
 
   const decoded = new SharingRunner(clock, 'alice', () => {}).run(longNames, { action: 'decode', payload: rowsOf('9003', 200) });

@@ -11,11 +11,14 @@ import { toSentSchema } from './sent-schemas.ts';
 /** How long one payload may block the event loop. */
 const maxInlineMs = 4;
 /**
- * Maximum input size for the event loop. Larger inputs go to the thread at once, because the time limit does not cover parsing JSON and
- * copying text.
+ * Maximum size of an input that is processed on the event loop. Larger inputs go straight to the worker thread, because the time limit
+ * cannot interrupt JSON parsing or text copying.
  */
 const maxInlineBytes = 32 * 1024;
-/** A higher input limit for the validation of Avro and Protobuf, which skips over text. */
+/**
+ * Maximum input size for validating Avro and Protobuf on the event loop. This is higher than for other tasks, because validation skips over
+ * text.
+ */
 const maxSkippedBytes = 1024 * 1024;
 
 /** A parsed schema and its text. For Protobuf without a schema, there is no text. */
@@ -25,30 +28,39 @@ export interface RunnableSchema {
 }
 
 export interface PayloadRunner {
-  /** Returns a promise only if the task runs in another thread. @throws PayloadError; KafkaError if too many tasks of the user wait */
+  /**
+   * Runs a task on a payload. Returns a promise only if the task runs in another thread. @throws PayloadError; KafkaError if the user has
+   * too many queued tasks
+   */
   run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>>;
 }
 
 /** Counts the decoded JSON that a caller holds, and delays further decoding while there is too much. */
 export interface ResultMemory {
-  /** Whether a short result may be added at once. */
+  /** Whether there is enough memory to add a short result without waiting. */
   readonly hasRoom: boolean;
   add(length: number): void;
-  /** Runs a decode whose result can have any size, when there is room. `decode` must {@link add} its result. */
+  /**
+   * Waits until memory is available, and then calls `decode`, whose result can have any size. `decode` must count its result with {@link
+   * add}.
+   */
   run<Result>(decode: () => Promise<Result>): Promise<Result>;
 }
 
-/** For a process that serves nobody else, such as a command. */
+/** Runs every task on the event loop, however long it takes. For a process that serves no other users, such as a CLI command. */
 export const blockingRunner: PayloadRunner = { run: ({ schema }, task) => runPayloadTask(schema, task) as never };
 
-/** Processes the payloads of one user of a server. A payload that takes more than a few milliseconds is restarted in the record thread. */
+/**
+ * Processes the payloads of one user of a server. A task starts on the event loop. If it takes more than a few milliseconds, it is
+ * restarted in the worker thread.
+ */
 export class SharingRunner implements PayloadRunner {
   readonly #clock: Clock;
   readonly #user: string;
   readonly #onThreadTime: (busyMs: number) => void;
   readonly #results: ResultMemory | undefined;
 
-  /** @param onThreadTime gets the CPU time in the thread */
+  /** @param onThreadTime called with the CPU time that a task has used in the worker thread */
   constructor(clock: Clock, user: string, onThreadTime: (busyMs: number) => void, results?: ResultMemory) {
     this.#clock = clock;
     this.#user = user;

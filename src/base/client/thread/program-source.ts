@@ -1,2 +1,5 @@
-/** The program of the record thread. The published package contains its code as text instead: see packaging/bundle.ts. */
+/**
+ * The entry point of the worker thread that processes records. In the published package, this is the thread's source code instead of a URL:
+ * see packaging/bundle.ts.
+ */
 export const programSource: URL | string = new URL('./thread-program.ts', import.meta.url);

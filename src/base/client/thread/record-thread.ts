@@ -1,4 +1,6 @@
-/** The thread for long work on records. All brokers of a process share it, and their users take turns. */
+/**
+ * The worker thread for long-running work on records. All brokers in a process share this thread, and it serves their users round-robin.
+ */
 import { BackgroundThread, ignoreError, isThreadOutOfMemory } from '#platform';
 import { KafkaError } from '#protocol';
 import { Semaphore } from '#util';
@@ -11,11 +13,11 @@ const maxWaitingBytes = 128 * 1024 * 1024;
 const bytesOfEmptyTask = 16 * 1024;
 
 let thread: Promise<BackgroundThread<ThreadMessage, unknown>> | undefined;
-/** Only the oldest task of each user waits here. */
+/** Lets one task at a time use the thread. Only the oldest task of each user waits for this semaphore. */
 const turn = new Semaphore(1);
 const queues = new Map<string, { readonly order: Semaphore; bytes: number }>();
 
-/** Loads the thread on first use, because its code includes all schema formats. */
+/** Loads the thread's code only on first use, because that code includes all schema formats. */
 function loadThread() {
   return (thread ??= import('./program-source.ts').then(({ programSource }) => new BackgroundThread(programSource)));
 }
@@ -29,7 +31,10 @@ export interface ThreadRequest<Kind extends keyof ThreadTasks> {
   readonly user: string;
   /** Size of the input. */
   readonly bytes: number;
-  /** Called when it is the task's turn, so that only one copy of an input exists. The thread takes over `transferred`. */
+  /**
+   * Creates the task. Called only when the task is about to run, so that only one copy of an input exists. The buffers in `transferred` are
+   * moved to the thread.
+   */
   create(): { readonly task: ThreadTasks[Kind]['task']; readonly transferred: readonly ArrayBuffer[] };
 }
 

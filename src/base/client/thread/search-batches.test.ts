@@ -62,7 +62,7 @@ test.each([
   ['=2026-01-01T11:00:00 01:00', '2026-01-01T10:00:00Z', true],
   ['=2026-01-01 10:00', '2026-01-01T10:00:00+02:00', true],
   ['<2026-01-01T10:00:00Z', '2026-01-01', true],
-])('where=$.a%s for the decimal or time "%s" is %s', (condition, text, expected) => {
+])('where=$.a%s, applied to the decimal or time "%s", gives %s', (condition, text, expected) => {
   const batches = buildRecordBatch({ records: [{ value: Buffer.from(`{"a":"${text}"}`), timestamp: 1n }] });
   const search = { batches, aborted: [], filter: { where: [`$.a${condition}`] }, offset: 0n, end: 1n, limit: 1, maxBytes: 1000 };
 
@@ -99,7 +99,7 @@ test.each([
   ['trace', true],
   ['coffee', false],
   ['', true],
-])('contains=%s is %s: ignores the case of ASCII letters in the key, the value and headers', (text, expected) => {
+])('contains=%s gives %s, ignoring the case of ASCII letters in the key, the value and the headers', (text, expected) => {
   expect(matches({ contains: [text] })).toBe(expected);
 });
 
@@ -112,7 +112,7 @@ test('text is found at each position of a large value', () => {
   }
 });
 
-test('a search ignores case only for ASCII letters, not for other bytes that differ in the same way', () => {
+test('a search ignores the case of ASCII letters, but does not match other bytes that differ only in the case bit', () => {
   // Between upper and lower case, a letter differs in one bit. The characters around the letters differ in the same bit.
   for (const [text, other] of ['@`', '[{', '^~', 'à\xc0', '09'].map((pair) => [...pair] as [string, string]))
     expect([text, other].map((value) => matches({ contains: [text] }, { value, key: '' }))).toEqual([true, false]);
@@ -131,7 +131,7 @@ test('the search text is limited to 250 bytes', () => {
   expect(() => createRecordFilter({ where: [`$.a~${'x'.repeat(251)}`] })).toThrow('at most 250 bytes, not 251');
 });
 
-test('a deeply nested value does not overflow the stack, and one above 10,000 levels is too large to search', () => {
+test('a deeply nested value does not overflow the stack, and a value with over 10,000 levels is too large to search', () => {
   const nested = (depth: number) => ({ value: `${'['.repeat(depth)}"tea"${']'.repeat(depth)}` });
 
   expect(matches({ where: ['$~coffee'] }, nested(10_000))).toBe(false);

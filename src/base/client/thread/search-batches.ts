@@ -12,18 +12,20 @@ import type { OffsetSpan, ReadBatch } from '../committed-records.ts';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from '../filter/record-filter.ts';
 import { mayNameSchemas, type SearchDecoder, type SearchSchema } from './search-decoder.ts';
 
-/** Fetched batches in which to find records. Another thread can receive it as a message. */
+/** A request to search fetched batches for records. It can be sent to another thread as a message. */
 export interface BatchSearch {
   readonly batches: Uint8Array;
   readonly aborted: readonly AbortedTransaction[];
   readonly filter: FilterQuery;
-  /** Offset of the first record to find. */
+  /** Offset of the first record to search. */
   readonly offset: bigint;
-  /** The search stops before the batches from this offset on. */
+  /** Batches that start at or after this offset are not searched. */
   readonly end: bigint;
   /** The search stops after this number of matching records. */
   readonly limit: number;
-  /** Size limit of a batch after decompression. The search also stops after this many bytes, so that the searches of others get a turn. */
+  /**
+   * Size limit of a batch after decompression. The search also stops after this many bytes in total, so that other users' searches can run.
+   */
   readonly maxBytes: number;
   /** The schemas with which to decode records. Undefined to search the bytes of all records. */
   readonly schemas?: readonly SearchSchema[] | undefined;
@@ -42,7 +44,7 @@ export interface SearchResult {
 }
 
 /**
- * Finds the committed records that match a filter. Runs without a pause, and holds one decompressed batch at a time.
+ * Finds the committed records that match a filter. Runs synchronously, and keeps only one decompressed batch in memory at a time.
  * @throws KafkaError INVALID_RECORD for malformed records
  */
 export function searchBatches(search: BatchSearch, decoder?: SearchDecoder): SearchResult {
@@ -105,7 +107,7 @@ function* findMatches(reader: RecordReader, { filter, decoder, offset, limit }: 
 
 const everyPosition = (position: number) => position;
 
-/** Returns a function that finds a position in the next record that may match. */
+/** Returns a function that finds the next byte position at which the filter may match. Records before that position can be skipped. */
 function createFinder({ requiredText }: RecordFilter, bytes: Buffer): (from: number) => number {
   if (requiredText === undefined || (requiredText.escapeStart !== undefined && bytes.includes(requiredText.escapeStart)))
     return everyPosition;

@@ -7,9 +7,9 @@ import type { DecodedRecord } from '#text';
 import { decodeRecord, recordParts } from '../schemas/decode-record.ts';
 import { parseOnce, type SentSchema } from './sent-schemas.ts';
 
-/** Maximum number of unknown ids that one task reports, for keys and for values. */
+/** Maximum number of unknown schema ids that one search task reports. The limit applies to keys and to values. */
 export const maxUnknownIds = 100;
-/** CPU time after which a task stops decoding, so that the searches of others get a turn. */
+/** CPU time after which a search task stops decoding, so that other users' searches can run. */
 const maxDecodingMs = 200;
 
 export interface UnknownSchema {
@@ -17,17 +17,17 @@ export interface UnknownSchema {
   readonly id: SchemaId;
 }
 
-/** A schema that the client of a search may read. */
+/** A schema that the client that requested the search is allowed to read. */
 export interface SearchSchema extends UnknownSchema, SentSchema {}
 
-/** Decodes the records of one task, and collects the ids whose schemas the task lacks. */
+/** Decodes the records of one search task. Collects the schema ids for which the task was not given a schema. */
 export class SearchDecoder {
   readonly #schemas = { key: new Map<SchemaId, ParsedSchema>(), value: new Map<SchemaId, ParsedSchema>() };
   readonly #unknown = { key: new Set<SchemaId>(), value: new Set<SchemaId>() };
   #startedAt = process.threadCpuUsage();
   #hasDecoded = false;
 
-  /** Loads the code of the formats only if there are schemas. */
+  /** Creates a decoder. Loads the code for the schema formats only if `schemas` is not empty. */
   static async create(schemas: readonly SearchSchema[]): Promise<SearchDecoder> {
     const decoder = new SearchDecoder();
     for (const schema of schemas) decoder.#schemas[schema.part].set(schema.id, await parseOnce(schema));
@@ -63,8 +63,8 @@ export class SearchDecoder {
 }
 
 /**
- * Whether the decompressed records of a batch may name a schema. This is several times faster than reading them, so that a search through
- * plain records stays fast. It does not validate the records.
+ * Whether any record in a decompressed batch may have a schema id. This check is several times faster than parsing the records, so
+ * searching records without schemas stays fast. It does not validate the records.
  */
 export function mayNameSchemas(records: Buffer): boolean {
   if (records.includes('_schema_id')) return true;

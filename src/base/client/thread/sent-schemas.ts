@@ -3,12 +3,17 @@ import { getHeapStatistics } from 'node:v8';
 import type { ParsedSchema, SchemaText } from '#schemas/model/format.ts';
 import { finishSteps } from '#util';
 
-/** Total length of the schemas that stay parsed between tasks. A character takes up to 50 bytes, so they fit a quarter of the heap. */
+/**
+ * Maximum total text length of the parsed schemas that are cached between tasks. A parsed schema needs up to 50 bytes per character, so the
+ * cache uses at most a quarter of the heap.
+ */
 const maxParsedLength = Math.min(4_000_000, getHeapStatistics().heap_size_limit / 200);
 
 export interface SentSchema {
   readonly text: SchemaText;
-  /** Identifies the schema text in this process. A schema id would not, because each registry and context has its own ids. */
+  /**
+   * Identifies the schema text within this process. A schema id is not unique enough, because each registry and context has its own ids.
+   */
   readonly serial: number;
 }
 
@@ -23,7 +28,7 @@ export function toSentSchema(text: SchemaText): SentSchema {
   return { text, serial: serials.get(text)! };
 }
 
-/** For the background thread. It loads the code of the formats on first use. */
+/** Parses a schema in the worker thread, and caches the result. Loads the code for the schema formats on first use. */
 export async function parseOnce({ text, serial }: SentSchema): Promise<ParsedSchema> {
   if (!parsedSchemas.has(serial)) {
     const { parseSchema } = await import('#schemas/formats.ts');
@@ -38,6 +43,6 @@ export async function parseOnce({ text, serial }: SentSchema): Promise<ParsedSch
 }
 
 export function textLengthOf({ schema, references }: SchemaText): number {
-  // Count an overhead, so that many tiny schemas are limited, too.
+  // Add a fixed overhead per schema, so that the size limit also bounds the number of tiny schemas.
   return references.reduce((sum, reference) => sum + reference.schema.length, schema.length + 1_000);
 }

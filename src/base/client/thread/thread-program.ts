@@ -13,12 +13,15 @@ import type { ThreadMessage, ThreadTasks } from './thread-tasks.ts';
 /** Increase of this thread's nice value, so that requests get the CPU first during a long search. */
 const niceness = 5;
 const maxNiceness = 19;
-/** A search of more bytes triggers a garbage collection. Otherwise, V8 would keep about 100 MB of large buffers. */
+/**
+ * Garbage is collected after a search that has processed more than this many bytes. Otherwise, V8 would keep about 100 MB of large buffers.
+ */
 const maxGarbageBytes = 8 * 1024 * 1024;
 /** Number of messages that this thread handles at normal priority, so that the first matches appear soon. */
 let messagesBeforeLowPriority = 200;
 
-// The next message comes only after the response. An unexpected error ends the thread, and fails its task.
+// The main thread sends the next message only after it has received the response. An unexpected error ends this thread and fails the
+// current task.
 parentPort!.on('message', async ({ kind, task }: ThreadMessage) => {
   // On Linux, this changes only the current thread. On other systems, it would change the whole process.
   if (--messagesBeforeLowPriority === 0 && process.platform === 'linux') setPriority(Math.min(getPriority() + niceness, maxNiceness));

@@ -1,4 +1,7 @@
-/** The messages to and from the record thread. They are plain data, so errors are fields. */
+/**
+ * The messages to and from the worker thread that processes records. Messages must be plain data, so errors are returned in fields instead
+ * of being thrown.
+ */
 
 import type { PayloadTask } from '../schemas/payload-tasks.ts';
 import type { BatchSearch, SearchResult } from './search-batches.ts';
@@ -11,7 +14,7 @@ export interface ThreadTasks {
     readonly outcome: (SearchResult | { readonly invalidRecord: string }) & { readonly unknown: readonly UnknownSchema[] };
   };
   readonly payload: {
-    /** Without a schema, the payload is Protobuf. */
+    /** If `schema` is undefined, the payload is treated as Protobuf without a schema. */
     readonly task: { readonly schema: SentSchema | undefined; readonly work: PayloadTask };
     readonly outcome: { readonly result: unknown } | { readonly field: string; readonly reason: string; readonly isLimit: boolean };
   };

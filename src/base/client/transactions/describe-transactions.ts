@@ -15,7 +15,7 @@ const idsPerRequest = 500;
 export interface ListedTransaction {
   readonly transactionalId: string;
   readonly coordinator: number;
-  /** Kafka's name, such as Ongoing or CompleteCommit. */
+  /** State of the transaction as Kafka names it, such as Ongoing or CompleteCommit. */
   readonly state: string;
 }
 

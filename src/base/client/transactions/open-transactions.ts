@@ -10,7 +10,10 @@ export interface OpenTransaction extends TopicPartition {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
-  /** Consumers with read_committed stop at the lowest first offset of a partition. */
+  /**
+   * First offset of the transaction. Consumers with read_committed stop at the lowest first offset of all open transactions in the
+   * partition.
+   */
   readonly firstOffset: bigint;
   /** Timestamp of the last record of the producer, in milliseconds since 1970. */
   readonly lastTimestamp: number;
@@ -33,8 +36,8 @@ export async function findOpenTransactions(
 }
 
 /**
- * Lists the idempotent producers that the leaders of partitions remember. A producer without an open transaction has the first offset -1,
- * and one that has never ended a transaction has the coordinator epoch -1.
+ * Lists the idempotent producers for which the partition leaders have producer state. The first offset is -1 if a producer has no open
+ * transaction. The coordinator epoch is -1 if a producer has never ended a transaction.
  */
 export function listProducers(cluster: Cluster, partitions: readonly TopicPartition[]): Promise<PartitionResult<OpenTransaction[]>[]> {
   return sendToLeaders(cluster, partitions, async (leader, requests) => {

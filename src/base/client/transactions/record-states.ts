@@ -5,7 +5,7 @@ import type { Isolation } from '../list-offsets.ts';
 import { type FetchedPartition, type LogPosition, readPartition, storedBatchesOf } from '../reader/partition-reader.ts';
 import { findOpenTransactions } from './open-transactions.ts';
 
-/** `unknown` means that the transaction has ended, but its marker is too far ahead to find. */
+/** States of a record. `unknown` means that the record's transaction has ended, but its marker is too far ahead in the log to find. */
 export const recordStates = ['committed', 'open', 'aborted', 'unknown', 'commitMarker', 'abortMarker'] as const;
 type RecordState = (typeof recordStates)[number];
 
@@ -15,10 +15,10 @@ interface RecordTransaction {
   readonly producerId: bigint;
 }
 
-/** A batch with its transaction; null if it was written without one. */
+/** A batch with its transaction. `transaction` is null if the batch is not transactional. */
 export type LabelledBatch = ReadBatch & { readonly transaction?: RecordTransaction | null };
 
-/** The search for markers reads at most this much after the fetched batches. */
+/** Maximum number of bytes to read beyond the fetched batches when searching for transaction markers. */
 const maxLookAheadBytes = 16 * 1024 * 1024;
 const fetchBytes = 512 * 1024;
 
@@ -29,17 +29,24 @@ interface Transaction {
   readonly first: bigint;
   last: bigint;
   state: RecordState | undefined;
-  /** The state applies to the producer's batches before this offset. Set only by the search for markers. */
+  /**
+   * `state` applies to the producer's batches before this offset. Set only if the state was found by reading ahead to the transaction
+   * marker.
+   */
   end?: bigint;
 }
 
 /**
- * Finds the states of the records that a read_uncommitted reader has fetched from one partition. Such a Fetch response does not list the
- * aborted transactions, so this asks the leader, with standard requests only.
+ * Determines whether the records that a read_uncommitted reader has fetched from one partition are committed, aborted or in an open
+ * transaction. A read_uncommitted Fetch response does not list the aborted transactions. So this class sends further requests to the
+ * leader, using only standard Kafka APIs.
  */
 export class RecordStates {
   readonly #cluster: Cluster;
-  /** Results of the search for markers. The next fetches often continue the same transactions. */
+  /**
+   * Transactions whose markers were found by reading ahead. They are cached, because the next fetches often return more records of the same
+   * transactions.
+   */
   #foundAhead: Transaction[] = [];
 
   constructor(cluster: Cluster) {
@@ -97,7 +104,8 @@ export class RecordStates {
     const firstOffsets = new Map(open!.value.map(({ producerId, firstOffset }) => [producerId, firstOffset]));
     for (const each of unresolved()) if ((firstOffsets.get(each.producerId) ?? end) <= each.last) each.state = 'open';
 
-    // The remaining transactions have ended behind an older transaction that is still open. Only their markers show the outcome.
+    // The remaining transactions have ended, but they are beyond the last stable offset, because an older transaction is still open. Only
+    // their markers show whether they were committed.
     await this.#findMarkers(position, unresolved(), end);
   }
 
@@ -112,7 +120,7 @@ export class RecordStates {
       const fetched = await this.#fetch(position, offset, 'read_uncommitted', fetchBytes);
       const batches = fetched ? storedBatchesOf(fetched) : [];
       if (batches.length === 0) {
-        // The leader has the markers, but its followers do not have them yet.
+        // Report these transactions as open. Their markers are on the leader, but are not replicated to the followers yet.
         for (const each of byProducer.values()) each.state = 'open';
         return;
       }
@@ -126,14 +134,14 @@ export class RecordStates {
     for (const each of byProducer.values()) finish(each, 'unknown');
   }
 
-  /** Returns undefined if the offset no longer exists. */
+  /** Fetches the batches at an offset. Returns undefined if the offset no longer exists. */
   async #fetch(position: LogPosition, offset: bigint, isolation: Isolation, maxBytes: number): Promise<FetchedPartition | undefined> {
     const outcome = await readPartition(this.#cluster, { ...position, offset, leaderEpoch: -1 }, { isolation, maxBytes });
     return outcome.type === 'batches' ? outcome.fetched : undefined;
   }
 }
 
-/** Finds the transaction of each transactional batch. It has a state if its marker is among the batches. */
+/** Finds the transaction of each transactional batch. A transaction gets a state only if its marker is among the batches. */
 function groupByTransaction(batches: readonly RecordBatch[]): Map<RecordBatch, Transaction> {
   const transactions = new Map<RecordBatch, Transaction>();
   const byProducer = new Map<bigint, Transaction>();
@@ -155,6 +163,6 @@ function groupByTransaction(batches: readonly RecordBatch[]): Map<RecordBatch, T
 
 function outcomeOf(marker: RecordBatch): RecordState {
   for (const record of marker.records()) return readEndTransactionMarker(record)?.type === 'ABORT' ? 'aborted' : 'committed';
-  // Compaction empties a marker only after the records of its transaction are gone.
+  // Compaction has emptied this marker. That happens only after all records of its transaction were removed.
   return 'unknown';
 }

@@ -76,7 +76,7 @@ async function runInMemory(body: (context: TestContext) => Promise<void>): Promi
   await body({ platform, directory: '/data', host: '127.0.0.1', until: (condition) => waitUntil(platform, condition) });
 }
 
-/** Connects in memory, as the brokers of an embedded cluster do. */
+/** Runs a test on a platform with in-memory connections, like those between the brokers of an embedded cluster. */
 async function runInCluster(body: (context: TestContext) => Promise<void>): Promise<void> {
   const real = nodePlatform();
   await runEmbedded(body, { ...real, network: new LocalNetwork(real.network) });

@@ -1,7 +1,10 @@
 import type { Address, Connection, ConnectOptions, Listener, Network } from '../network.ts';
 import { connectInMemory } from './memory-connection.ts';
 
-/** In-memory connections use client ports below this number. The operating system never assigns these ports to client sockets. */
+/**
+ * In-memory connections use client ports below this number. These ports cannot collide with real connections, because the operating system
+ * never assigns them to client sockets.
+ */
 const firstUnprivilegedPort = 1024;
 
 interface LocalListener {

@@ -5,10 +5,10 @@ import { setImmediate } from '../node/optimizations/real-timers.ts';
 import { maxPendingWriteBytes } from '../write-buffer-limit.ts';
 
 /**
- * Connects a client and a server in the same process, without sockets. Handlers are called in a later turn of the event loop, as with
+ * Connects a client and a server in the same process, without sockets. Handlers are called in a later iteration of the event loop, as with
  * sockets.
- * @param accept gets the server's end in the next turn. If it returns false, the client gets ECONNREFUSED
- * @returns the client's end
+ * @param accept called with the server's end of the connection in the next iteration. If it returns false, the client gets ECONNREFUSED
+ * @returns the client's end of the connection
  */
 export function connectInMemory(
   addresses: { readonly client: Address; readonly server: Address },
@@ -33,7 +33,9 @@ class MemoryConnection extends ConnectionEvents implements Connection {
   readonly peerCertificate = undefined;
   peer!: MemoryConnection;
   isClosed = false;
-  /** Received bytes that the handler has not got yet. `undefined` means that the peer has closed its sending direction. */
+  /**
+   * Received bytes that were not passed to the data handler yet. An `undefined` entry means that the peer has closed its sending direction.
+   */
   #received: (Buffer | undefined)[] = [];
   #receivedBytes = 0;
   #isScheduled = false;

@@ -33,7 +33,10 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
   /** Undefined if the connection has not been established yet because of a network partition. */
   #inner: Connection | undefined;
   #isCut = false;
-  /** True if the process destroyed the connection during a network partition. The peer must not see this before the partition ends. */
+  /**
+   * True if the process destroyed the connection during a network partition. The peer must not notice that the connection is closed until
+   * the partition ends.
+   */
   #destroyedDuringCut = false;
   #isClosed = false;
   #isPaused = false;
@@ -46,7 +49,10 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
   #connectTimer: Timer | undefined;
   #onData: ((bytes: Buffer) => void) | undefined;
 
-  /** @param inner an accepted connection; for an outgoing connection, the server's address and a function that connects to it */
+  /**
+   * @param inner for an incoming connection, the accepted connection. For an outgoing connection, the server's address and a function that
+   * connects to this address
+   */
   constructor(
     owner: ConnectionOwner,
     inner: Connection | { readonly to: Address; dial(): Connection; readonly timeoutMs?: number | undefined },

@@ -9,7 +9,8 @@ export interface ProcessNetworkOptions {
   /** Clock for simulated network delays. It must continue while the process is stopped. */
   readonly clock: Clock;
   /**
-   * A port that is already bound. Clients that connect to it wait until the process listens. By default, the process binds its own port.
+   * A port that was bound in advance. Clients that connect to this port wait until the process listens. By default, the process binds its
+   * own port.
    */
   readonly port?: ReservedPort | undefined;
   /** Maps the advertised address of a broker to the address on which it currently listens. */
@@ -108,8 +109,8 @@ export class ProcessNetwork implements Network {
   }
 
   /**
-   * Waits until no simulated network partition affects accepted connections, and then waits for the simulated delay. The HTTP server must
-   * call this method, because simulated partitions and delays do not affect its detached sockets.
+   * Waits until no simulated network partition affects incoming connections, and then waits for the simulated network delay. The HTTP
+   * server must call this method, because it uses detached sockets, which bypass the simulated partitions and delays.
    */
   async waitUntilReachable(): Promise<void> {
     if (this.#isCut(undefined)) await new Promise<void>((resolve) => this.#whenHealed.push(resolve));
@@ -179,7 +180,7 @@ export class ReservedPort {
     return this.#listener;
   }
 
-  /** Releases the port if the broker has not started to listen. After `open`, the returned listener owns the port. */
+  /** Releases the port if the broker has not started to listen. Once `open` was called, the listener that `open` returned owns the port. */
   async close(): Promise<void> {
     if (this.#waiting === undefined) return;
     for (const connection of this.#waiting.splice(0)) connection.destroy();

@@ -42,7 +42,7 @@ test('a background thread takes ownership of the transferred buffers of a task',
   expect(bytes.byteLength).toBe(0);
 });
 
-test('after an error, the waiting tasks fail and the next one starts the thread again', async () => {
+test('after an error in the thread, the queued tasks fail, and the next new task restarts the thread', async () => {
   const failed = await Promise.allSettled([thread.run({ number: -1 }), thread.run({ number: 1 })]);
 
   expect(failed.map((each) => each.status === 'rejected' && (each.reason as Error).message)).toEqual(['negative', 'negative']);

@@ -2,14 +2,14 @@ import { Worker } from 'node:worker_threads';
 import { setV8Flag } from './optimizations/heap-flags.ts';
 import { clearTimeout, setTimeout } from './optimizations/real-timers.ts';
 
-/** Time after which a thread without tasks ends. A thread takes about 30 MB, so it ends sooner if its memory is limited. */
+/** Time after which an idle thread exits. The shorter time applies if memory is limited, because a thread takes about 30 MB. */
 const idleMs = { usual: 30_000, withLimit: 2_000 };
 
 let maxHeapMegabytes: number | undefined;
 
 /**
- * Limits the heap of each thread that starts later. By default, a thread's heap may grow as large as the main thread's. Call this only in a
- * process that this program owns.
+ * Limits the heap size of every thread that starts after this call. By default, a thread's heap may grow as large as the main thread's
+ * heap. Do not call this when the code is embedded in another program's process.
  */
 export function limitThreadHeaps(bytes: number): void {
   maxHeapMegabytes = Math.floor(bytes / 2 ** 20);
@@ -46,8 +46,8 @@ export class BackgroundThread<Task, Result> {
   }
 
   /**
-   * Runs a task after all earlier ones. The thread takes over the memory of `transferred`, so that it is not copied.
-   * @throws Error if the program fails. The next task starts it again
+   * Runs a task after all earlier tasks. The buffers in `transferred` are moved to the thread instead of being copied.
+   * @throws Error if the thread's program fails. The next task restarts the thread
    */
   run(task: Task, transferred: readonly ArrayBuffer[] = []): Promise<Result> {
     const { worker, tasks, idleTimer } = (this.#running ??= this.#launch());
@@ -75,8 +75,8 @@ export class BackgroundThread<Task, Result> {
     if (maxHeapMegabytes !== undefined) for (const flag of ['max-old-space-size', 'max-semi-space-size'] as const) setV8Flag(flag, 0);
     const resourceLimits =
       maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };
-    // The options of this process may load other modules first, such as a test runner.
-    // Pass the environment, because Jest gives each test file its own copy.
+    // Do not inherit the Node options of this process, because they may preload other modules, such as a test runner. Pass `process.env`
+    // explicitly, because Jest gives each test file its own copy of the environment.
     const worker = new Worker(this.#program, { eval: typeof this.#program === 'string', execArgv: [], env: process.env, resourceLimits });
     const running: RunningThread<Result> = { worker, tasks: [], idleTimer: undefined };
     let failure = new Error('the background thread was stopped');

@@ -74,7 +74,7 @@ test('a detached socket can become the server side of a TLS connection', async (
   client.destroy();
 });
 
-test('a detached socket emits the unread bytes, then later data, then the end', async () => {
+test("a detached socket first emits the bytes passed as `unread`, then the data that arrives later, and then 'end'", async () => {
   const received: string[] = [];
   const ended = new Promise<void>((resolve) => {
     void listenAndDetach((socket) => {
@@ -103,7 +103,7 @@ test('a connection attempt without a response fails after the timeout', async ()
   expect(error).toMatchObject({ code: expect.stringMatching(/^(ETIMEDOUT|ENETUNREACH|EHOSTUNREACH|ECONNREFUSED|EACCES|EPERM)$/) });
 });
 
-test('connections to a name share one DNS query, and their timeout starts after it', async () => {
+test('connections to the same host name share one DNS query, and their connect timeout starts after the query', async () => {
   listener = await network.listen({ hosts: ['127.0.0.1'], port: 0 }, (connection) => connection.destroy());
   const lookup = vi.spyOn(dns, 'lookup').mockImplementation(() => {});
   onTestFinished(() => lookup.mockRestore());

@@ -20,7 +20,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   readonly lookup: HostLookup | undefined;
   readonly sendsFiles = true;
   peerCertificate: PeerCertificate | undefined;
-  /** After {@link startTls}, the TLS socket. */
+  /** The current socket. {@link startTls} replaces it with the TLS socket. */
   #socket: Socket;
   /** Direction and address of the connection, for error messages. */
   readonly #peer: string;
@@ -32,7 +32,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   #destroyed = false;
   #paused = false;
   #connectTimeout: NodeJS.Timeout | undefined;
-  /** Created by the first large write. */
+  /** Sends large writes in pieces. Created when the first large write occurs. */
   #largeWrites: LargeWrites | undefined;
 
   constructor(
@@ -74,7 +74,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     this.#data = handler;
     if (first) this.#socket.on('data', this.#onData);
     if (this.#paused) this.#socket.pause();
-    // Before the data handler was set, resume() could not resume a paused socket. Resume the socket now.
+    // Resume the socket now that it has a data handler. A call of resume() has no effect while there is no data handler.
     else if (first && this.#socket.isPaused()) this.#socket.resume();
   }
 
@@ -105,7 +105,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
 
   resume(): void {
     this.#paused = false;
-    // Without a data handler, a resumed socket would discard received bytes.
+    // Resume only if there is a data handler. Otherwise, the socket would discard the bytes that it receives.
     if (this.#data && !this.#destroyed) this.#socket.resume();
   }
 
@@ -203,7 +203,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     // Reset the socket to its initial state, neither flowing nor paused. The HTTP or TLS server then starts reading.
     socket.pause();
     (socket as { readableFlowing: boolean | null }).readableFlowing = null;
-    // With an injected delay, the peer may have disconnected before its bytes are handled. unshift() would throw on the ended stream.
+    // With a simulated network delay, the peer may have disconnected before its bytes are handled. Destroy the socket in that case, because
+    // unshift() throws on a stream that has ended.
     if (socket.readableEnded) socket.destroy();
     else if (unread.length > 0) socket.unshift(unread);
     return socket;

@@ -13,8 +13,9 @@ export interface DescriptorLimits {
 let limits: DescriptorLimits | undefined;
 
 /**
- * Divides the file descriptors of this process. An eighth (at most 1,024) is a reserve for connections to other brokers, directories and
- * everything else. The rest is for files and accepted connections, half each. Node raises the soft limit to the hard limit when it starts.
+ * Divides up the file descriptors of this process. An eighth (at most 1,024) is reserved for connections to other brokers, directories and
+ * other uses. Half of the rest is for files, and half for accepted connections. Node raises the soft descriptor limit to the hard limit
+ * when it starts.
  */
 export function descriptorLimits(): DescriptorLimits {
   limits ??= divideDescriptors(readDescriptorLimit());
@@ -28,7 +29,7 @@ function divideDescriptors(total: number): DescriptorLimits {
 }
 
 function readDescriptorLimit(): number {
-  // Windows has no such setting, but the C library of Node can open only 8,192 files.
+  // Windows has no `ulimit -n`, but Node's C library can open only 8,192 files there.
   if (process.platform === 'win32') return 8192;
   try {
     const found = /^Max open files +(\d+|unlimited)/m.exec(fs.readFileSync('/proc/self/limits', 'latin1'))?.[1];

@@ -102,7 +102,7 @@ test('a copy of a locked directory is not locked', () => {
   lock.release();
 });
 
-test('without process start times (Windows, macOS), a reused process id does not block the lock, unless .lock was replaced', async () => {
+test('without process start times (Windows, macOS), a reused process id blocks locking only if .lock was replaced', async () => {
   await kill((await startLockHolder()).child);
   const path = join(directory, '.lock-holder');
   const holder = JSON.stringify({ ...parseLockHolder(readFileSync(path, 'utf8')), pid: process.ppid, startTime: null });
@@ -165,7 +165,7 @@ test('a worker thread cannot lock a directory that its process has locked', asyn
   lock.release();
 });
 
-test('the lock files are not world-readable, and only an empty one remains after the release', () => {
+test('the lock files are not world-readable, and only an empty .lock file remains after the lock is released', () => {
   const lock = disk.lock(directory);
   const holder = parseLockHolder(readFileSync(join(directory, '.lock-holder'), 'utf8'));
   expect(holder).toEqual({

@@ -11,7 +11,9 @@ import { type FileLock, lockFile } from './optimizations/file-lock.ts';
  * deleted, or if Node has no SQLite. Then only processes in the same process namespace are detected.
  */
 
-/** The locks of this process by directory, as `device:inode`. The map also protects the locks from garbage collection. */
+/**
+ * The locks that this process holds, keyed by the `device:inode` of the directory. The map also protects the locks from garbage collection.
+ */
 const locksOfThisProcess = new Map<string, FileLock | undefined>();
 
 /**
@@ -29,7 +31,8 @@ export function lockDirectory(directory: string): DiskLock {
   try {
     const holder = readLockHolder(holderPath);
     isCopyOfLocked = isHolderOfAnother(holder, identity);
-    // If the file names this process, but the kernel lock was free, then a worker thread has exited without releasing the lock.
+    // If `.lock-holder` names this process although the kernel lock was free, a worker thread has exited without releasing the directory
+    // lock.
     const isOwnWorker = lock !== undefined && holder?.pid === process.pid;
     if (holder && isHolderAlive(holder, directory) && !isOwnWorker) throw createLockedError(directory, holder);
     writeLockHolder(holderPath, { ...self, lockedFile: lock === undefined ? null : identityOf(`${directory}/.lock`) });
@@ -48,7 +51,7 @@ export function lockDirectory(directory: string): DiskLock {
       try {
         fs.rmSync(holderPath, { force: true });
       } catch {
-        // The disk is read-only or has failed. The process id that remains in the file has no effect.
+        // Ignore the error: the disk is read-only or has failed. The process id that remains in the file does no harm.
       }
       lock?.release();
     },
@@ -67,9 +70,9 @@ export function inspectDirectoryLock(directory: string): { holder: string | unde
 }
 
 /**
- * Whether the process in `.lock-holder` still uses a directory whose kernel lock is free. Without /proc, as on Windows and macOS, a process
- * that reuses the id looks like the holder. But if the holder had locked this same `.lock` file, the free kernel lock proves that it has
- * ended.
+ * Whether the process named in `.lock-holder` is still using the directory, although the kernel lock is free. Without /proc, as on Windows
+ * and macOS, a new process with the same id cannot be told apart from the holder. But if the holder had a kernel lock on the current
+ * `.lock` file, the free lock proves that the holder has exited.
  */
 function isHolderAlive(holder: LockHolder, directory: string): boolean {
   const path = `${directory}/.lock`;
@@ -83,7 +86,7 @@ function isFileLocked(path: string): boolean {
     if (typeof lock === 'object') lock.release();
     return lock === 'taken';
   } catch {
-    // Locking needs write access, which a read-only copy does not give.
+    // The lock cannot be tested, because locking needs write access. A read-only copy of the directory does not allow that.
     return false;
   }
 }
@@ -97,8 +100,8 @@ function identityOf(directory: string): string {
 }
 
 /**
- * Whether the holder has locked a different directory. Compares only the inode, because the number of a device may change when the machine
- * restarts.
+ * Whether the lock holder has locked a different directory than this one. Compares only the inodes, because a device number may change when
+ * the machine restarts.
  */
 function isHolderOfAnother(holder: LockHolder | undefined, identity: string): boolean {
   return typeof holder?.directory === 'string' && holder.directory.split(':')[1] !== identity.split(':')[1];
@@ -110,11 +113,12 @@ function acquireFileLock(directory: string): FileLock | 'taken' | undefined {
   return runDiskOperation(path, 'lock', () => {
     let lock = lockFile(path);
     if (lock === 'not a lock file') {
-      // The file needs no content, and SQLite cannot lock a file that is not a database.
+      // Empty the file and try again. The lock is taken through SQLite, which cannot lock a file whose content is not a database. The lock
+      // file needs no content.
       fs.truncateSync(path);
       lock = lockFile(path);
     }
-    // A file system without locks may report every file as locked. A new file shows whether this is the case.
+    // A file system without lock support may report every file as locked. To detect this, try to lock a new file.
     if (lock === 'taken' && !canLockNewFile(directory)) return undefined;
     return typeof lock === 'string' ? (lock === 'taken' ? lock : undefined) : lock;
   });
@@ -145,7 +149,7 @@ function writeLockHolder(path: string, holder: LockHolder): void {
     try {
       fs.writeFileSync(path, `${JSON.stringify(holder)}\n`, { mode: 0o640 });
     } catch (error) {
-      // A broker must be able to start on a full disk, to delete old records.
+      // Ignore errors from a full disk. A broker must be able to start on a full disk, so that it can delete old records.
       if (errorCode(error) !== 'ENOSPC' && errorCode(error) !== 'EDQUOT') throw error;
     }
   });

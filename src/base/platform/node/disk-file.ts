@@ -23,7 +23,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   readonly #openFiles: OpenFiles;
   readonly #reopenFlags: number;
   #path: string;
-  /** -1 while the descriptor is closed. */
+  /** The file descriptor, or -1 while the descriptor is closed. */
   #descriptor: number;
   #size: number;
   #closed = false;
@@ -32,7 +32,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   /** Number of operations that are running in Node's thread pool, and use the descriptor. */
   #runningOperations = 0;
   #isDeleted = false;
-  /** Error of the file system when the descriptor was closed after unsynced writes. The next sync fails with it. */
+  /** The error from closing the descriptor while the file had unsynced writes, if any. The next sync fails with this error. */
   #closeError: DiskError | undefined;
   #writeThroughFile: NodeDiskFile | undefined;
 
@@ -92,8 +92,9 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor('write', async (descriptor) => {
-      // Drop a write that was still queued at close(), because the file may have a new owner by now. Only a write-through fails, because it
-      // has promised durability. Failing other writes would take the data directory offline when a segment is deleted.
+      // Drop a write that was still queued when close() was called, because other code may be using the file by now. A dropped O_DSYNC
+      // write fails, because its caller expects durable data. Other writes are dropped silently, because an error would take the data
+      // directory offline whenever a segment is deleted.
       if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
       if (this.#closed) return;
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;
@@ -112,7 +113,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     const file = this.#closeError ? undefined : (this.#writeThroughFile ??= this.#openForWriteThrough());
     if (file === undefined) {
       await this.writeInBackground(buffers, position);
-      // Report a failed sync as EIO. The caller would retry after ENOSPC, and a failed sync must not be retried.
+      // Report every failed sync as EIO, never as ENOSPC. The caller would retry after ENOSPC, but a failed sync must not be retried.
       return this.sync().catch((cause: unknown) => Promise.reject(new DiskError('EIO', this.path, String(cause), { cause })));
     }
     file.#size = this.#size;
@@ -123,7 +124,10 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     }
   }
 
-  /** Opens this file a second time, with O_DSYNC. Returns undefined if it was deleted, or without /proc or a free descriptor. */
+  /**
+   * Opens this file a second time, with O_DSYNC. Returns undefined if the file was deleted, if /proc is not available, or if no descriptor
+   * is free.
+   */
   #openForWriteThrough(): NodeDiskFile | undefined {
     if (this.#isDeleted) return undefined;
     try {
@@ -235,7 +239,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
       this.#useDescriptor();
       this.#isDeleted = true;
     } catch {
-      // The file is missing already, or there are no descriptors left. The next operation on the file throws the error.
+      // Ignore the error: the file is already missing, or there are no descriptors left. The next operation on the file throws the error.
     }
   }
 
@@ -267,7 +271,8 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   async #withDescriptor<T>(kind: PoolWork | 'write', work: (descriptor: number) => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#pendingOperations++;
-    // Wait for a thread before taking a descriptor. Otherwise, waiting reads could hold all descriptors and leave none for fsyncs.
+    // Wait for a free thread in the pool before taking a descriptor. Otherwise, queued reads could hold all descriptors and leave none for
+    // fsyncs.
     return await (kind === 'write' ? this.#run(work) : threadPool.run(kind, () => this.#run(work)));
   }
 

@@ -149,7 +149,7 @@ function applyRulesOfWindows(): void {
   });
 }
 
-test('with the rules of Windows, a directory is renamed during a read, and its open file stays usable', async () => {
+test('under Windows file rules, a directory can be renamed during a read, and the open file in it stays usable', async () => {
   applyRulesOfWindows();
   disk.makeDirectory(`${directory}/old`);
   const file = disk.open(`${directory}/old/log`, 'create');
@@ -165,7 +165,7 @@ test('with the rules of Windows, a directory is renamed during a read, and its o
   expect(fs.readFileSync(`${directory}/new/log`, 'utf8')).toBe('oneone');
 });
 
-test('with the rules of Windows, a deleted open file never touches a new file with its name', async () => {
+test('under Windows file rules, the handle of a deleted file never accesses a new file with the same name', async () => {
   applyRulesOfWindows();
   const path = `${directory}/log`;
   const old = disk.open(path, 'create');
@@ -204,7 +204,7 @@ test('a renamed file is opened again even if a virus scanner has it open for a m
   expect([open.mock.calls.length, fs.statSync(`${directory}/new`).size]).toEqual([2, 1]);
 });
 
-test('slow reads leave threads and descriptors free for an fsync, and complete even if their file was closed', async () => {
+test('slow reads leave threads and descriptors free for an fsync, and the reads complete even if their file is closed', async () => {
   const file = new NodeDisk({ openFiles: new OpenFiles(4) }).open(`${directory}/file`, 'create');
   file.write([Buffer.from('x')], 0);
   // Without the page cache, reads never skip the limits.

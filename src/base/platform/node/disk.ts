@@ -26,15 +26,21 @@ const openFlags = {
   write: O_RDWR,
   create: O_RDWR | O_CREAT | O_TRUNC,
   'create-private': O_RDWR | O_CREAT | O_TRUNC,
-  // O_APPEND would ignore the position of a write.
+  // Do not use O_APPEND, because writes would then ignore their position argument.
   'append-or-create': O_RDWR | O_CREAT,
 } as const;
-/** Windows syncs only through a descriptor with write access. Other systems cannot open a directory that way. */
+/**
+ * Flags for opening a directory in order to sync it. Windows requires write access for a sync, but other systems cannot open a directory
+ * with write access.
+ */
 export const syncedDirectoryFlags = process.platform === 'win32' ? O_RDWR : O_RDONLY;
 
 let pendingInThisProcess: PendingChanges | undefined;
 
-/** The disk of the host. Relative paths start at the working directory. All objects in a process see the same pending changes. */
+/**
+ * The disk of the host. Relative paths start at the working directory. All instances in a process share the same list of pending renames
+ * and deletions.
+ */
 export class NodeDisk extends RetryingDisk {
   readonly isPersistent = true;
 
@@ -172,14 +178,20 @@ class NodeFileSystem implements FileSystem {
   }
 }
 
-/** Node's recursive `rm` would delete all files of a directory at once, and so occupy all threads. */
+/**
+ * Deletes a directory tree one file at a time. Node's recursive `rm` would delete all files of a directory in parallel, and so occupy the
+ * whole thread pool.
+ */
 async function removeOneByOne(path: string): Promise<void> {
   const isDirectory = (await fs.promises.lstat(path).catch(ignoreError))?.isDirectory();
   for (const name of (isDirectory && (await fs.promises.readdir(path).catch(ignoreError))) || []) await removeOneByOne(`${path}/${name}`);
   await fs.promises.rm(path, { recursive: true, force: true });
 }
 
-/** On Windows, a deleted file stays in its directory until other programs have closed it. */
+/**
+ * Converts the error of a deletion, and reports ENOTEMPTY as EBUSY. On Windows, a deleted file stays in its directory until other programs
+ * have closed it.
+ */
 function toDeletionError(error: unknown, path: string): DiskError {
   return errorCode(error) === 'ENOTEMPTY' ? createDiskError('EBUSY', path, 'delete', error) : toDiskError(error, path, 'delete');
 }
@@ -194,8 +206,8 @@ function volumeBytes(path: string, which: 'bavail' | 'blocks'): number | undefin
 }
 
 /**
- * Returns true if an error means that the file system cannot sync directories, like some network file systems. On these
- * file systems, a crash may undo a rename. Windows does not document its errors for this case.
+ * Returns true if an error means that the file system does not support syncing directories. This is the case for some network file systems,
+ * where a crash may therefore undo a rename. Windows does not document which errors it returns in this case.
  */
 export function cannotSyncDirectories(error: unknown): boolean {
   const code = errorCode(error);

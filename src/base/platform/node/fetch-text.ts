@@ -8,9 +8,12 @@ export interface TextRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Limits the whole exchange, including the body of the response. */
+  /** Timeout for the whole request, including reading the response body. */
   readonly timeoutMs: number;
-  /** The truststore and the certificate for an https URL. With them, redirects are not followed. Default: Node's authorities. */
+  /**
+   * The truststore and the client certificate for an https URL. If set, redirects are not followed. Default: Node's certificate
+   * authorities.
+   */
   readonly tls?: ClientTls | undefined;
   /** Default: 1 MiB. */
   readonly maxResponseBytes?: number;
@@ -57,7 +60,7 @@ async function send(
     const response = await fetch(url, { ...options, body: body ?? null, redirect });
     return { status: response.status, body: response.body, location: response.headers.get('location') };
   }
-  // Node's fetch has no TLS options.
+  // Use node:https, because Node's fetch has no TLS options.
   const { request } = process.getBuiltinModule('node:https');
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

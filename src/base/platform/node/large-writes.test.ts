@@ -107,7 +107,7 @@ test('the remaining pieces are dropped after an error', async () => {
   expect(writes.waitingBytes).toBe(0);
 });
 
-test('a part of a file is sent after the buffers before it, and is then closed', async () => {
+test('a file range is sent after the buffers that precede it, and its file is then closed', async () => {
   const { writes, sizes, callbacks, fromFile, socket } = startWrites();
   const file = new TestRange(300 * KiB);
 
@@ -127,7 +127,7 @@ test('a part of a file is sent after the buffers before it, and is then closed',
   expect(socket.finished).toBe(1);
 });
 
-test('while the send buffer is full, a part of a file waits for the socket', async () => {
+test("sending a file range waits while the socket's send buffer is full", async () => {
   const { writes, sizes, callbacks, fromFile, socket } = startWrites();
 
   writes.add([Buffer.alloc(100), new TestRange(200 * KiB)]);
@@ -146,7 +146,7 @@ test('while the send buffer is full, a part of a file waits for the socket', asy
   expect(socket.finished).toBe(1);
 });
 
-test('a part of a file that is no longer in the page cache is read before it is sent', async () => {
+test('a file range that is no longer in the page cache is read into memory before it is sent', async () => {
   const { writes, sizes, callbacks, fromFile, socket } = startWrites();
   const file = new TestRange(600 * KiB);
   file.cachedTo = 300 * KiB;
@@ -203,7 +203,7 @@ test.each(['resolves', 'rejects'])('nothing is sent if the connection is closed 
   expect(file.openCount).toBe(0);
 });
 
-test('files are closed when the connection is closed, and when one of them cannot be opened', async () => {
+test('all queued files are closed if the connection closes, or if one of the files cannot be opened', async () => {
   const { writes, socket } = startWrites();
   const [file, other, missing] = [new TestRange(100 * KiB), new TestRange(100 * KiB), new TestRange(100 * KiB)];
   missing.open = () => {

@@ -3,11 +3,14 @@ import type { FileRange } from '../disk.ts';
 import { setImmediate } from './optimizations/real-timers.ts';
 
 /**
- * Maximum bytes to send in one turn of the event loop. Sending a response of 3 MB takes 1 to 2 ms, because the kernel copies the bytes and
- * often also delivers them to a client on the same machine.
+ * Maximum bytes to send in one iteration of the event loop. Sending a 3 MB response at once would block for 1 to 2 ms. In that time the
+ * kernel copies the bytes, and often also delivers them to a client on the same machine.
  */
 const maxPieceBytes = 256 * 1024;
-/** Bytes of a file to send with a normal write, to learn when the socket can take more. */
+/**
+ * When the socket's send buffer is full, this many bytes of the file are sent with a normal write instead of zero-copy. The callback of
+ * that write signals when the socket can take more data.
+ */
 const readBytes = 16 * 1024;
 
 type Part = Uint8Array | FileRange;
@@ -29,13 +32,13 @@ export interface PieceSocket {
 }
 
 /**
- * Sends large writes and parts of files in pieces, one per turn of the event loop. So other connections are served in between, and a consumer
- * that reads old records at full speed does not delay producers.
+ * Sends large writes and file ranges in pieces, one piece per iteration of the event loop. Other connections are served between the pieces.
+ * So a consumer that reads old records at full speed does not delay producers.
  */
 export class LargeWrites {
   readonly #socket: PieceSocket;
   #parts: Part[] = [];
-  /** How much of the first part was sent already, if it is a file. */
+  /** If the first queued part is a file range, the number of its bytes that were already sent. */
   #sentFileBytes = 0;
   #bytes = 0;
   #fileBytes = 0;
@@ -45,7 +48,7 @@ export class LargeWrites {
     this.#socket = socket;
   }
 
-  /** Whether the last large write has not been sent completely. Until then, all writes of the connection must be added here. */
+  /** Whether a large write is still being sent. While this is true, all writes of the connection must go through this queue. */
   get isActive(): boolean {
     return this.#isActive;
   }
@@ -111,8 +114,8 @@ export class LargeWrites {
   };
 
   /**
-   * Sends the next piece of a file. All previous bytes have been sent, because a response starts with a buffer, and {@link #onSent} was
-   * called for that buffer.
+   * Sends the next piece of a file. At this point the socket has no unsent bytes: a response always starts with a buffer, and {@link
+   * #onSent} was already called for that buffer.
    */
   #sendFromFile(file: FileRange): void {
     try {
@@ -134,7 +137,7 @@ export class LargeWrites {
         this.#onSent();
         return;
       }
-      // The send buffer is full. Wait until the socket has sent the next bytes.
+      // The send buffer is full. Send the next few bytes with a normal write, whose callback signals when the socket can take more data.
       const next = file.readNow(start + sent, Math.min(readBytes, length - sent));
       this.#countFileBytes(file, sent + next.length);
       this.#socket.write([next], this.#onSent);

@@ -14,7 +14,7 @@ export interface LockHolder {
   host: string | null;
   /** ISO time at which the directory was locked. */
   since: string | null;
-  /** Device and inode of the locked directory. They differ in a copy of the directory, which is not locked. */
+  /** Device and inode of the locked directory. A copy of the directory has different values, so the copy does not count as locked. */
   directory: string | null;
   /** Device and inode of the file on which the process has a kernel lock; null without such a lock. */
   lockedFile: string | null;
@@ -55,8 +55,8 @@ export function parseLockHolder(text: string): LockHolder | undefined {
 }
 
 /**
- * Returns true if the process that holds the lock is still running. Returns false for a process in another namespace, because its id
- * cannot be checked, and if the lock is for another directory.
+ * Returns true if the process that holds the lock is still running. Returns false if the process is in another PID namespace, because its
+ * id cannot be checked from here. Also returns false if the lock is for another directory.
  */
 export function isHolderRunning(holder: LockHolder, directory: string): boolean {
   return isInThisNamespace(holder) && (holder.directory === null || holder.directory === directory) && isRunning(holder);
@@ -64,7 +64,8 @@ export function isHolderRunning(holder: LockHolder, directory: string): boolean 
 
 /** Describes the process that holds a lock, for an error message: `process 7 on broker-1 since 2026-01-31T08:00:00.000Z`. */
 export function describeLockHolder(holder: LockHolder | undefined): string {
-  // If the file names a process that has ended, another process holds the lock. Apache Kafka, for example, does not write this file.
+  // If the process named in `.lock-holder` has exited, the lock is held by some other, unknown process. For example, Apache Kafka takes the
+  // lock without writing `.lock-holder`.
   if (!holder || (isInThisNamespace(holder) && !isRunning(holder))) return 'another process';
   if (holder.pid === process.pid && isInThisNamespace(holder)) return 'this process';
   return `process ${holder.pid}${holder.host === null ? '' : ` on ${holder.host}`}${holder.since === null ? '' : ` since ${holder.since}`}`;

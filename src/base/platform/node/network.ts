@@ -21,7 +21,10 @@ const keepAliveAfterMs = 30_000;
 /** TCP_NODELAY is set: requests and responses are written in one piece, so Nagle's algorithm would only delay them. */
 const socketOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveAfterMs };
 
-/** Connections that may wait to be accepted. Further clients retry only after seconds. This is the default maximum of Linux. */
+/**
+ * Listen backlog: the number of connections that may wait to be accepted. When the backlog is full, further clients retry only after
+ * seconds. The value is the default maximum of Linux.
+ */
 const backlog = 4096;
 
 /** TCP network of the host. */
@@ -114,7 +117,7 @@ export class NodeNetwork implements Network {
   }
 }
 
-/** Starts to connect. Returns a closed socket if the address cannot exist, because net.connect() throws for some of these addresses. */
+/** Starts to connect. Returns a closed socket if the address is invalid, because net.connect() would throw for some invalid addresses. */
 function openSocket({ host, port }: Address, lookup: HostLookup | undefined, tls: ClientTls | undefined): net.Socket {
   try {
     if (host === '') throw new Error('the host is empty'); // net.connect() would connect to localhost
@@ -152,7 +155,10 @@ function portOf(server: net.Server): number {
   return typeof address === 'object' && address ? address.port : 0;
 }
 
-/** Returns true if listening failed because the machine does not support IPv4 or IPv6. Returns false for a wrong address. */
+/**
+ * Returns true if listening failed because the machine does not support the host's address family (IPv4 or IPv6). Returns false if the
+ * address itself is wrong.
+ */
 function isUnsupportedAddressFamily(host: string, code: string): boolean {
   if (code === 'EAFNOSUPPORT') return true;
   return code === 'EADDRNOTAVAIL' && ['127.0.0.1', '0.0.0.0', '::1', '::'].includes(host);

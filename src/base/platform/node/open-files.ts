@@ -7,22 +7,31 @@ import { PathTree } from './path-tree.ts';
 /** A file that can close its descriptor while it is not used, and open it again. */
 export interface ReopenableFile {
   readonly path: string;
-  /** Index of the file in the list of files with a descriptor; -1 without a descriptor. Only for {@link OpenFiles}. */
+  /**
+   * Index of this file in the list of files that have an open descriptor; -1 if its descriptor is closed. Only {@link OpenFiles} uses this
+   * field.
+   */
   slot: number;
   /** Set to true whenever the descriptor is used, and to false by {@link OpenFiles}. */
   isRecentlyUsed: boolean;
   /** Whether the file has writes that are not synced yet. */
   readonly isUnsynced: boolean;
-  /** Whether a read or sync needs the descriptor right now, or the file cannot be opened again because it was deleted. */
+  /**
+   * Whether the descriptor must stay open. True while a read or sync is using it. Also true if the file was deleted, because it could not
+   * be opened again.
+   */
   readonly needsDescriptor: boolean;
   /** Whether a read, write or sync in the background has not completed. */
   readonly isInUse: boolean;
   closeDescriptor(): void;
   /** Called when the file was renamed. */
   moveTo(path: string): void;
-  /** Called before the file is deleted. Opens the descriptor, and never closes it until the file is closed or abandoned. */
+  /**
+   * Called before the file is deleted. Opens the descriptor and keeps it open, so that the content stays readable. The descriptor is closed
+   * only when this object is closed or `OpenFiles.abandon` is called.
+   */
   keepDescriptor(): void;
-  /** Called if the file cannot be deleted while it is open. The file must not open its path again. */
+  /** Called if the operating system cannot delete the file while it is open. After this call, this object must never reopen its path. */
   markAsDeleted(): void;
 }
 
@@ -34,18 +43,20 @@ const closedAtOnce = 16;
 const maxSkippedFiles = 64;
 
 /**
- * Limits how many file descriptors the open files use. If there are more open files, closes the descriptors of files that were not used
- * recently. Those files stay open for their users, and get a new descriptor when they are used again.
- *
- * Files with unsynced writes are closed last. Closing them is safe on Linux: if the kernel fails to write their pages, the next fsync of the
- * file reports the error, even with another descriptor.
+ * Limits how many file descriptors the open files use. Above the limit, closes the descriptors of files that were not used recently.
+ * Callers do not notice this, because such a file gets a new descriptor when it is used again.
+ * Files with unsynced writes are closed last. Closing them is safe on Linux: if the kernel fails to write their pages, the next fsync of
+ * the file reports the error, even with another descriptor.
  */
 export class OpenFiles {
-  /** Each read or sync takes a permit, because it needs a descriptor until it ends. */
+  /** Limits the number of concurrent reads and syncs, because each of them holds a descriptor until it ends. */
   readonly operations: Semaphore;
   readonly #limit: number;
   readonly #tree = new PathTree<ReopenableFile>();
-  /** Files with a descriptor, for the clock algorithm: a descriptor is closed if it was not used since the hand last passed the file. */
+  /**
+   * The files that have an open descriptor, as the ring of the CLOCK eviction algorithm. A descriptor is closed if it was not used since
+   * the clock hand last passed its file.
+   */
   readonly #clock: ReopenableFile[] = [];
   #hand = 0;
 
@@ -68,7 +79,7 @@ export class OpenFiles {
 
   /**
    * Runs an operation that opens a descriptor. First closes idle descriptors if the limit is reached. If the operating system has no
-   * descriptors left, closes more of them and tries again.
+   * descriptors left, closes more idle descriptors and tries again.
    */
   open<T>(operation: () => T): T {
     while (this.#clock.length >= this.#limit && this.#closeIdle()) {}
@@ -103,7 +114,10 @@ export class OpenFiles {
     }
   }
 
-  /** Renames a path with `rename`. First closes the idle descriptors of its files, as Windows requires. They can still be used afterwards. */
+  /**
+   * Renames a path by calling `rename`. First closes the idle descriptors of the files at or below the path, as Windows requires. These
+   * files can still be used afterwards.
+   */
   rename(from: string, to: string, rename: () => void): void {
     this.beforeDelete(to);
     const moved = this.#tree.find(from);
@@ -140,7 +154,8 @@ export class OpenFiles {
     const { length } = this.#clock;
     let unsynced: ReopenableFile | undefined;
     let skipped = 0;
-    // In the first round, the hand marks all files as not recently used. So it finds any idle file in the second round.
+    // Make up to two passes of the CLOCK algorithm. The first pass marks all files as not recently used, so the second pass finds an idle
+    // file if there is any.
     for (let step = 0; step < 2 * length && skipped < maxSkippedFiles; step++) {
       this.#hand = (this.#hand + 1) % length;
       const file = this.#clock[this.#hand]!;

@@ -20,7 +20,7 @@ test('a JSON line has the time, the level name, the message, and the fields of t
   expect(rest).toMatchObject({ level: 'warn', message: 'a log directory failed', broker: 1 });
 });
 
-test('an error that is logged as text stays text', () => {
+test('an error that is passed to the logger as a string is logged as that string', () => {
   const { log, written } = createCapturingLogger({ format: 'json' });
   log.error({ error: String(new Error('disk gone')) }, 'a log directory failed');
 

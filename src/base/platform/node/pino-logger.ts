@@ -19,8 +19,8 @@ export interface LineDestination {
 
 /**
  * Creates a logger that writes to stderr, because stdout is for program output. Log lines are written synchronously, so that a crash loses
- * none. Write errors, for example because the disk is full, are ignored. Above level debug, only 5 similar lines per second are
- * logged. Lines are similar if their level and message are equal, apart from numbers. Their other fields can differ.
+ * none. Write errors, for example because the disk is full, are ignored. Above level debug, only 5 similar lines per second are logged. Two
+ * lines are similar if they have the same level and the same message, ignoring numbers and all other fields.
  * @param options.format 'human': one readable line per event; 'json': one object per line. Default: human on a terminal, otherwise JSON
  */
 export function pinoLogger(
@@ -37,7 +37,7 @@ export function pinoLogger(
   const clock = options.clock ?? new NodeClock();
   const limitedLevels = Object.values(pino.levels.values).filter((level) => level > pino.levels.values['debug']!);
   const limiters = new Map(limitedLevels.map((level) => [level, new LogLimiter(clock, { intervalMs: 1_000, linesPerKey: 5 })]));
-  // Many log lines contain the text of an error instead of the error.
+  // Serialize only real Error objects, because many callers log an error's message as a string instead.
   const serializeError = (error: unknown) => (isError(error) ? shortenFields({ ...pino.stdSerializers.err(error) }) : error);
   return pino(
     {
@@ -82,8 +82,8 @@ function openStderr(pino: typeof import('pino').pino): LineDestination {
 }
 
 /**
- * Shortens long texts and lists in the fields of a log line. Clients choose some of them: a request can contain megabytes of topic names.
- * Returns the same object if nothing is too long.
+ * Shortens long strings and lists in the fields of a log line. Some field values come from clients: a request can contain megabytes of
+ * topic names. Returns the same object if nothing is too long.
  */
 function shortenFields(fields: Record<string, unknown>): Record<string, unknown> {
   let shortened: Record<string, unknown> | undefined;

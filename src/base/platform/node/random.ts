@@ -5,7 +5,7 @@ import { createUuid } from '../uuid.ts';
 /** Cryptographically secure random numbers of the operating system, suitable for secrets and nonces. */
 export class SystemRandom implements Random {
   below(bound: number): number {
-    // randomInt refuses larger bounds, which an int64 setting can have.
+    // Use `randomInt` only for bounds below 2^48, because it rejects larger bounds. An int64 setting can be that large.
     return bound < 2 ** 48 ? randomInt(bound) : Math.floor(this.fraction() * bound);
   }
 

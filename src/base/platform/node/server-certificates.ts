@@ -6,8 +6,8 @@ import { lazyTls } from './lazy-tls.ts';
 import { toNetworkError } from './network-error.ts';
 
 /**
- * Returns the certificates that a TLS server sends, as PEM: its own first, then those of the authorities. They are not verified. Use this
- * only to find a certificate with a known fingerprint.
+ * Returns the certificates that a TLS server sends, as PEM: first the server's certificate, then the CA certificates. The certificates are
+ * not verified. Use this only to find a certificate with a known fingerprint.
  * @throws NetworkError if the server does not respond or does not use TLS
  */
 export function readServerCertificates({ host, port }: Address, timeoutMs: number): Promise<string[]> {

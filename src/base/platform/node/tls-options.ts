@@ -31,8 +31,8 @@ export function clientTlsOptions(host: string, settings: ClientTls): tls.Connect
 /** Creates a server that opens no port. @throws if the certificate, the key or the ciphers are not valid */
 export function createNodeTlsServer({ clientAuth, ...settings }: ServerTls): tls.Server {
   const server = lazyTls().createServer({ ...settings, requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'required' });
-  // A server ignores the option allowPartialTrustChain, so set it on the context, which only a private property exposes. If that property
-  // is missing, only root certificates are trusted.
+  // Set allowPartialTrustChain directly on the secure context, because Node's TLS server ignores this option. The context is reachable only
+  // through a private property. If that property is missing, only root certificates are trusted.
   const { _sharedCreds: shared } = server as { _sharedCreds?: { context?: { setAllowPartialTrustChain?(): void } } };
   if (settings.ca !== undefined) shared?.context?.setAllowPartialTrustChain?.();
   return server;

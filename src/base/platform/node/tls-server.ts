@@ -33,11 +33,11 @@ export class TlsServer {
     this.#server = this.#createServer(settings);
   }
 
-  /** Starts a handshake. Unread bytes of the client must have been unshifted onto the socket. */
+  /** Starts a handshake. If the caller has already read bytes from the client, it must first put them back with `socket.unshift`. */
   accept(socket: Socket, handshake: Handshake): void {
     this.#handshakes.set(socket, handshake);
-    // Forbid half-open connections during the handshake, because a client that ends its side has given up. After the handshake, such a
-    // client may still wait for responses.
+    // Forbid half-open connections during the handshake, because a client that closes its side at this point has abandoned the handshake.
+    // After the handshake, a client that closes its side may still wait for responses.
     socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }
@@ -66,7 +66,8 @@ export class TlsServer {
   }
 
   #takeHandshake(socket: tls.TLSSocket): Handshake | undefined {
-    // Node has no public property for the socket below a TLS socket. If this property did not exist, the connection would stay unusable.
+    // Get the underlying socket of the TLS socket from the private property `_parent`, because Node has no public property for it. If
+    // `_parent` were missing, the connection would stay unusable.
     const { _parent: parent } = socket as unknown as { _parent: object };
     const handshake = this.#handshakes.get(parent);
     this.#handshakes.delete(parent);

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { keepUnreadPartsJoined } from './unread-parts.ts';
 
-test('a stream that receives one byte at a time holds few parts, and loses no byte', async () => {
+test('a stream that receives one byte at a time buffers only a few chunks, and loses no bytes', async () => {
   const stream = new Readable({ read() {} });
   keepUnreadPartsJoined(stream);
   const sent = Buffer.from(Array.from({ length: 10_000 }, (_, index) => index % 251));

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-/** Number of parts that may wait in a stream. */
+/** Maximum number of unread chunks that a stream buffers before they are joined into one chunk. */
 const maxParts = 32;
 
 /**
@@ -9,11 +9,11 @@ const maxParts = 32;
  */
 export function joinUnreadParts(stream: Readable): void {
   if (stream.readableLength <= maxParts) return;
-  // The parts that were read are null, and come first.
+  // In Node's list of buffered chunks, the entries that were already read are null. They come before the unread chunks.
   const slots = (stream as { readableBuffer?: unknown }).readableBuffer;
   if (!Array.isArray(slots) || !Buffer.isBuffer(slots.at(-maxParts - 1))) return;
   const parts: Buffer[] = slots.splice(slots.lastIndexOf(null) + 1);
-  // A slice of Node's pool would keep the whole pool alive.
+  // Allocate outside Node's buffer pool, because a slice of the pool would keep the whole pool in memory.
   const joined = Buffer.allocUnsafeSlow(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const part of parts) at += part.copy(joined, at);

@@ -7,7 +7,7 @@ import type { EventOwner, SimulatedEvent } from './events.ts';
 export class HostClock {
   readonly #scheduler: EventScheduler;
   #rate = 1;
-  /** Local time and simulation time, in microseconds, when the clock rate was last changed. */
+  /** The host's local time and the simulation time, in microseconds, at the last change of the clock rate. */
   #localAtRateChange = 0;
   #simulationAtRateChange = 0;
   #wallOffsetMs: number;
@@ -27,7 +27,7 @@ export class HostClock {
     return Math.floor(this.#wallOffsetMs + this.localUs() / 1000);
   }
 
-  /** Returns the simulation time in microseconds until {@link localUs} reaches `local`. */
+  /** Returns how many microseconds of simulation time remain until {@link localUs} reaches `local`. */
   delayUntilLocalUs(local: number): number {
     const remaining = local - this.localUs();
     return remaining <= 0 ? 0 : Math.ceil(remaining / this.#rate);

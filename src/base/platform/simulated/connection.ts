@@ -93,7 +93,7 @@ export class SimulatedConnection extends ConnectionEvents implements Connection 
     try {
       buffers = parts.map((part) => (isBytes(part) ? part : readRange(part)));
     } catch {
-      // A real connection also closes if a file was deleted or cannot be read.
+      // Close the connection, as a real connection does if a file that it must send was deleted or cannot be read.
       this.destroy();
       return true;
     }
@@ -138,7 +138,7 @@ export class SimulatedConnection extends ConnectionEvents implements Connection 
     return new SimulatedSocket(this, unread) as unknown as Socket;
   }
 
-  /** The simulator has no TLS, because it would only make runs slower. */
+  /** Simulated connections do not support TLS, because TLS would only make runs slower. */
   startTls(): boolean {
     return false;
   }

@@ -143,7 +143,7 @@ test.each([
   { mode: 'strict' as const, expected: ['gone'] },
   { mode: 'ordered' as const, expected: ['empty', 'gone', 'whole'] },
   { mode: 'hostile' as const, expected: ['empty', 'gone', 'whole'] },
-])('a synced file may be lost in a $mode crash if its directory was not synced', async ({ mode, expected }) => {
+])('a synced file may be lost in a crash of mode $mode if its directory was not synced', async ({ mode, expected }) => {
   const seen = await collectDistinctResults(async (seed) => {
     const disk = new SimulatedDisk({ random: new SeededRandom(seed) });
     const file = disk.open('log', 'create');
@@ -186,7 +186,7 @@ test('killing a process loses no written data, synced or not', async () => {
   expect(next.crash('strict').readFile('log').toString()).toBe('content');
 });
 
-test('after a failed sync, later syncs succeed without making the same bytes durable, as on Linux', async () => {
+test('after a failed sync, later syncs succeed but do not make the bytes of the failed sync durable, as on Linux', async () => {
   const { disk, file } = await createDiskWithFile(3, 'durable');
   file.write([text(' lost')], 7);
   disk.failNext('sync', 'EIO');

@@ -50,7 +50,7 @@ export class SimulatedDiskFile implements PlatformFile {
     return this.#runningOperations > 0;
   }
 
-  /** Closes the descriptor permanently, so that the file can be deleted. */
+  /** Closes the file descriptor permanently, so that the file can be deleted. */
   abandon(): void {
     this.#isAbandoned = true;
     this.#released();
@@ -70,7 +70,7 @@ export class SimulatedDiskFile implements PlatformFile {
     const failure = this.#state.faults.nextFailureCode('write', this.path);
     const fitting = this.#fittingBytes(bytes.length, position);
     if (failure !== undefined) {
-      // On a real disk, a failed write may also write a part of the data.
+      // Write a random prefix of the data, because a failed write on a real disk may also be partial.
       this.#writeBytes(bytes.subarray(0, this.#state.random.below(fitting + 1)), position);
       throw createDiskError(failure, this.path, 'write');
     }
@@ -82,8 +82,8 @@ export class SimulatedDiskFile implements PlatformFile {
   async writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     this.#assertUsable('write');
     if (this.#isAbandoned) return;
-    // Reject a write-through after unsynced writes. A real disk syncs only the new bytes, but the simulated disk would sync the earlier
-    // writes too, and hide the caller's bug.
+    // Reject a write-through write (O_DSYNC) if the file has earlier unsynced writes. A real disk would sync only the new bytes. The
+    // simulated disk would sync the earlier writes too, which would hide the caller's bug.
     if (isWriteThrough && this.#hasUnsyncedWrites) throw new Error(`a write through ${this.path} follows changes that were not synced`);
     await this.#inBackground('read', () => {
       this.#assertAlive();
@@ -109,7 +109,7 @@ export class SimulatedDiskFile implements PlatformFile {
     });
   }
 
-  /** False for a memory disk, because its process has no kernel. */
+  /** Whether the file can be sent with `sendfile`. False on a memory disk, which has no simulated kernel. */
   get isSendable(): boolean {
     return this.#state.image.crashable;
   }
@@ -165,7 +165,8 @@ export class SimulatedDiskFile implements PlatformFile {
   }
 
   /**
-   * Converts the error of a failed sync. ENOSPC would tell the caller that the write can be retried, which is not true after a failed sync.
+   * Converts the error of a failed sync, so that the caller never sees ENOSPC. ENOSPC would suggest that the write can be retried, which is
+   * not true after a failed sync.
    */
   #asWriteError(error: unknown): unknown {
     return error instanceof DiskError && error.isDiskFull ? createDiskError('EIO', this.path, 'write') : error;

@@ -72,7 +72,10 @@ export class DiskImage {
     return node;
   }
 
-  /** Returns the name of the entry that `name` refers to; `name` if there is none. */
+  /**
+   * Returns `name` as it is spelled in the directory, which can differ on a case-insensitive disk. Returns `name` unchanged if no entry
+   * matches.
+   */
   spellingOf({ entries }: DirectoryImage, name: string): string {
     if (!this.#ignoresCase || entries.has(name)) return name;
     const folded = name.toLowerCase();

@@ -1,4 +1,4 @@
-/** The rules in which the file systems of operating systems differ. */
+/** The file system rules that differ between operating systems. A simulated disk follows one such set of rules, its personality. */
 export interface DiskPersonality {
   /** Whether `orders` and `Orders` are the same name. A file keeps the spelling with which it was created. */
   readonly ignoresCase: boolean;
@@ -8,7 +8,9 @@ export interface DiskPersonality {
   readonly movesOpenFiles: boolean;
   /** Whether a file that is open read-only can be synced. If not, this fails with EPERM. */
   readonly syncsReadOnlyFiles: boolean;
-  /** Probability that a virus scanner has a file open when it is opened, renamed or deleted. The next few attempts then fail. */
+  /**
+   * Probability that an attempt to open, rename or delete a file finds it held open by a virus scanner. The next few attempts then fail.
+   */
   readonly scanProbability: number;
   /** Added to the delay of each sync. */
   readonly extraSyncMs: number;
@@ -26,10 +28,11 @@ const linux: DiskPersonality = {
   canWriteThrough: true,
 };
 
-/** The personalities of the simulated disk. */
+/** The file system rules that a simulated disk can follow, by operating system. */
 export const diskPersonalities = {
   linux,
-  // Stricter than real Windows is for files that Node opens, because Node uses FILE_SHARE_DELETE. Other programs do not use this flag.
+  // These rules are stricter than real Windows is for files that Node has opened, because Node opens files with FILE_SHARE_DELETE. Other
+  // programs do not use this flag.
   windows: {
     ignoresCase: true,
     invalidNames: /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)|[<>:"\\|?*\x00-\x1f]|[. ]$/i,
@@ -39,7 +42,7 @@ export const diskPersonalities = {
     extraSyncMs: 0,
     canWriteThrough: false,
   },
-  // Node syncs with F_FULLFSYNC, which flushes the whole cache of the drive.
+  // Syncs are slow on macOS, because Node syncs with F_FULLFSYNC, which flushes the whole cache of the drive.
   macos: { ...linux, ignoresCase: true, extraSyncMs: 20, canWriteThrough: false },
 } as const satisfies Record<string, DiskPersonality>;
 

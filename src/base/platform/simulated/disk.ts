@@ -99,7 +99,9 @@ export class SimulatedDisk extends RetryingDisk {
     this.#state.slowness = factor;
   }
 
-  /** Simulates bit rot: flips one bit of a file. The flipped bit also survives a crash. The page cache no longer contains its page. */
+  /**
+   * Simulates bit rot: flips one bit of a file, and evicts the affected page from the page cache. The flipped bit also survives a crash.
+   */
   flipBit(path: string, position: number, bit = 0): void {
     const file = this.#state.image.find(path);
     assert(file?.kind === 'file' && position < file.content.size, `${path} has no byte ${position}`);

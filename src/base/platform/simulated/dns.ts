@@ -4,7 +4,7 @@ import type { DnsAnswer } from '../host-lookups.ts';
 export class SimulatedDns {
   readonly #addresses = new Map<string, string>();
   readonly #aliases = new Map<string, string>();
-  /** Wrong answers, by the host that asks and the name that it asks for. */
+  /** Injected wrong DNS answers, keyed by the querying host and the queried name. */
   readonly #wrongAnswers = new Map<string, DnsAnswer>();
   readonly #delaysMs = new Map<string, number>();
 
@@ -24,7 +24,7 @@ export class SimulatedDns {
     return this.#addresses.get(this.#aliases.get(name) ?? name);
   }
 
-  /** The host that has an IP address now. */
+  /** Returns the host that currently has this IP address. */
   hostAt(address: string): string | undefined {
     for (const [name, own] of this.#addresses) if (own === address) return name;
     return undefined;
@@ -37,17 +37,20 @@ export class SimulatedDns {
     this.#addresses.set(other, address);
   }
 
-  /** Makes the `askers` keep getting their current answer for a name until {@link correct} is called, even if the address changes. */
+  /**
+   * Simulates a stale DNS cache: the hosts in `askers` keep getting their current answer for `name`, even if the address changes. {@link
+   * correct} ends this fault.
+   */
   freeze(name: string, askers: readonly string[]): void {
     for (const asker of askers) this.#wrongAnswers.set(`${asker} ${name}`, this.answer(name, asker));
   }
 
-  /** Makes a name unknown to the `askers` until {@link correct}. */
+  /** Makes lookups of `name` fail on the hosts in `askers`, until {@link correct} is called. */
   hide(name: string, askers: readonly string[]): void {
     for (const asker of askers) this.#wrongAnswers.set(`${asker} ${name}`, { errorCode: 'ENOTFOUND' });
   }
 
-  /** Gives the `askers` these addresses for a name until {@link correct}. */
+  /** Makes `name` resolve to `addresses` on the hosts in `askers`, until {@link correct} is called. */
   override(name: string, addresses: readonly string[], askers: readonly string[]): void {
     for (const asker of askers) this.#wrongAnswers.set(`${asker} ${name}`, { addresses });
   }
@@ -57,7 +60,7 @@ export class SimulatedDns {
     for (const asker of this.#addresses.keys()) this.#wrongAnswers.delete(`${asker} ${name}`);
   }
 
-  /** Sets how long each lookup of the `askers` takes. */
+  /** Sets how long each DNS lookup takes on the hosts in `askers`. */
   setDelay(delayMs: number, askers: readonly string[]): void {
     for (const asker of askers) this.#delaysMs.set(asker, delayMs);
   }

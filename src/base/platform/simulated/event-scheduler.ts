@@ -15,7 +15,7 @@ export interface RunOptions {
 
 /** Maximum number of events that one turn of Node's event loop runs. */
 const maxEventsPerTurn = 128;
-/** If the queue contains more cancelled events than this, all cancelled events are removed. */
+/** Cancelled events are removed from the queue when there are more than this many of them. */
 const maxCancelledEvents = 4096;
 
 /**

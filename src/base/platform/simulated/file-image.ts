@@ -5,7 +5,7 @@ import { type ByteRange, SparseBytes } from './sparse-bytes.ts';
 const sectorSize = 512;
 
 const pageSize = 4096;
-/** How much the operating system reads from the disk in addition to the requested bytes. */
+/** Read-ahead size: the number of bytes that the operating system reads from the disk in addition to the requested bytes. */
 const readAheadBytes = 128 * 1024;
 
 /** A write or truncation that has not been synced yet. */
@@ -91,7 +91,7 @@ export class FileImage {
   /**
    * Simulates a failed sync: the changes up to the sequence number `sequence` stay in the page cache, but are never written to the disk.
    * Linux marks pages as clean even if it could not write them, so later syncs succeed without writing them ("fsyncgate"). Bytes that are
-   * written again can be synced. A real disk then also gets the rest of their page.
+   * written again can be synced. On a real disk, that sync would also save the rest of each rewritten page.
    */
   loseChanges(sequence: number): void {
     this.#withoutLost ??= this.#copy();
@@ -127,7 +127,10 @@ export class FileImage {
     for (let page = 0; (page + 1) * pageSize <= this.syncedBytes; page++) this.#evictedPages.add(page);
   }
 
-  /** Flips a bit on the disk, and evicts its page from the page cache. Otherwise, no process could notice the change. */
+  /**
+   * Flips a bit on the disk, and evicts the affected page from the page cache. Without the eviction, no process could notice the flipped
+   * bit.
+   */
   flipBit(position: number, bit: number): void {
     this.#evictedPages.add(Math.floor(position / pageSize));
     this.content.flipBit(position, bit);

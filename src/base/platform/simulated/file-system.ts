@@ -7,11 +7,13 @@ import { componentsOf, DirectoryImage, type Node } from './disk-image.ts';
 import { FileImage } from './file-image.ts';
 import type { SharedDiskState } from './shared-disk-state.ts';
 
-/** The system calls of one process on a simulated disk. They follow the rules of the disk's personality. */
+/**
+ * The system calls of one process on a simulated disk. They follow the rules of the simulated operating system (the disk's personality).
+ */
 export class SimulatedFileSystem implements FileSystem {
   readonly #state: SharedDiskState;
   readonly #locked = new Set<Node>();
-  /** The open files. Empty if the personality has no restrictions for open files. */
+  /** The open files. Empty if the simulated operating system has no restrictions for open files. */
   readonly #openFiles = new Set<SimulatedDiskFile>();
   #alive = true;
 
@@ -107,7 +109,7 @@ export class SimulatedFileSystem implements FileSystem {
       throw createDiskError('ENOTDIR', from, doing);
     }
     this.#assertValidName(target.name, from, doing);
-    // As on the real disk, idle files close their descriptors for a rename.
+    // An open but idle source file does not prevent the rename, because the real disk closes the descriptors of idle files before a rename.
     if (this.isInUse(from) || this.#openFilesAt(to).length > 0) throw createDiskError('EPERM', from, doing);
     this.#throwIfScanning(from, doing);
     this.#edit([
@@ -169,7 +171,7 @@ export class SimulatedFileSystem implements FileSystem {
     return this.#state.sleep(delayMs);
   }
 
-  /** Simulated time stands still during a call. */
+  /** Blocking does nothing, because simulated time stands still during a synchronous call. */
   readonly block = (): void => {};
 
   /** All later calls throw. */
@@ -186,7 +188,10 @@ export class SimulatedFileSystem implements FileSystem {
     return [...this.#openFiles].filter((file) => images.has(file.image));
   }
 
-  /** The scanner runs only while a broker has locked a directory, so that it does not disturb tests that prepare files. */
+  /**
+   * Throws if the simulated virus scanner has the file open. The scanner is active only while a broker has locked a directory, so that
+   * tests can prepare files undisturbed.
+   */
   #throwIfScanning(path: string, doing: string): void {
     if (this.#locked.size > 0) this.#state.scanner.throwIfScanning(path, doing);
   }
@@ -225,7 +230,10 @@ export class SimulatedFileSystem implements FileSystem {
   }
 }
 
-/** The error has no stack trace, because every start looks for many optional files, and the traces are slow. */
+/**
+ * Creates the error for a missing file, without a stack trace. Each broker start looks for many optional files, and capturing stack traces
+ * is slow.
+ */
 function createMissingFileError(path: string): DiskError {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;

@@ -182,7 +182,7 @@ export class SimulatedNetwork implements StreamContext {
     };
   }
 
-  /** @param lookup undefined for an IP address and for localhost */
+  /** @param lookup the DNS lookup of the host name; undefined for an IP address and for localhost */
   connect(
     name: string,
     holder: ConnectionOwner,

@@ -105,7 +105,10 @@ export class SimulatedNode {
     return this.#process?.owner.id;
   }
 
-  /** Replaces the disk with an empty one. No process may be running. @param personality default: that of the world */
+  /**
+   * Replaces the disk with an empty disk. The host must have no running process. @param personality file system rules of the new disk.
+   * Default: the personality that is configured for the whole simulation
+   */
   replaceDisk(personality?: DiskPersonalityName): void {
     assert(this.#process === undefined, `${this.name} still runs a process`);
     this.#disk = this.#newDisk(`disk ${++this.#diskCount}`, personality);

@@ -18,25 +18,25 @@ export class SimulatedObjectServer {
   /** The hosts that cannot reach the server. */
   readonly unreachableFrom = new Set<string>();
   /**
-   * How often writes and deletions fail, and how long after its timeout a late request can take effect. The sender of a late request may
-   * have crashed by then.
+   * Injected faults. `probability` is how often writes and deletions fail. `maxLateMs` is how long after its timeout a delayed request can
+   * still take effect. The sender of that request may have crashed by then.
    */
   faults: { readonly probability: number; readonly maxLateMs: number } | undefined;
-  /** All writes fail while the store is full. All requests fail while it refuses the credentials. */
+  /** An injected fault. With 'full', all writes fail. With 'refused', the store rejects the credentials, so all requests fail. */
   condition: 'full' | 'refused' | undefined;
   /** Writes fail if the name of the object starts with this. */
   unwritablePrefix: string | undefined;
-  /** How often a bit of an upload flips on its way. */
+  /** Probability that a bit of an upload is flipped in transit. */
   damageProbability = 0;
   /** Whether the server stores a damaged upload, instead of rejecting it. */
   ignoresChecksums = false;
-  /** Objects that the server has, but reports as missing. Listings omit those with `isUnlisted`. */
+  /** Objects that exist on the server, but that it reports as missing. If `isUnlisted` is true, listings omit the object too. */
   readonly denied = new Map<string, { readonly isUnlisted: boolean }>();
   /** Average delay of a request, and of a response. */
   meanDelayMs: number;
   /** Hosts whose requests never fail. */
   readonly reliableHosts = new Set<string>();
-  /** Called after each write. @param previous the content that it has replaced */
+  /** Called after each write. @param previous the content of the object before the write */
   onWritten: ((name: string, previous: Buffer | undefined) => void) | undefined;
   /** Called for each notable event, such as `late request (put)`. */
   onEvent: ((what: string) => void) | undefined;
@@ -98,7 +98,10 @@ export class SimulatedObjectServer {
     };
   }
 
-  /** The bytes of an upload as the server stores them. @throws ObjectStoreError if it notices damage */
+  /**
+   * Returns the bytes of an upload as the server stores them, possibly damaged in transit. @throws ObjectStoreError if the server detects
+   * the damage
+   */
   #transfer(parts: readonly Uint8Array[]): readonly Uint8Array[] {
     if (this.damageProbability === 0 || !this.#random.chance(this.damageProbability)) return parts;
     this.onEvent?.('damaged upload');
@@ -132,8 +135,8 @@ export class SimulatedObjectServer {
   #drawFailure(host: string, isChange: boolean): (typeof failures)[number] | undefined {
     if (this.reliableHosts.has(host)) return undefined;
     if (this.unreachableFrom.has(host)) return 'lost request';
-    // Reads fail ten times less often than changes. A client does many reads after each failure, and would otherwise rarely get to its next
-    // change.
+    // Make reads fail ten times less often than writes and deletions. A client does many reads after each failure. With equal failure
+    // rates, the client would rarely get as far as its next write or deletion.
     return this.#random.chance((this.faults?.probability ?? 0) / (isChange ? 1 : 10))
       ? failures[this.#random.below(failures.length)]
       : undefined;

@@ -3,7 +3,7 @@ import { type ByteRange, type ObjectStore, ObjectStoreError, type StoredObject }
 /** An object store in memory, without delays or faults. */
 export class MemoryObjectStore implements ObjectStore {
   readonly location = 'memory:';
-  /** Tests can change it, for example to damage an object. */
+  /** The stored objects by name. Tests can change this map, for example to damage an object. */
   readonly objects = new Map<string, Buffer>();
 
   async put(name: string, parts: readonly Uint8Array[], { ifAbsent = false } = {}): Promise<void> {

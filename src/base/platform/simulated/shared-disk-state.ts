@@ -33,7 +33,10 @@ export interface SimulatedDiskOptions {
 
 /** Content, injected faults and delays of a simulated disk. Successive processes on a host share this state. */
 export class SharedDiskState {
-  /** Only test set-ups change this, to run existing tests under other rules. */
+  /**
+   * The operating system whose file system rules a simulated disk follows by default. Only test setup code changes this, to run existing
+   * tests under the rules of another system.
+   */
   static defaultPersonality: DiskPersonalityName = 'linux';
   readonly personality: DiskPersonality;
   readonly scanner: VirusScanner;
@@ -42,7 +45,7 @@ export class SharedDiskState {
   readonly random: SeededRandom;
   readonly nowMs: () => number;
   capacityBytes: number | undefined;
-  /** Factor for the delay of reads and syncs. The result is at most {@link maxDelayMs}. */
+  /** Factor by which the delay of reads and syncs is multiplied. The resulting delay is capped at {@link maxDelayMs}. */
   slowness = 1;
   readonly #schedule: SimulatedDiskOptions['schedule'];
   readonly #delays: Record<'sync' | 'read', DiskDelay>;

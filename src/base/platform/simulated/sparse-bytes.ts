@@ -62,7 +62,7 @@ export class SparseBytes {
     for (const piece of this.#allocatedRanges(position, Math.min(end, this.#size))) piece.bytes.fill(0);
   }
 
-  /** Number of bytes at the start that are the same in both. */
+  /** Returns the length of the common prefix of this content and `other`, in bytes. */
   commonPrefix(other: SparseBytes): number {
     const [one, two] = [this.read(0, this.#size), other.read(0, other.#size)];
     const different = one.findIndex((byte, at) => byte !== two[at]);

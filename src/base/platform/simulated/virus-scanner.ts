@@ -1,7 +1,10 @@
 import { createDiskError } from '../create-disk-error.ts';
 import type { SeededRandom } from './random.ts';
 
-/** A program that opens files at random, so that operations on them fail for a while. It counts attempts, so it also works without a clock. */
+/**
+ * A simulated virus scanner. It opens files at random, so that operations on these files fail for a while. A scan lasts for a number of
+ * failed attempts rather than for a time, so the scanner also works without a clock.
+ */
 export class VirusScanner {
   readonly #random: SeededRandom;
   readonly #probability: number;
@@ -24,7 +27,10 @@ export class VirusScanner {
     throw createDiskError(this.#random.chance(0.5) ? 'EPERM' : 'EBUSY', path, doing);
   }
 
-  /** Most scans take a few milliseconds, and one in ten up to a second. */
+  /**
+   * Randomly chooses how many attempts fail because of a scan. The numbers correspond to a few milliseconds for most scans, and up to a
+   * second for one scan in ten.
+   */
   #drawFailures(): number {
     if (!this.#random.chance(this.#probability)) return 0;
     return 1 + this.#random.below(this.#random.chance(0.1) ? 25 : 4);

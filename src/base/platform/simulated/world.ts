@@ -11,7 +11,7 @@ export interface SimulatedWorldOptions {
   seed: number | string;
   /** Wall-clock time of all hosts at the start. Default: 1 January 2026 */
   wallStartMs?: number;
-  /** Personality, size and delays of the disks of all hosts. */
+  /** File system rules (personality), size and delays of the disks of all hosts. */
   disk?: NodeContext['disk'];
   /** Creates the logger of a host. Default: no logging */
   log?: (nodeName: string) => Logger;

@@ -1,4 +1,4 @@
-/** One line for each API of Apache Kafka. */
+/** Re-exports the definition of each Apache Kafka API, one per line. */
 
 export { addOffsetsToTxn } from './add-offsets-to-txn.ts';
 export { addPartitionsToTxn } from './add-partitions-to-txn.ts';

@@ -25,8 +25,8 @@ export const brokerRegistration = defineApi({
     brokerId: int32(),
     clusterId: string('identifier'),
     /**
-     * Random id that the broker process generates when it starts. The controller uses this id to tell a repeated registration of the same
-     * process from another process with the same broker id.
+     * Random id that the broker process generates when it starts. With this id, the controller distinguishes two cases: the same process
+     * registers again, or a different process uses the same broker id.
      */
     incarnationId: uuid(),
     listeners: array({ name: string('identifier'), host: string('identifier'), port: uint16(), securityProtocol: int16() }),

@@ -1,6 +1,6 @@
 import { array, bytes, defineApi, errorCode, int32, int64, string } from '../schema/index.ts';
 
-/** CreateDelegationToken: creates a delegation token, with which clients can authenticate as its owner. */
+/** CreateDelegationToken: creates a delegation token, with which clients can authenticate as the token's owner. */
 export const createDelegationToken = defineApi({
   key: 38,
   name: 'CreateDelegationToken',

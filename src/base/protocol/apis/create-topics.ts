@@ -24,9 +24,9 @@ export const createTopics = defineApi({
   request: {
     topics: array({
       name: string('topicName'),
-      /** Number of partitions. -1 uses the default of the cluster, and is required if `assignments` is set. */
+      /** Number of partitions, or -1 for the default of the cluster. Must be -1 if `assignments` is set. */
       numPartitions: int32(),
-      /** Number of replicas per partition. -1 uses the default of the cluster, and is required if `assignments` is set. */
+      /** Number of replicas per partition, or -1 for the default of the cluster. Must be -1 if `assignments` is set. */
       replicationFactor: int16(),
       /** The replicas of each partition. If empty, the controller chooses the brokers. */
       assignments: array({ partitionIndex: int32(), brokerIds: array(int32()) }),

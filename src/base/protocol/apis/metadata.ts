@@ -19,7 +19,7 @@ export const metadata = defineApi({
   flexible: '9+',
   listeners: ['broker'],
   request: {
-    /** Topics to return. Null returns all topics and an empty list none. In version 0, an empty list returns all topics. */
+    /** Topics to return. Null returns all topics. An empty list returns no topics, except in version 0, where it returns all topics. */
     topics: array(
       {
         topicId: uuid({ versions: '10+', ignorable: true }),

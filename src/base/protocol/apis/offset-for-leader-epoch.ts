@@ -1,8 +1,8 @@
 import { array, defineApi, errorCode, int32, int64, type RequestOf, string } from '../schema/index.ts';
 
 /**
- * OffsetForLeaderEpoch: returns the end offset of a leader epoch. From this offset, followers and consumers detect whether their log or
- * position diverges from the leader's log.
+ * OffsetForLeaderEpoch: returns the end offset of a leader epoch. Followers use this offset to detect whether their log diverges from the
+ * leader's log. Consumers use it to validate their position.
  */
 export const offsetForLeaderEpoch = defineApi({
   key: 23,

@@ -13,7 +13,7 @@ function withFallback<Result>(work: () => Result): Result {
   return work();
 }
 
-test("zlib's probe passes on this version of Node", () => {
+test('the probe for the streaming zlib optimization passes on this version of Node', () => {
   expect(streamingZlib.obstacle).toBeUndefined();
 });
 
@@ -24,7 +24,7 @@ describe.each([
   const large = Buffer.alloc(600_000, 'several chunks ');
   const small = compressWithNode('a sentence, and again: a sentence');
 
-  test('the decoder returns the same data and the same errors as the streaming decoder', () => {
+  test('the single-call fallback decoder returns the same data and the same errors as the streaming decoder', () => {
     const inputs = [
       compressWithNode(''),
       compressWithNode(large),
@@ -52,7 +52,7 @@ describe.each([
     expect(withFallback(() => compress(codec, large))).toEqual(compressWithNode(large));
   });
 
-  test('the decoder charges all of its output to the memory account', () => {
+  test('the decoder counts all of its output against the memory budget', () => {
     const limitBytes = 2 * large.length;
     const memory = new MemoryLease({ limitBytes, tryReserve: () => true, reserve: () => undefined, release: () => {} });
     const decompressor = new Decompressor(codec, compressWithNode(large), memory, Number.POSITIVE_INFINITY);

@@ -1,6 +1,6 @@
 /**
- * The fallback for zlib.ts: adapters for functions that take all input and return all output in one call. These functions block longer, and
- * use more memory.
+ * The fallback for the streaming codecs in zlib.ts. It wraps functions that take all input and return all output in one call. These
+ * functions block the event loop longer, and use more memory.
  */
 import { isError } from '#util';
 import { createTooLargeError, MalformedDataError } from './failures.ts';
@@ -8,13 +8,14 @@ import { type Chunks, chunkBytes, type DecoderOutput, type Encoder, noBytes } fr
 import type { MemoryLease } from './memory.ts';
 
 /**
- * Decodes with an output limit that doubles until the data fits, so that the memory is charged before it is used.
+ * Decodes the input in one call with an output limit. If the output does not fit, doubles the limit and tries again. This way, the memory
+ * is reserved in the memory budget before it is used.
  * @throws MalformedDataError; KafkaError MESSAGE_TOO_LARGE
  */
 export function* decodeAtOnce(codec: string, output: DecoderOutput, decode: (limit: { maxOutputLength: number }) => Buffer): Chunks {
   for (let limit = chunkBytes; ; limit *= 2) {
     const maxOutputLength = Math.max(1, Math.min(limit, output.maxBytes));
-    // Node joins the pieces of the output, which needs as much memory again.
+    // Reserve twice the output limit, because Node copies the pieces of the output into one buffer at the end.
     output.reserve(2 * maxOutputLength);
     let bytes: Buffer;
     try {
@@ -31,7 +32,10 @@ export function* decodeAtOnce(codec: string, output: DecoderOutput, decode: (lim
   }
 }
 
-/** Collects all blocks, and encodes them at the end. Not every client can read one gzip member or zstd frame per block. */
+/**
+ * Creates an encoder that collects all blocks, and encodes them together at the end. Encoding each block separately would create several
+ * gzip members or zstd frames, which some clients cannot read.
+ */
 export function encodeAtOnce(blockBytes: number, stateBytes: number, memory: MemoryLease, encode: (bytes: Buffer) => Buffer): Encoder {
   const blocks: Buffer[] = [];
   return {

@@ -4,13 +4,13 @@ import type { Encoder, EncoderOptions } from './format.ts';
 import { MemoryLease } from './memory.ts';
 
 interface CompressorOptions extends EncoderOptions {
-  /** Size of the output that is not charged, because it replaces data that is in memory already. Default: 0 */
+  /** Number of output bytes that do not count against the memory budget, because they replace data that is already in memory. Default: 0 */
   readonly freeBytes?: number;
 }
 
 const plainEncoder: Encoder = { blockBytes: 64 * 1024, encode: (block) => [Buffer.from(block)] };
 
-/** Compresses data that arrives in pieces, one block per step. Charges its output to a lease. */
+/** Compresses data that arrives in pieces, one block per step. The memory for the output is counted in a `MemoryLease`. */
 export class Compressor {
   /** Size of the compressed data so far. */
   outputBytes = 0;
@@ -54,13 +54,13 @@ export class Compressor {
       this.outputBytes += piece.length;
     }
     this.#blockLength = 0;
-    // Joining the pieces needs as much memory again.
+    // Count the additional output twice, because joining the pieces at the end copies them.
     if (this.outputBytes > this.#paidBytes) this.#memory.add(2 * (this.outputBytes - this.#paidBytes));
     this.#paidBytes = Math.max(this.#paidBytes, this.outputBytes);
   }
 }
 
-/** Compresses data that this process has created, without a pause. */
+/** Compresses data in one synchronous call. Meant for data that this process has created itself. */
 export function compress(codec: Codec, bytes: Uint8Array, level?: number): Buffer {
   const memory = new MemoryLease(undefined);
   try {

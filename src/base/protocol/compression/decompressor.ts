@@ -5,15 +5,15 @@ import { type Chunks, chunkBytes, DecoderOutput, noBytes } from './format.ts';
 import type { MemoryLease, MemoryMeter } from './memory.ts';
 
 /**
- * Decompresses data from any Kafka client, chunk by chunk. The reader takes bytes from `bytes`, and advances `at`. To skip data, it moves `at`
- * beyond the end of `bytes`. Skipped data needs no memory.
+ * Decompresses data from any Kafka client, chunk by chunk. The caller reads from the buffer `bytes`, and advances the position `at`. To
+ * skip data, the caller moves `at` beyond the end of `bytes`. Skipped data needs no memory.
  */
 export class Decompressor implements MemoryMeter {
   /** The part of the data that is in memory. Its content is valid until the next {@link fill}. */
   bytes: Buffer;
   /** Position in `bytes` of the next byte to read. */
   at: number;
-  /** Number of bytes before `bytes`, which were dropped. */
+  /** Number of decompressed bytes that came before the start of `bytes`, and are no longer in memory. */
   droppedBytes = 0;
   /** Number of bytes that were decompressed so far. */
   outputBytes = 0;
@@ -29,7 +29,7 @@ export class Decompressor implements MemoryMeter {
   #usedBytes = 0;
 
   /**
-   * @param maxBytes size limit after decompression, which limits the CPU time. It does not apply to the codec 'none'
+   * @param maxBytes maximum size of the decompressed data. The limit bounds the CPU time, and does not apply to the codec 'none'
    * @param from position in `input` at which the data starts
    */
   constructor(codec: Codec, input: Buffer, memory: MemoryLease, maxBytes: number, from = 0) {
@@ -45,7 +45,7 @@ export class Decompressor implements MemoryMeter {
     memory.opened.add(this);
   }
 
-  /** Number of unread bytes in memory. Negative after a skip. */
+  /** Number of unread bytes in memory. Negative if the caller has skipped beyond the end of `bytes`. */
   get available(): number {
     return this.bytes.length - this.at;
   }
@@ -71,15 +71,15 @@ export class Decompressor implements MemoryMeter {
     }
   }
 
-  /** Decompresses all remaining data, and returns it. It is valid until {@link close}. */
+  /** Decompresses and returns all remaining data. The returned buffer is valid until {@link close} is called. */
   *readAll(): Steps<Buffer> {
     yield* this.fill(this.#maxBytes + 1);
     return this.bytes.subarray(this.at);
   }
 
   /**
-   * Returns unread bytes that stay valid after later reads. For large data, hands over the internal buffer, because a copy would double the
-   * memory use.
+   * Returns the next `count` unread bytes in a buffer that stays valid after later reads. For large data, hands over the internal buffer
+   * instead of copying it, because a copy would double the memory use.
    */
   keep(count: number): Buffer {
     const bytes = this.bytes.subarray(this.at, this.at + count);
@@ -91,13 +91,13 @@ export class Decompressor implements MemoryMeter {
     return bytes;
   }
 
-  /** Charges memory until {@link close}. */
+  /** Counts `bytes` against the memory budget until {@link close} is called. */
   add(bytes: number): void {
     this.#usedBytes += bytes;
     this.#memory.add(bytes);
   }
 
-  /** Frees the memory before the lease ends. */
+  /** Frees the memory of this decompressor now, without waiting for the end of its `MemoryLease`. */
   close(): void {
     if (this.#output === undefined || !this.#memory.opened.delete(this)) return;
     this.#chunks?.return();
@@ -117,8 +117,8 @@ export class Decompressor implements MemoryMeter {
   }
 
   /**
-   * Appends a chunk after the first `keptBytes` of the joined data. The buffer grows as data arrives, because a declared length may be
-   * wrong.
+   * Appends a chunk after the first `keptBytes` bytes of the buffer `#joined`. The buffer grows only as data arrives, because a length that
+   * the input declares may be wrong.
    */
   #join(chunk: Buffer, keptBytes: number, count: number): void {
     const size = keptBytes + chunk.length;

@@ -24,16 +24,17 @@ export interface Encoder {
 export const chunkBytes = 256 * 1024;
 
 /**
- * Decompressed data. A chunk is valid only until the next one is requested, because decoders reuse their buffer. A decoder also yields a chunk,
- * which may be empty, after each bounded amount of input.
+ * A generator of decompressed chunks. A chunk is valid only until the next chunk is requested, because decoders reuse their buffer. A
+ * decoder also yields after it has read a limited amount of input, even if the chunk is empty.
  */
 export type Chunks = Generator<Buffer, void, void>;
 
 export const noBytes: Buffer = Buffer.alloc(0);
 
 /**
- * Minimum window size for which a decoder is charged as it produces output. A long decompression therefore counts as a large reservation,
- * which leaves room for short decompressions.
+ * Minimum window size that memory accounting assumes for a decoder. A decoder's output counts against the memory budget until it reaches
+ * the window size. With this minimum, a long decompression always counts as a large reservation. The budget limits large reservations, so
+ * room remains for short decompressions.
  */
 const minWindowBytes = 2 * 1024 * 1024;
 
@@ -44,7 +45,10 @@ let spareBuffer: Buffer | undefined;
 
 /** The memory of one decoder: the buffer for its chunks, and the earlier output that it keeps to resolve references. */
 export class DecoderOutput {
-  /** Size limit of all output. `Decompressor` enforces it, so only a decoder that cannot pause needs it. */
+  /**
+   * Maximum total size of the output. `Decompressor` enforces this limit between chunks. Only a decoder that produces all its output at
+   * once must check the limit itself.
+   */
   readonly maxBytes: number;
   readonly #memory: MemoryMeter;
   #buffer = noBytes;
@@ -58,7 +62,7 @@ export class DecoderOutput {
     this.#memory = memory;
   }
 
-  /** Returns a buffer of at least this size. It starts with the first `keptBytes` of the previous buffer. */
+  /** Returns a buffer of at least `size` bytes. The first `keptBytes` bytes of the previous buffer are preserved at its start. */
   buffer(size: number, keptBytes = 0): Buffer {
     const previous = this.#buffer;
     if (size <= previous.length && previous !== noBytes) return previous;
@@ -74,12 +78,18 @@ export class DecoderOutput {
     return this.#buffer;
   }
 
-  /** Declares that the decoder keeps this much earlier output. A window uses memory only as it fills, so {@link count} charges it. */
+  /**
+   * Declares the decoder's window size: how many bytes of earlier output it keeps. A window uses memory only as it fills. So {@link count}
+   * adds that memory to the budget gradually, as output is produced.
+   */
   keepWindow(bytes: number): void {
     this.#windowBytes = Math.max(this.#windowBytes, bytes);
   }
 
-  /** Charges memory that the decoder allocates itself. `bytes` is the new total, and is not added to the amount of an earlier call. */
+  /**
+   * Counts memory that the decoder allocates itself against the memory budget. `bytes` is the new total, and is not added to the amount of
+   * an earlier call.
+   */
   reserve(bytes: number): void {
     if (bytes <= this.#reservedBytes) return;
     this.#memory.add(bytes - this.#reservedBytes);

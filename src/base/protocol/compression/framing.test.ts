@@ -211,12 +211,12 @@ describe.each([
     return decompressLz4(frames, 1_000_000).toString('latin1', text.length);
   }
 
-  test.each(lengths)('a match of %i bytes at distance 0 yields zeros, as in Kafka', (length) => {
+  test.each(lengths)('an LZ4 match of %i bytes at distance 0 decodes to zeros, as in Kafka', (length) => {
     for (const literals of [1, 100])
       expect(decompressAfterText(0, length, literals)).toBe('a'.repeat(position) + '\0'.repeat(length) + 'b'.repeat(literals));
   });
 
-  test.each(lengths)('a match of %i bytes before the start of the output is rejected', (length) => {
+  test.each(lengths)('an LZ4 match of %i bytes that refers to data before the start of the output is rejected', (length) => {
     expect(decompressAfterText(position, length, 100)).toMatch(/^a+b+$/);
     for (const distance of [position + 1, position + 16, position + 5000, 65_535])
       for (const literals of [1, 100]) expect(() => decompressAfterText(distance, length, literals)).toThrow(/before the start/);

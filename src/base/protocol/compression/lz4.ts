@@ -16,16 +16,19 @@ const contentChecksum = 0x04;
 const needsDictionary = 0x01;
 
 const blockSize = 64 * 1024;
-/** For blocks of up to 64 KiB, 256 KiB, 1 MiB and 4 MiB. */
+/** LZ4 frame headers for the maximum block sizes 64 KiB, 256 KiB, 1 MiB and 4 MiB. */
 const frameHeaders = [4, 5, 6, 7].map(buildFrameHeader);
 /** Frame header that the encoder writes: version 1, independent blocks of up to 64 KiB, no checksums, no content size. */
 const frameHeader = frameHeaderFor(blockSize);
 const endMark = Buffer.alloc(4);
 
-/** A match refers to at most this much earlier output. */
+/** Size of the LZ4 window: a match can refer back at most this many bytes in the output. */
 const windowBytes = 64 * 1024;
 
-/** Minimum block size for the library. Each library call clears 64 KiB, which would make a batch of tiny blocks slow. */
+/**
+ * Minimum size of a block that is passed to the LZ4 library. Each library call clears 64 KiB of memory, which would make a batch of tiny
+ * blocks slow.
+ */
 const minLibraryBytes = 256;
 
 export const lz4: Format = {
@@ -53,7 +56,10 @@ export const lz4: Format = {
   },
 };
 
-/** The WebAssembly module creates only complete frames. So this compresses a block to its own frame, and returns only the block in it. */
+/**
+ * Compresses one LZ4 block. The WebAssembly module can create only complete frames. So this function creates a frame with a single block,
+ * and then extracts that block.
+ */
 function compressBlock(block: Buffer): Buffer {
   const frame = wasmCompress('lz4', block);
   const size = frame.readUInt32LE(frameHeader.length) & ~uncompressedBit;
@@ -126,7 +132,8 @@ class Lz4FrameDecoder {
     if (flags & blockChecksums && xxhash32(this.#bytes, from, from + size) !== this.#uint32('a block checksum'))
       throw new MalformedDataError('lz4', 'the checksum of an LZ4 block does not match');
     if (flags & independentBlocks) this.#written = 0;
-    // Move the window only occasionally, because moving it after each block would make tiny blocks slow.
+    // Move the window of earlier output to the start of the buffer only occasionally. Moving it after each block would make tiny blocks
+    // slow.
     if (this.#written > 2 * windowBytes) {
       this.#output.buffer(0).copyWithin(0, this.#written - windowBytes, this.#written);
       this.#written = windowBytes;
@@ -137,7 +144,7 @@ class Lz4FrameDecoder {
     return this.#output.buffer(0).subarray(start, this.#written);
   }
 
-  /** Appends a block to the output, and returns its size there. */
+  /** Decompresses a block and appends it to the output. Returns the decompressed size of the block. */
   #decompressBlock(from: number, to: number, maxBlockSize: number): number {
     const [bytes, start] = [this.#bytes, this.#written];
     const block = bytes.subarray(from, to);
@@ -145,7 +152,8 @@ class Lz4FrameDecoder {
     const { size, hasZeroDistance } = readSequences(block, start, maxBlockSize);
     const output = this.#output.buffer(start + size, start);
     const suitsLibrary = start === 0 && block.length >= minLibraryBytes && !hasZeroDistance;
-    // The library takes only frames, and clears a buffer of their block size. So the block gets the smallest frame that fits.
+    // Wrap the block in a frame, because the library accepts only frames. Declare the smallest block size that fits, because the library
+    // clears a buffer of the declared size.
     const header = frameHeaderFor(Math.max(block.length, size));
     const written = suitsLibrary ? wasmDecompress('lz4', [header, bytes.subarray(from - 4, to), endMark], output) : undefined;
     return written ?? readSequences(block, start, size, output).size;
@@ -165,8 +173,8 @@ class Lz4FrameDecoder {
 }
 
 /**
- * Validates a block, and measures its decompressed size. With `output`, also decodes the block. This is needed for tiny blocks, linked
- * blocks, and blocks that the library did not decode. A match at distance 0 yields zeros, as in Kafka.
+ * Validates an LZ4 block, and measures its decompressed size. If `output` is given, also decodes the block into it. Decoding here is needed
+ * for tiny blocks, linked blocks, and blocks that the library did not decode. A match at distance 0 yields zeros, as in Kafka.
  * @param start size of the earlier output, to which matches may refer
  */
 function readSequences(

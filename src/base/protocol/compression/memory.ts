@@ -12,11 +12,14 @@ export interface DecompressionAccount {
 
 /** Counts the memory of one piece of work. */
 export interface MemoryMeter {
-  /** Charges memory. Call it before allocating. Throws if there is no room, so a caller that catches errors must rethrow unknown errors. */
+  /**
+   * Counts `bytes` against the memory budget. Call this before allocating the memory. Throws if the budget has no room. A caller that
+   * catches errors must therefore rethrow the errors that it does not recognize.
+   */
   add(bytes: number): void;
 }
 
-/** The memory and the open decoders of one attempt of {@link withMemory}. */
+/** Tracks the reserved memory and the open decoders of one attempt to run the work that was passed to {@link withMemory}. */
 export class MemoryLease implements MemoryMeter {
   readonly #account: DecompressionAccount | undefined;
   #reservedBytes: number;
@@ -35,7 +38,8 @@ export class MemoryLease implements MemoryMeter {
     const maxBytes = maxLeaseBytes(account);
     if (this.#usedBytes > maxBytes)
       throw new KafkaError('MESSAGE_TOO_LARGE', `the records need more than ${maxBytes} bytes of memory; see memory.max.bytes`);
-    // Reserve the total, because the account treats large reservations differently.
+    // Release the old reservation, and reserve the new total in one piece. The account treats large reservations differently, so it must
+    // see the total size.
     account.release(this.#reservedBytes);
     this.#reservedBytes = 0;
     if (!account.tryReserve(this.#usedBytes)) throw new AccountFull(Math.min(2 * this.#usedBytes, maxBytes));
@@ -57,7 +61,7 @@ export class MemoryLease implements MemoryMeter {
   }
 }
 
-/** Memory that one piece of work can get. */
+/** Returns the maximum memory in bytes that one piece of work can reserve from the account. */
 export function maxLeaseBytes({ limitBytes }: DecompressionAccount): number {
   return Math.floor(limitBytes / 2);
 }
@@ -72,8 +76,9 @@ class AccountFull {
 }
 
 /**
- * Runs work that decompresses, and charges its memory to an account. Work never waits while it holds memory, because this could deadlock. If
- * the account is full, the work is abandoned and frees everything. It starts again when twice as much memory is reserved for it.
+ * Runs work that decompresses data, and reserves its memory from an account of the memory budget. The work never waits while it holds
+ * memory, because this could deadlock. If the account is full, the work is aborted and frees all its memory. The work starts again once
+ * twice the memory that it needed has been reserved for it.
  * @param account undefined in a process without a memory budget, such as the CLI
  * @param work must be safe to repeat
  * @throws KafkaError MESSAGE_TOO_LARGE if the work needs more than half of the account

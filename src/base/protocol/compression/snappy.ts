@@ -19,8 +19,8 @@ const blockSize = 32 * 1024;
 const maxCompressionRatio = 22;
 
 /**
- * Maximum block size for the library, which cannot pause within a block. Only raw blocks above the default batch size of clients are
- * larger.
+ * Maximum size of a block that is passed to the snappy library, which cannot pause within a block. A larger block occurs only if a client
+ * sends a raw block and exceeds its default batch size.
  */
 const maxLibraryBytes = 1024 * 1024;
 
@@ -41,7 +41,7 @@ export const snappy: Format = {
   },
 };
 
-/** Returns the length field and the content of a block in a stream. */
+/** Compresses one block of a snappy stream. Returns the block's length field and its compressed content. */
 function compressBlock(block: Buffer): Buffer[] {
   const compressed = wasmCompress('snappy', block);
   const length = Buffer.allocUnsafe(4);
@@ -71,7 +71,10 @@ function* decompressStream(bytes: Buffer, output: DecoderOutput): Chunks {
   }
 }
 
-/** Decompresses a raw snappy block. A copy may refer to any earlier byte of the block, so the whole block needs memory. */
+/**
+ * Decompresses a raw snappy block. A back-reference may point to any earlier byte of the block, so the whole decompressed block must stay
+ * in memory.
+ */
 function* decompressBlock(bytes: Buffer, from: number, to: number, output: DecoderOutput): Chunks {
   let at = from;
   let size = 0;

@@ -16,7 +16,7 @@ export function xxhash32(bytes: Uint8Array, from = 0, to = bytes.length): number
 /** Computes {@link xxhash32} of data that arrives in pieces. */
 export class Xxhash32 {
   #lanes: [number, number, number, number] = [(prime1 + prime2) | 0, prime2, 0, -prime1 | 0];
-  /** The bytes after the last complete stripe. */
+  /** Input bytes that are not hashed yet, because they do not fill a complete 16-byte stripe. */
   readonly #rest = new Uint8Array(stripeBytes);
   #length = 0;
 

@@ -9,9 +9,12 @@ import { MalformedDataError } from './failures.ts';
 import { chunkBytes, type DecoderOutput, type Encoder, type Format, noBytes } from './format.ts';
 import type { MemoryLease } from './memory.ts';
 
-/** Maximum input size of one zlib call. The input needs a limit, because it can take time without producing any output. */
+/**
+ * Maximum input size of one zlib call. Limiting only the output is not enough, because zlib can spend time on input without producing any
+ * output.
+ */
 const blockBytes = 64 * 1024;
-/** A stream allocates an output buffer of this size, which {@link Engine} does not use. */
+/** Keep the stream's own output buffer small, because {@link Engine} does not use that buffer. */
 const streamOptions = { chunkSize: 64 };
 
 const zstdMagic = 0xfd2fb528;
@@ -22,12 +25,15 @@ const hasChecksum = 0x04;
 /** Type of a zstd block that contains only one byte, which is repeated. */
 const runLengthBlock = 1;
 
-/** Highest zstd level whose default window and tables are small. At level 22, they would need 800 MiB. */
+/** Highest zstd level whose default window and tables are small. At level 22, the window and tables would need 800 MiB. */
 const maxSmallLevel = 3;
-/** Memory of a zstd encoder for more than one block. */
+/** Memory that a zstd encoder needs if its input has more than one block. */
 const zstdEncoderBytes = 12 * 1024 * 1024;
 
-/** The private members of zlib's streams, which {@link Engine} uses. Without them, each batch is coded in one call. */
+/**
+ * The optimization that lets {@link Engine} use private members of zlib's streams. If these members are not available, each batch is
+ * compressed or decompressed in a single call.
+ */
 export const streamingZlib = new Optimization(() =>
   Engine.probe('gzip', zlib.gzipSync) && Engine.probe('zstd', zlib.zstdCompressSync) ? undefined : 'probe failed',
 );
@@ -41,7 +47,7 @@ export const gzip: Format = {
       for (let at = 0, isLast = false; !isLast; at += blockBytes) {
         isLast = at + blockBytes >= bytes.length;
         const flush = isLast ? zlib.constants.Z_FINISH : zlib.constants.Z_NO_FLUSH;
-        // zlib stops at zeros after a member.
+        // zlib stops reading if zero bytes follow a gzip member.
         if ((yield* engine.write(bytes.subarray(at, at + blockBytes), flush, output.buffer(chunkBytes))) > 0) break;
       }
       engine.hasEnded = true;
@@ -87,11 +93,14 @@ export const zstd: Format = {
   },
 };
 
-/** Passes a frame to zlib block by block, because zlib reports neither its window nor its end. Returns the position after the frame. */
+/**
+ * Decompresses one zstd frame by passing it to zlib block by block. The frame is parsed here, because zlib reports neither the window size
+ * nor the end of a frame. Returns the position after the frame.
+ */
 function* decompressZstdFrame(bytes: Buffer, start: number, output: DecoderOutput): Generator<Buffer, number, void> {
   const flags = readUint(bytes, start + 4, 1);
   const window = readUint(bytes, start + 5, 1);
-  // The window of a single segment is its whole content.
+  // In a frame with the single-segment flag, the window is the whole content of the frame.
   output.keepWindow(flags & singleSegment ? Number.POSITIVE_INFINITY : 2 ** (10 + (window >> 3)) * (1 + (window & 7) / 8));
   const dictionaryIdBytes = (1 << (flags & 3)) >> 1;
   const contentSizeBytes = flags >> 6 > 0 ? 1 << (flags >> 6) : flags & singleSegment ? 1 : 0;
@@ -120,10 +129,10 @@ function readUint(bytes: Buffer, at: number, size: number): number {
   return bytes.readUIntLE(at, size);
 }
 
-/** Output buffer of all encoders. They copy their output at once. */
+/** The output buffer that all encoders share. Sharing is safe, because each encoder copies its output immediately. */
 let encoded: Buffer | undefined;
 
-/** @param stateBytes memory of the engine. zlib needs it only if there is more than one block */
+/** @param stateBytes memory for zlib's internal state. zlib needs this memory only if the input has more than one block */
 function createEncoder(engine: Engine, endFlush: number, stateBytes: number, memory: MemoryLease): Encoder {
   let isFirst = true;
   memory.opened.add(engine);
@@ -145,18 +154,18 @@ interface StreamInternals {
     writeSync(flush: number, input: Buffer, from: number, length: number, output: Buffer, at: number, room: number): void;
     close(): void;
   } | null;
-  /** After a write: the unused bytes of the output, and of the input. */
+  /** Holds the result of the last write: the free bytes left in the output buffer, and the input bytes not yet consumed. */
   readonly _writeState: Uint32Array;
 }
 
 /**
- * Runs a zlib stream synchronously, one output buffer at a time. Node's public API returns all output at once, or uses the thread pool. The
- * thread pool would slow down small batches, and a simulation could not be repeated.
+ * Runs a zlib stream synchronously, one output buffer at a time. Node's public API cannot do this: it either returns all output at once, or
+ * uses the thread pool. The thread pool would slow down small batches, and would make simulations non-deterministic.
  */
 class Engine {
   /** One finished decoder per codec, kept for reuse. Creating a decoder takes longer than decoding a small batch. */
   static readonly #spares: Record<string, Engine | undefined> = {};
-  /** Set this when a decoder has read its data completely, without an error. Only such a decoder is used again. */
+  /** Set this to true when the decoder has read all its data without an error. A decoder is reused only if this flag is true. */
   hasEnded = false;
   #outputBytes = 0;
   readonly #codec: string;
@@ -174,13 +183,16 @@ class Engine {
     return spare ?? new Engine(codec, codec === 'gzip' ? zlib.createGunzip(streamOptions) : zlib.createZstdDecompress(streamOptions));
   }
 
-  /** Whether a decoder returns the right output in several pieces, and reports malformed input at once. May also throw. */
+  /**
+   * Tests whether the private members of zlib work as expected. Returns true if a decoder returns the right output in several pieces, and
+   * reports malformed input immediately. A failed test may also throw.
+   */
   static probe(codec: 'gzip' | 'zstd', compress: (text: string) => Buffer): boolean {
     const text = 'three pieces of output';
     const decode = (input: Buffer): string => {
       const engine = Engine.decoder(codec);
       try {
-        // Limit the pieces, because a changed `_writeState` may never report the end.
+        // Limit the number of output pieces. If Node has changed the meaning of `_writeState`, the decoder might never report the end.
         return Array.from(engine.write(input, 0, Buffer.alloc(8)).take(text.length), String).join('');
       } finally {
         engine.close();
@@ -195,7 +207,9 @@ class Engine {
     }
   }
 
-  /** Yields the output for some input, as `Chunks`. Returns the number of input bytes that zlib has not used. */
+  /**
+   * Passes `input` to zlib, and yields the output in chunks; see `Chunks`. Returns the number of input bytes that zlib has not consumed.
+   */
   *write(input: Buffer, flush: number, output: Buffer): Generator<Buffer, number, void> {
     const stream = this.#stream;
     for (let unread = input.length; ; ) {
@@ -215,7 +229,7 @@ class Engine {
       this.#stream._handle?.close();
       return;
     }
-    // Do not reset a zstd decoder. It starts each frame with a fresh state, and a reset would create a new decoder.
+    // Reset only gzip decoders. A zstd decoder starts each frame with a fresh state anyway, and resetting it would create a new decoder.
     if (this.#codec === 'gzip') this.#stream.reset();
     this.hasEnded = false;
     this.#outputBytes = 0;

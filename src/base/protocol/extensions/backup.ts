@@ -1,15 +1,19 @@
 /** The APIs of the backup to a bucket. */
 import { array, bool, defineApi, errorCode, float64, int8, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
-/** The steps of a cut, in their order. */
+/** The steps in which the controller takes a cut (the offsets of all partitions at one instant), in order. */
 export const cutSteps = { announce: 0, hold: 1, release: 2 } as const;
 
-/** Whether a broker can still acknowledge records. One that is `draining` accepts no new ones, but waits for the commit of earlier ones. */
+/**
+ * The states that tell whether a broker can still acknowledge produced records. A `draining` broker accepts no new records, but still waits
+ * for earlier records to be committed.
+ */
 export const writeStates = { open: 0, draining: 1, closed: 2 } as const;
 
 /**
- * TakeBackupCut: the controller collects the high watermarks of one instant. First it tells each broker what is uploaded. Then it makes all
- * brokers hold their high watermarks. When all brokers have responded, it releases the hold.
+ * TakeBackupCut: the controller collects the high watermarks of all partitions at one instant, in three steps. In `announce`, it tells each
+ * broker which records are already uploaded. In `hold`, each broker stops advancing its high watermarks, and returns them. When all brokers
+ * have responded, `release` lets the high watermarks advance again.
  */
 export const takeBackupCut = defineApi({
   key: 10_011,
@@ -21,21 +25,24 @@ export const takeBackupCut = defineApi({
     brokerId: int32(),
     controllerEpoch: int32(),
     step: int8(),
-    /** Matches a `release` step with its `hold` step. The id increases with each cut of a controller. */
+    /**
+     * Id of the cut, with which a broker matches a `release` step to its `hold` step. The id increases with each cut that a controller
+     * takes.
+     */
     cutId: int32(),
     /** For the step `announce`: the partitions of this broker that have records in the bucket. */
     uploaded: array({ topicId: uuid(), partition: int32(), endOffset: int64(), lastEpoch: int32(), stableOffset: int64() }),
     /**
-     * For the step `announce`: the bucket entry that has the uploaded records. A broker reads the entry to prove that it uses the same
-     * bucket.
+     * For the step `announce`: identifies the bucket entry that contains the uploaded records. The broker reads this entry to verify that
+     * it uses the same bucket as the controller.
      */
     entry: struct({ sequence: float64(), writtenAtMs: float64(), writerToken: string('text') }, { tag: 0 }),
   },
   response: {
-    /** REQUEST_TIMED_OUT for the step `release` if the hold had already ended. */
+    /** For the step `release`: REQUEST_TIMED_OUT if the broker had already stopped holding its high watermarks before this request. */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),
-    /** For the step `hold`: the offset of the broker's metadata. */
+    /** For the step `hold`: the offset up to which the broker has applied the metadata log. */
     metadataOffset: int64({ default: -1n }),
     /** For the step `hold`: the partitions that this broker leads. */
     partitions: array({
@@ -46,15 +53,15 @@ export const takeBackupCut = defineApi({
       highWatermark: int64(),
       /** Leader epoch of the record before the high watermark; -1 if there is none. */
       lastEpoch: int32(),
-      /** Whether the previous leader may have had a higher high watermark. */
+      /** Whether this leader's high watermark may still be lower than the high watermark of the previous leader. */
       isCatchingUp: bool(),
       /** The size of a compacted log; -1 for other logs. */
       compactedBytes: int64(),
       /** Compaction has removed tombstones only below this offset. */
       purgedOffset: int64(),
       /**
-       * With remote.storage.enable: the partition epoch for which `logStartOffset` is final. -1 without that setting, or during
-       * DeleteRecords.
+       * For a topic with remote.storage.enable: the partition epoch during which `logStartOffset` no longer changes. -1 if the topic does
+       * not have that setting, or while a DeleteRecords request is running.
        */
       tieringEpoch: int32({ default: -1 }),
       /** The local log start offset if earlier records are only in the bucket; otherwise -1. */
@@ -68,8 +75,8 @@ export const takeBackupCut = defineApi({
 });
 
 /**
- * AwaitBackup: a stopping broker asks the other brokers whether they keep running, and asks the controller for one more upload. A running
- * broker uses this API to ask the controller for the bucket lease.
+ * AwaitBackup: has two uses. A stopping broker asks the other brokers whether they will keep running, and asks the controller for one more
+ * upload. A running broker asks the controller how long the owner lease of the bucket remains valid.
  */
 export const awaitBackup = defineApi({
   key: 10_016,
@@ -79,25 +86,27 @@ export const awaitBackup = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     brokerId: int32(),
-    /** How long the response may wait for a new upload. 0 requests no upload. */
+    /** How long the recipient may wait for a new upload before it responds. With 0, no upload is requested. */
     timeoutMs: int32({ tag: 0, default: 3000 }),
   },
   response: {
-    /** NOT_CONTROLLER if the recipient runs no uploader, although it should upload. */
+    /** NOT_CONTROLLER if the recipient was asked for an upload, but is not running the backup uploader. */
     errorCode: errorCode(),
     /** Whether the recipient is stopping too. */
     isStopping: bool({ tag: 0, default: false }),
-    /** Whether the newest entry has released the prefix. */
+    /** Whether the newest entry in the bucket releases the bucket prefix, so that another cluster may take it over immediately. */
     isReleased: bool({ tag: 1, default: false }),
-    /** Why the last upload has not created a restore point; empty if it has. */
+    /** The reason why the last upload did not create a restore point. Empty if it created a restore point. */
     problem: string({ tag: 2, default: '' }),
-    /** Whether another attempt would fail too, until an operator acts. */
+    /** Whether further uploads will also fail until an operator fixes the problem. */
     needsOperator: bool({ tag: 3, default: false }),
     /** Whether the latest restore point has all uploaded records, and the current metadata. */
     isAtPoint: bool({ tag: 4, default: false }),
-    /** Whether the recipient still waits for its last upload. */
+    /** Whether the recipient is stopping, and is still waiting for its final upload. */
     isWaiting: bool({ tag: 5, default: false }),
-    /** Time during which no successor can take over the bucket, as far as the recipient knows. */
+    /**
+     * Remaining time of the owner lease, as far as the recipient knows. During this time, no other cluster can take over the bucket prefix.
+     */
     leaseMs: float64({ tag: 6, default: 0 }),
   },
 });

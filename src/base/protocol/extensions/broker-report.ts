@@ -22,7 +22,10 @@ export const brokerReport = defineApi({
   },
 });
 
-/** The reports of a broker about itself and its clients, with their parameters and results. Other brokers request them as JSON. */
+/**
+ * The reports that a broker provides about itself and its clients, with the parameters and the result of each report. Other brokers request
+ * these reports as JSON.
+ */
 export interface ActivityReports {
   readonly metrics: { readonly query: object; readonly result: ActivityMetrics };
   readonly clients: { readonly query: ClientQuery; readonly result: ClientList };
@@ -31,7 +34,7 @@ export interface ActivityReports {
   readonly throttled: { readonly query: object; readonly result: readonly ThrottledConsumer[] };
   /** The ids of the share groups that have workers on this broker. */
   readonly shareGroups: { readonly query: object; readonly result: readonly string[] };
-  /** The consumers of some partitions, which are given as `topic-partition`. */
+  /** The consumers that fetch from the given partitions. Each partition is written as `topic-partition`. */
   readonly fetches: { readonly query: { readonly partitions: readonly string[] }; readonly result: readonly FetchingConsumer[] };
   readonly backup: { readonly query: object; readonly result: BackupBacklog };
   /** Each is a `Problem`. */
@@ -43,9 +46,9 @@ export interface ActivityReports {
 export interface FetchingConsumer {
   readonly clientId: string;
   readonly host: string;
-  /** Time since the maximum wait time of the consumer's last fetch has expired. */
+  /** Time that has passed since the consumer's last fetch reached its maximum wait time. */
   readonly idleMs: number;
-  /** The last fetch of each partition. Offsets are decimal. */
+  /** The consumer's last fetch from each partition. Offsets are decimal strings. */
   readonly fetches: readonly {
     readonly name: string;
     /** The offset of the first fetch on this connection. */
@@ -57,18 +60,24 @@ export interface FetchingConsumer {
   }[];
 }
 
-/** The records of a broker that wait for the backup. */
+/** The backup backlog of a broker: its records that are not uploaded to the bucket yet. */
 export interface BackupBacklog {
   readonly hasBucket: boolean;
-  /** Approximate size of the records that are not uploaded yet, in leaders and followers. */
+  /** Approximate size in bytes of the records that are not uploaded yet. Counts both leader and follower replicas. */
   readonly pendingBytes: number;
-  /** Time until the disk is full, at the recent rate. Null unless the backup is stale and the free space shrinks. */
+  /**
+   * Estimated time until the disk is full, at the rate at which it has recently filled. Set only while the backup is stale and the free
+   * space is shrinking; otherwise null.
+   */
   readonly diskFullInMs: number | null;
   /** Why this broker cannot read what the controller has uploaded. */
   readonly problem?: string | undefined;
 }
 
-/** The values in each sample of a broker's history. Records and bytes are per second, and `cpu` is a number of cores. */
+/**
+ * The measurements in each sample of a broker's metrics history. Record and byte counts are rates per second. `cpu` is the number of CPU
+ * cores used.
+ */
 export const measurements = [
   'recordsIn',
   'bytesIn',
@@ -87,7 +96,7 @@ export type Measurement = (typeof measurements)[number];
 export interface HistoryReport {
   /** Time since the start of each sample. A sample ends when the next one starts. */
   readonly startAgesMs: readonly number[];
-  /** One value per sample. A latency is null if there was no request. */
+  /** For each measurement, a list with one value per sample. A latency is null if the sample had no requests. */
   readonly values: Readonly<Record<Measurement, readonly (number | null)[]>>;
   /** The busiest topics. */
   readonly topics: readonly TopicRates[];
@@ -128,7 +137,7 @@ export interface BrokerMetrics {
   readonly bytesIn: number;
   /** Excludes replication traffic. */
   readonly bytesOut: number;
-  /** Upper bounds of the latency buckets. The last bucket has none. */
+  /** Upper bounds of the latency buckets. The last bucket has no upper bound. */
   readonly latencyBoundsMs: number[];
   readonly requests: ApiLatencies[];
 }
@@ -148,14 +157,17 @@ export interface ClientList {
   readonly refused: Refusal[];
 }
 
-/** Keeps the first `limit` open and the first `limit` closed connections, so that past errors never displace connected clients. */
+/**
+ * Keeps the first `limit` open connections and the first `limit` closed connections. The limits are separate, so that closed connections
+ * with past errors never push connected clients off the list.
+ */
 export function limitClients<Client extends { readonly closedAt: number | null }>(clients: readonly Client[], limit: number): Client[] {
   let [open, closed] = [0, 0];
   return clients.filter(({ closedAt }) => (closedAt === null ? ++open : ++closed) <= limit);
 }
 
 export interface ClientQuery {
-  /** Part of the client id, software, user or address. */
+  /** Search text, which must be a substring of the client id, software, user or address. */
   readonly search: string;
   readonly limit: number;
   /** Whether to list the metrics that clients have sent. */
@@ -170,9 +182,12 @@ export interface ListedClient extends ConnectedClient {
   readonly requests: { readonly api: string; readonly version: number; readonly count: number }[];
   /** Newest first. */
   readonly errors: ClientError[];
-  /** Number of series that the client has sent on this connection. */
+  /** Number of metrics that the client has sent on this connection. */
   readonly metricCount: number;
-  /** The metrics of the client. Undefined if they were not requested, or if the list already has too many metrics. */
+  /**
+   * The metrics that the client has sent. Undefined if the query did not ask for metrics, or if the report already contains too many
+   * metrics.
+   */
   readonly metrics?: { readonly name: string; readonly attributes: Record<string, string>; readonly value: number }[];
 }
 
@@ -188,7 +203,7 @@ export interface ConnectedClient {
   readonly lastRequestAt: number;
 }
 
-/** An error that a client received in responses of one API. */
+/** An error that a client has received in the responses to requests of one API. */
 export interface ClientError {
   readonly api: string;
   readonly error: ErrorName;
@@ -199,7 +214,10 @@ export interface ClientError {
   readonly message?: string | undefined;
 }
 
-/** A group of connections from one host that were refused, or closed after a client error, for the same reason. */
+/**
+ * Connections from one host that the broker has rejected or closed for the same reason. Closed connections are included only if a client
+ * error was the cause.
+ */
 export interface Refusal {
   readonly address: string;
   readonly timestamp: number;
@@ -209,10 +227,13 @@ export interface Refusal {
 
 /** A change in the cluster, such as a new partition leader. */
 export interface ClusterEvent {
-  /** Milliseconds since 1970. Different for each event of a broker. */
+  /** Time of the event in milliseconds since 1970. No two events of a broker have the same timestamp. */
   readonly timestamp: number;
   readonly type: 'leader' | 'controller' | 'broker' | 'rebalance';
-  /** The new leader or controller, the broker whose state has changed, or the coordinator of the group. Null if there is no leader. */
+  /**
+   * The broker that the event concerns: the new leader or controller, the broker whose state has changed, or the coordinator of the group.
+   * Null if the event reports that there is no leader.
+   */
   readonly broker: number | null;
   readonly group?: string;
   /** The event as a sentence. */

@@ -1,7 +1,7 @@
 /** The content of the entries and catalogs in a bucket; see docs/internals/bucket.md. Tagged fields can extend it. */
 import { array, bool, defineMessage, float64, int8, int16, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
-/** Field type of sequence numbers and times, which a double represents exactly. */
+/** Field type for sequence numbers and timestamps. A float64 represents these values exactly. */
 const number = () => float64();
 const pointReference = () => ({ sequence: number(), timeMs: number() });
 const openTransactions = () => array({ producerId: int64(), producerEpoch: int16(), firstOffset: int64() });
@@ -15,7 +15,10 @@ export const bucketEntryHead = defineMessage({
     /** Wall-clock time of the last cut. */
     timeMs: number(),
     writtenAtMs: number(),
-    /** The writer of the entry. The last batch that it has seen in the metadata log identifies its history. */
+    /**
+     * The controller that wrote this entry, and the last batch that it had seen in the metadata log. That batch identifies the history of
+     * the writer's metadata log.
+     */
     writer: struct({
       clusterId: string(),
       controllerEpoch: int32(),
@@ -23,23 +26,31 @@ export const bucketEntryHead = defineMessage({
       metadataEpoch: int32(),
       metadataTimeMs: number(),
     }),
-    /** The newest restore point, which may be this entry; 0 if there is none. */
+    /** Refers to the newest restore point, which may be this entry itself. The sequence number is 0 if there is no restore point. */
     latestPoint: struct(pointReference()),
-    /** All restore points below this one have expired. */
+    /** Sequence number of the oldest restore point. All restore points with a lower number have expired. */
     oldestSequence: number(),
-    /** `bucket.retention.ms`, for readers that have only the bucket. */
+    /** The value of `bucket.retention.ms`. It is stored here for readers that can access only the bucket, and not the cluster. */
     retentionMs: number(),
-    /** Restore points that can later become the oldest restore point. An entry adds at most one mark. */
+    /**
+     * Restore points that are marked as candidates to become the oldest restore point, when earlier points expire. Each entry marks at most
+     * one more restore point.
+     */
     marks: array(pointReference()),
     /** Whether the entry has the offsets of a cut. */
     hasCut: bool(),
     /** The reasons why the cut is not a restore point. */
     problems: array(string()),
-    /** Id of the prefix. The first entry chooses the id, and all later entries repeat it. */
+    /**
+     * Id of the bucket prefix that contains this entry. The id is chosen when the first entry is written, and all later entries repeat it.
+     */
     prefixId: string({ tag: 0, default: '' }),
-    /** Random for each uploader and each successor lease. The cluster stores it before it writes. */
+    /**
+     * Random token that identifies the writer. Each uploader and each successor lease has its own token. The cluster stores the token
+     * before its first write to the bucket.
+     */
     writerToken: string({ tag: 1, default: '' }),
-    /** Whether the writer has stopped cleanly, so that a successor may take over at once. */
+    /** Whether the writer has stopped cleanly, so that another cluster may take over the bucket prefix immediately. */
     isReleased: bool({ tag: 2, default: false }),
     /** `bucket.idle.interval.ms` of the writer. */
     idleIntervalMs: int32({ tag: 3, default: 60_000 }),
@@ -47,7 +58,7 @@ export const bucketEntryHead = defineMessage({
     topicDefaults: array({ name: string(), value: string() }, { tag: 4 }),
     /** Whether clients need TLS, a login or ACLs. */
     isSecure: bool({ tag: 5, default: false }),
-    /** In a stored catalog: the objects that the writer could not read. The catalog lacks their content. */
+    /** Only in a stored catalog: the objects that the writer could not read. The content of these objects is missing from the catalog. */
     unreadable: array({ object: string(), sequence: number(), message: string() }, { tag: 6 }),
     /** In a stored catalog: the upper bound of all log ids, including those in unreadable entries. */
     maxLogId: int32({ tag: 7, default: 0 }),
@@ -72,20 +83,23 @@ export const bucketEntryItems = defineMessage({
       /** New restore points need no records below this offset. */
       startOffset: int64(),
       endOffset: int64(),
-      /** The first entry whose cut no longer has this log; 0 while the log is open. */
+      /** Sequence number of the first entry whose cut no longer includes this log; 0 while cuts still include the log. */
       closedAt: number(),
       epochs: array({ epoch: int32(), startOffset: int64() }),
-      /** The transactions without a marker below `endOffset`. */
+      /** The transactions that are still open at `endOffset`: they have no commit or abort marker below that offset. */
       openTransactions: openTransactions(),
     }),
-    /** Each of these extents replaces the overlapping extents of the same log. */
+    /** The extents that this entry adds. A new extent replaces any existing extents of the same log that overlap it. */
     extents: array({
       logId: int32(),
-      /** Compaction may have removed the first records. Within the range of a restore point, a hole between extents means damage. */
+      /**
+       * Start of the extent's offset range. Compaction may have removed the first records of the range. A gap between two extents means
+       * damage if a restore point includes the offsets in the gap.
+       */
       baseOffset: int64(),
       endOffset: int64(),
       maxTimestamp: int64(),
-      /** The transactions without a marker below `baseOffset`. */
+      /** The transactions that are still open at `baseOffset`: they have no commit or abort marker below that offset. */
       openTransactions: openTransactions(),
       /** The transactions whose abort markers are in this extent. */
       abortedTransactions: array({ producerId: int64(), firstOffset: int64(), lastOffset: int64() }),
@@ -93,9 +107,9 @@ export const bucketEntryItems = defineMessage({
       position: int32(),
       bytes: int32(),
       objectBytes: int32(),
-      /** Number of times that the records were merged. */
+      /** Merge level of the extent: the number of times that its records were merged. */
       level: int8(),
-      /** The first entry whose cut no longer needs this extent; 0 if the newest one does. */
+      /** Sequence number of the first entry whose cut no longer needs this extent; 0 if the newest cut still needs the extent. */
       expiredAt: number(),
     }),
   },

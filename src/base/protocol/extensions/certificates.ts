@@ -24,7 +24,7 @@ export const describeCertificates = defineApi({
   },
 });
 
-/** IssueCertificate: a broker that has the key of a CA issues the certificate of a broker. */
+/** IssueCertificate: asks a broker that has the private key of a CA to issue a broker certificate. */
 export const issueCertificate = defineApi({
   key: 10_003,
   name: 'IssueCertificate',
@@ -35,7 +35,7 @@ export const issueCertificate = defineApi({
   response: { ...outcome(), chain: string(), ticketSecret: string() },
 });
 
-/** AlterCertificates: carries out one step of a rotation on one broker. */
+/** AlterCertificates: carries out one step of a CA rotation on one broker. */
 export const alterCertificates = defineApi({
   key: 10_004,
   name: 'AlterCertificates',

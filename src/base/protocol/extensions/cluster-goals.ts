@@ -2,33 +2,33 @@
 import { array, bool, defineApi, int32, int64, string, struct } from '../schema/index.ts';
 import { outcome } from './outcome.ts';
 
-/** The responses list at most this many moves. Their totals count all moves. */
+/** Maximum number of partition moves that a response lists. The totals in a response still count all moves. */
 export const maxListedMoves = 1000;
 
 /** Why the controller cannot continue with a part of its goals. */
 export type ObstacleKind =
-  /** A broker is down. It must return, or be retired. */
+  /** A broker is down. The operator must bring it back or retire it. */
   | 'broker-down'
-  /** A partition has no leader to copy from. The retiring broker may have its last copy. */
+  /** A partition has no leader from which a new replica could copy. The retiring broker may have the partition's only remaining copy. */
   | 'no-leader'
-  /** A partition would need fewer replicas than the operator has allowed. */
+  /** Too few brokers would remain for the replicas of a partition, and the operator has not allowed fewer replicas. */
   | 'too-few-brokers'
-  /** A replica must be in sync before another one is removed. */
+  /** A replica is out of sync. It must catch up before another replica of the partition can be removed. */
   | 'out-of-sync'
   /** The disk of the new broker has no room for the replica. */
   | 'disk-full'
-  /** The copies make no progress, probably because producers write faster than the throttle allows. */
+  /** The new replicas are not catching up, probably because producers write faster than the replication throttle allows. */
   | 'throttle'
-  /** A change of the voters would leave no running majority. */
+  /** Changing the voter set would leave the metadata quorum without a majority of running voters. */
   | 'voters';
 
 const move = () => ({
   topic: string(),
   partition: int32(),
-  /** The replicas before and after the move. The first one is the preferred leader. */
+  /** The replica lists before and after the move. The first replica in each list is the preferred leader. */
   from: array(int32()),
   to: array(int32()),
-  /** Bytes that the new replicas must copy in all; 0 if the move only removes or reorders replicas. */
+  /** Total bytes that the new replicas must copy; 0 if the move only removes or reorders replicas. */
   bytes: int64(),
 });
 
@@ -39,11 +39,14 @@ const work = () => ({
   /** Number of partitions whose replicas or preferred leader must change. */
   remainingMoves: int32({ default: 0 }),
   remainingBytes: int64({ default: 0n }),
-  /** Estimated time to copy the remaining bytes; -1 if it is unknown, for example because the copies do not catch up. */
+  /** Estimated time to copy the remaining bytes; -1 if unknown, for example because the new replicas are not catching up. */
   remainingMs: int64({ default: -1n }),
   /** Each broker copies at most this many bytes per second. */
   throttledRate: int64({ default: -1n }),
-  /** `kind` is an {@link ObstacleKind}. `message` is a sentence or two with the cause and the fix. */
+  /**
+   * The reasons why the controller cannot continue with some goals. `kind` is an {@link ObstacleKind}. `message` gives the cause and the
+   * fix in a sentence or two.
+   */
   obstacles: array({ kind: string(), brokerId: int32({ default: -1 }), message: string() }),
 });
 
@@ -59,30 +62,38 @@ export const alterClusterGoals = defineApi({
   flexible: '0+',
   listeners: ['broker', 'controller'],
   request: {
-    /** If true, the request cancels the goals that it names. A retired broker can then join the cluster again. */
+    /**
+     * If true, the request cancels the goals that it names. If a retirement is cancelled, the retired broker can join the cluster again.
+     */
     cancel: bool({ default: false }),
     /** Brokers to retire. Naming a broker that is already retired is not an error. */
     retire: array(int32(), { unique: true }),
-    /** Allows a retirement to lower replication factors, if too few brokers stay. */
+    /** Allows the controller to lower the replication factor of topics, if too few brokers remain after the retirement. */
     allowFewerReplicas: bool({ default: false }),
     balance: bool({ default: false }),
     replicationFactors: array({ topic: string('topicName'), replicationFactor: int32() }, { unique: ['topic'] }),
     /** Bytes per second that each broker may copy until all goals are reached; -1 keeps the current limit. */
     throttledRate: int64({ default: -1n }),
-    /** Returns the plan and changes nothing. The plan assumes `allowFewerReplicas`, and reports the result in `fewerReplicas`. */
+    /**
+     * If true, only returns the plan, and changes nothing. The plan is computed as if `allowFewerReplicas` were true. The response lists
+     * the topics that would lose replicas in `fewerReplicas`.
+     */
     validateOnly: bool({ default: false }),
   },
   response: {
     ...outcome(),
     ...work(),
     moves: array(move()),
-    /** The topics whose replication factor the retirement lowers. */
+    /** The topics whose replication factor is lowered because brokers are retired. */
     fewerReplicas: array({ topic: string(), from: int32(), to: int32() }),
-    /** All registered brokers, now and after the moves. `leaders` counts preferred leaders. */
+    /**
+     * The load of each registered broker, now and after the planned moves. `leaders` counts the partitions for which the broker is the
+     * preferred leader.
+     */
     brokers: array({ brokerId: int32(), rack: string({ nullable: '0+', default: null }), before: load(), after: load() }),
     votersBefore: array(int32()),
     votersAfter: array(int32()),
-    /** Warnings about the cluster after the goals are reached. Each one includes its fix. */
+    /** Warnings about the state that the cluster will be in when the goals are reached. Each warning says how to fix the problem. */
     warnings: array(string()),
   },
 });
@@ -101,7 +112,7 @@ export const describeClusterGoals = defineApi({
     /** Brokers whose retirement is complete. Their data directories cannot join the cluster again. */
     retired: array(int32()),
     balance: bool({ default: false }),
-    /** True if this controller has cancelled the last balance, instead of completing it. */
+    /** True if this controller has cancelled the last goal to balance the cluster, instead of completing it. */
     wasBalanceCancelled: bool({ default: false }),
     replicationFactors: array({ topic: string(), replicationFactor: int32() }),
     ...work(),

@@ -9,24 +9,30 @@ const peerStatus = () =>
     directoryId: uuid(),
     /** Null if the broker has no cluster yet. */
     clusterId: string('identifier', { nullable: '0+', default: null }),
-    /** Wall-clock time of the first record in its metadata log. */
+    /** Wall-clock time of the first record in the broker's metadata log. */
     sinceMs: int64(),
     voters: array(node()),
-    /** Whether the broker is a bootstrap voter that still waits for a silent address in its `--peers`. */
+    /** Whether the broker is a bootstrap voter that is still waiting for a response from an address in its `--peers`. */
     isBootstrapping: bool(),
-    /** Whether any of its partitions has had a record. For a broker that is its own only voter, an empty topic counts too. */
+    /**
+     * Whether any partition on the broker has ever had a record. If the broker is the only voter of its cluster, having an empty topic also
+     * makes this true.
+     */
     hasRecords: bool(),
-    /** The epoch of the last record in its metadata log. */
+    /** The epoch of the last record in the broker's metadata log. */
     lastEpoch: int32(),
-    /** The end of the metadata that it knows to be committed. */
+    /** The epoch and end offset up to which the broker knows its metadata log to be committed. */
     committed: struct({ epoch: int32(), endOffset: int64() }),
-    /** The end of its metadata log. */
+    /** The end offset of the broker's metadata log. */
     logEndOffset: int64({ tag: 0 }),
-    /** Whether it is a voter that has just started, and starts no election yet. */
+    /** Whether the broker is a voter that has just started, and does not start elections yet. */
     isElectionDeferred: bool({ tag: 1 }),
   });
 
-/** CompareClusters: two brokers tell each other which cluster they belong to. Only brokers may send it, also those of another cluster. */
+/**
+ * CompareClusters: two brokers tell each other which cluster they belong to. Only brokers may send this request, but the sender may belong
+ * to a different cluster.
+ */
 export const compareClusters = defineApi({
   key: 10_017,
   name: 'CompareClusters',
@@ -35,13 +41,19 @@ export const compareClusters = defineApi({
   listeners: ['broker', 'controller'],
   request: {
     sender: peerStatus(),
-    /** Makes this a rejoin request: the member that the sender expects at this address. The id is -1 if the sender only wants the status. */
+    /**
+     * The cluster member that the sender expects to find at this address. Naming a member makes this a rejoin request. The id is -1 if the
+     * sender only wants the receiver's status.
+     */
     expected: struct(node()),
   },
   response: {
     errorCode: errorCode(),
     responder: peerStatus(),
-    /** An observer's batches after the end of the sender's metadata log. Only for a sender whose election is deferred. */
+    /**
+     * Batches of the responder's metadata log that come after the end of the sender's metadata log. Set only if the responder is an
+     * observer, and the sender's election is deferred.
+     */
     laterMetadata: bytes({ tag: 0 }),
   },
 });

@@ -4,11 +4,14 @@
  * Kafka, rejects the batch with INVALID_RECORD, so the condition is never ignored.
  */
 
-/** Base offset for the expected end offset 0. It is far below all numbers that a faulty producer may send. */
+/**
+ * The base offset that encodes the condition "the log ends at offset 0". The value is far below any base offset that a faulty producer may
+ * send by accident.
+ */
 const baseOffsetForEmptyLog = -(2n ** 63n);
 const maxExpectedEndOffset = 2n ** 62n;
 
-/** Returns the base offset of a batch that must be appended at `expectedEndOffset`. */
+/** Returns the base offset that encodes the condition "append this batch only if the log ends at `expectedEndOffset`". */
 export function baseOffsetOfCondition(expectedEndOffset: bigint): bigint {
   return baseOffsetForEmptyLog + expectedEndOffset;
 }

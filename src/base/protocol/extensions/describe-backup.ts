@@ -34,18 +34,24 @@ export const describeBackup = defineApi({
     bucket: optionalText(),
     oldestPointMs: amount(),
     latestPointMs: amount(),
-    /** The latest point has everything that was committed this long ago. In an idle cluster, the point itself is older. */
+    /**
+     * Age of the backup: the latest restore point contains everything that was committed up to this many milliseconds ago. In an idle
+     * cluster, the restore point itself is older than this age.
+     */
     ageMs: amount(),
     /** The age above which the backup is stale. */
     maxAgeMs: amount(),
     /** Size of the records in the bucket. */
     storedBytes: amount(),
-    /** Why the last attempt has not created a restore point. It can name topics. */
+    /** The reason why the last upload attempt did not create a restore point. The text can contain topic names. */
     problem: optionalText(),
-    /** Number of missing and damaged objects. `damage` describes the first ones. */
+    /** Number of missing or damaged objects in the bucket. `damage` describes only the first few of these objects. */
     damageCount: int32(),
     damage: array(string()),
-    /** The fields are those of `BackupBacklog`. Both amounts are unknown if the broker has not responded. */
+    /**
+     * The backup backlog of each broker, with the fields of `BackupBacklog`. `pendingBytes` and `diskFullInMs` are -1 (unknown) if the
+     * broker has not responded.
+     */
     brokers: array({ brokerId: int32(), pendingBytes: amount(), diskFullInMs: amount(), problem: string({ tag: 0, default: '' }) }),
   },
 });

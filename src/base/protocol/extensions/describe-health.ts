@@ -1,6 +1,9 @@
 import { array, bool, defineApi, errorCode, int32, string } from '../schema/index.ts';
 
-/** DescribeHealth: returns the problems of the cluster, its brokers and its groups. Each broker answers itself, also without a controller. */
+/**
+ * DescribeHealth: returns the problems of the cluster, its brokers and its groups. The broker that receives the request answers it
+ * directly, even if there is no controller.
+ */
 export const describeHealth = defineApi({
   key: 10_022,
   name: 'DescribeHealth',
@@ -10,11 +13,13 @@ export const describeHealth = defineApi({
   request: {},
   response: {
     errorCode: errorCode(),
-    /** -1 if there is none, or if that is unknown. */
+    /** Id of the controller; -1 if the cluster has no controller, or if the controller is unknown. */
     controllerId: int32({ default: -1 }),
-    /** False without DESCRIBE on the cluster. The texts then name no topic, group or path. */
+    /**
+     * Whether the problem descriptions may name topics, groups and paths. False if the client lacks the DESCRIBE permission on the cluster.
+     */
     hasNames: bool(),
-    /** The fields are those of `Problem`. */
+    /** The current problems. Each element has the fields of the type `Problem`. */
     problems: array({
       kind: string(),
       text: string(),

@@ -1,6 +1,9 @@
 import { array, bool, defineApi, errorCode, float64, int32, int64, type ResponseOf, string, struct } from '../schema/index.ts';
 
-/** DescribeGroupHistory: returns what the coordinator of some groups has observed in the last hour. It needs DESCRIBE on each group. */
+/**
+ * DescribeGroupHistory: returns the lag, rebalances and throttling that the coordinator has observed for the given groups in the last hour.
+ * The client needs the DESCRIBE permission on each group.
+ */
 export const describeGroupHistory = defineApi({
   key: 10_010,
   name: 'DescribeGroupHistory',
@@ -8,73 +11,91 @@ export const describeGroupHistory = defineApi({
   flexible: '0+',
   listeners: ['broker'],
   request: {
-    /** Null selects all groups that have records waiting. Brokers keep copies of these histories, in case they become the coordinator. */
+    /**
+     * The groups to describe. Null selects all groups that have records waiting to be consumed. Other brokers keep copies of the histories
+     * of these groups, in case they become the coordinator.
+     */
     groupIds: array(string('groupId'), { unique: true, nullable: '0+' }),
     /** How many of the newest samples to return. */
     maxSamples: int32(),
   },
   response: {
     errorCode: errorCode(),
-    /** Omits groups without a history, and groups that the client may not describe with all their topics. */
+    /**
+     * The history of each group. A group is omitted if it has no history, or if the client lacks DESCRIBE on the group or on any of its
+     * topics.
+     */
     groups: array({
       groupId: string(),
-      /** Oldest first. Times at which the lag was unknown have no sample. */
+      /** Samples of the group's lag, oldest first. There is no sample for a time at which the lag was unknown. */
       samples: array({ ageMs: int32(), lag: float64() }),
-      /** The age of the last sample, to which the times in `partitions` refer. */
+      /** Age of the last sample. The times in `partitions` are relative to that sample. */
       sampleAgeMs: float64(),
-      /** Some of the members that a rebalance was waiting for at the last sample, the longest wait first. */
+      /**
+       * Some of the members for which a rebalance was still waiting when the last sample was taken. The member with the longest wait comes
+       * first.
+       */
       awaitedMembers: array({ memberId: string(), clientId: string(), host: string(), waitedMs: float64(), timeoutMs: float64() }),
       /**
-       * Some of the subscriptions, each with one of its clients. `topics` starts with the topics that distinguish the subscription. Empty
-       * if all subscriptions are equal.
+       * Some of the different subscriptions in the group, each with the id of one client that uses it. `topics` lists first the topics in
+       * which the subscription differs from the others. The list is empty if all members have the same subscription.
        */
       subscriptions: array({ clientId: string(), members: int32(), topics: array(string()), topicCount: int32() }),
-      /** Whether the group has recently consumed without members, as Flink, Spark and HTTP clients do. */
+      /** Whether the group has recently consumed records while it had no members. Flink, Spark and HTTP clients consume in this way. */
       readsWithoutMembers: bool(),
       /**
-       * Ages of the rebalances, oldest first. Rebalances within seconds of each other count as one. It does not count as a rebalance when
-       * the last member leaves.
+       * Time since each rebalance, oldest first. Rebalances within seconds of each other count as one rebalance. The departure of the last
+       * member does not count as a rebalance.
        */
       rebalanceAgesMs: array(int32()),
       /** Members that were throttled within the last quota window. */
       throttles: array({ clientId: string(), brokerId: int32(), quota: string(), limit: float64() }),
-      /** The partitions that have a committed offset, an owner or a subscriber at the last sample. An unknown offset is -1. */
+      /**
+       * The partitions that had a committed offset, an assigned member or a subscribed member when the last sample was taken. An unknown
+       * offset is -1.
+       */
       partitions: array({
         topic: string(),
         partition: int32(),
-        /** The committed offset, or else the offset at which the owner has started to fetch. */
+        /** The committed offset. If the group has none, this is the offset at which the assigned member started to fetch. */
         offset: int64(),
         isCommitted: bool(),
         endOffset: int64(),
-        /** The end offset at the last samples, oldest first. They show when the unread records have arrived. */
+        /** The partition's end offset at each of the recent samples, oldest first. These offsets show when the unread records arrived. */
         ends: array({ offset: int64(), ageMs: float64() }),
-        /** Time since the first sample with the current `offset`. */
+        /** How long `offset` has been unchanged, measured from the first sample that had its current value. */
         unchangedMs: float64(),
-        /** How long the group has been stable without assigning the partition to a subscriber; -1 if this does not apply. */
+        /**
+         * How long the partition has remained unassigned, although the group is stable and a member subscribes to its topic; -1 if this
+         * does not apply.
+         */
         unassignedMs: float64(),
-        /** Before this offset, the group has only transaction markers and aborted records left. */
+        /** Between the group's `offset` and this offset, the partition contains only transaction markers and aborted records. */
         emptyUpTo: int64(),
-        /** Whether a record was seen at `emptyUpTo`. */
+        /** Whether a readable record has been found at the offset `emptyUpTo`. */
         hasSeenRecord: bool(),
-        /** False only if the group has members, and none of them subscribes to the topic. */
+        /** Whether a member of the group subscribes to the topic. Also true if the group has no members. */
         isSubscribed: bool(),
         /**
-         * The last member that owned the partition. `isPresent` is true if the member still owns it, or was removed from the group while it
-         * held records.
+         * The last member to which the partition was assigned. `isPresent` is true if the member still owns the partition. It is also true
+         * if the member was removed from the group while it still held fetched records.
          */
         owner: struct({ memberId: string(), clientId: string(), host: string(), isPresent: bool() }, { nullable: '0+' }),
-        /** For how long readable records have waited at `offset`. -1 if none waits. */
+        /** How long readable records have been waiting at `offset` to be consumed; -1 if no record is waiting. */
         waitingMs: float64(),
-        /** The part of `waitingMs` in which `owner` was present. */
+        /** The part of `waitingMs` during which `owner.isPresent` was true. */
         ownedMs: float64(),
         /** Number of times that one consumer has replaced another while records waited at `offset`. */
         restarts: int32(),
         lastRestartAgeMs: float64(),
-        /** The last fetch of the owner. Null if it is unknown, or if the group makes progress. */
+        /** The last fetch by the member in `owner`. Null if that fetch is unknown, or if the group is making progress. */
         fetch: struct({ offset: int64(), hadRecords: bool(), ageMs: float64() }, { nullable: '0+' }),
-        /** The last commits, oldest first: how far each has advanced, how long that took, and the lag that was left. */
+        /**
+         * The recent offset commits, oldest first. `consumed` is how far the commit advanced the offset, and `busyMs` is how long consuming
+         * these records took. `lag` is the lag that remained after the commit.
+         */
         commits: array({ consumed: float64(), busyMs: float64(), lag: float64() }),
-        /** Offsets that the producers have added per second, for each of the last samples, oldest first. */
+        /** The produce rate in offsets per second at each of the recent samples, oldest first. */
         inputs: array(float64()),
         /** The lag at each of the last samples, oldest first. NaN if it was unknown. */
         lags: array(float64()),
@@ -84,12 +105,12 @@ export const describeGroupHistory = defineApi({
 });
 
 export type GroupHistory = ResponseOf<typeof describeGroupHistory>['groups'][number];
-/** What the cluster knows about one group in one partition. */
+/** The recorded history of one group in one partition, as DescribeGroupHistory returns it. */
 export type PartitionFacts = GroupHistory['partitions'][number];
 
 /** Time between two samples of a history. */
 export const sampleIntervalMs = 10_000;
-/** A consumer that has not fetched for this long is busy with something else. */
+/** A consumer that has not fetched for this long is assumed to be busy with something other than fetching. */
 export const awayAfterMs = 15_000;
 /** Longest commit interval that is still normal: Kafka Connect commits once per minute. */
 export const slowestUsualCommitMs = 70_000;

@@ -5,11 +5,14 @@ import { outcome } from './outcome.ts';
 const offlinePartition = () => ({
   topicId: uuid(),
   partition: int32(),
-  /** The leader epoch in which the client has seen the partition without a leader. In any other epoch, the request fails. */
+  /**
+   * The leader epoch during which the client saw that the partition had no leader. The request fails if the partition's current leader
+   * epoch is different.
+   */
   leaderEpoch: int32(),
 });
 
-/** Offsets within a corrupt log whose records are unusable. `endOffset` is exclusive. */
+/** The offset ranges of a corrupt log that contain unusable records. `endOffset` is exclusive. */
 const damagedRanges = () => array({ startOffset: int64(), endOffset: int64() });
 
 /** DescribeReplicas: returns which records the replicas on a broker have. Reads the whole log of a corrupt replica. */
@@ -23,12 +26,15 @@ export const describeReplicas = defineApi({
   response: {
     ...outcome(),
     brokerEpoch: int64({ default: -1n }),
-    /** In the order of the request. */
+    /** One result for each requested replica, in the order of the request. */
     replicas: array({
       ...outcome(),
-      /** Whether the metadata expects the replica in a data directory that the broker no longer has. */
+      /** Whether the replica's disk was replaced: the metadata assigns the replica to a data directory that the broker no longer has. */
       isDiskReplaced: bool({ default: false }),
-      /** What is wrong with the log; null if it is not corrupt. The other fields then describe the log as SalvageReplica would leave it. */
+      /**
+       * Describes the corruption of the log; null if the log is not corrupt. For a corrupt log, the other fields describe the log as it
+       * would be after SalvageReplica.
+       */
       corruption: string({ nullable: '0+', default: null }),
       logStartOffset: int64({ default: -1n }),
       logEndOffset: int64({ default: -1n }),
@@ -36,11 +42,18 @@ export const describeReplicas = defineApi({
       /** The leader epochs that have records, oldest first. */
       epochs: array({ leaderEpoch: int32(), endOffset: int64() }),
       damagedRanges: damagedRanges(),
-      /** The log once had all records below this offset. It exceeds `logEndOffset` only if the end of the log is damaged. */
+      /**
+       * The log once had all records below this offset. This offset is greater than `logEndOffset` only if the end of the log is damaged.
+       */
       formerEndOffset: int64({ default: -1n }),
-      /** False if the log may also have had records at or above `formerEndOffset`. */
+      /**
+       * Whether `formerEndOffset` is exact. If false, it is only a lower bound: the log may also have had records at or above that offset.
+       */
       isFormerEndExact: bool({ default: true }),
-      /** First offset of the oldest transaction whose marker may be among the records that this log lacks; -1 if there is none. */
+      /**
+       * First offset of the oldest transaction whose commit or abort marker may have been lost with the missing records of this log; -1 if
+       * there is no such transaction.
+       */
       openTransactionOffset: int64({ default: -1n }),
     }),
   },
@@ -58,7 +71,10 @@ export const electDesignatedLeaders = defineApi({
       {
         ...offlinePartition(),
         leaderId: int32(),
-        /** The epoch from DescribeReplicas. After a restart, the broker may have other records, so the election fails. */
+        /**
+         * The broker epoch from the DescribeReplicas response. The election fails if the broker has restarted since then, because the
+         * broker may now have different records.
+         */
         brokerEpoch: int64(),
       },
       { unique: ['topicId', 'partition'] },
@@ -66,7 +82,7 @@ export const electDesignatedLeaders = defineApi({
   },
   response: {
     ...outcome(),
-    /** In the order of the request. */
+    /** One result for each requested replica, in the order of the request. */
     partitions: array(outcome()),
   },
 });

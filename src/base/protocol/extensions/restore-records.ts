@@ -1,9 +1,15 @@
 import { defineApi, errorCode, int32, int64, records, string, uuid } from '../schema/index.ts';
 
-/** Limits of one request, so that its append does not block the event loop. A single batch may have more bytes. */
+/**
+ * Size limits of one RestoreRecords request, so that appending its batches does not block the event loop. A request with a single batch may
+ * exceed the byte limit.
+ */
 export const restoreLimits = { bytes: 1024 * 1024, batches: 4096, offsets: 2n ** 30n } as const;
 
-/** RestoreRecords: appends batches from a backup at their own offsets, with acks=all. Without batches, it only finds the end of the log. */
+/**
+ * RestoreRecords: appends batches from a backup at their original offsets, with acks=all. A request without batches only returns the log
+ * end offset.
+ */
 export const restoreRecords = defineApi({
   key: 10_012,
   name: 'RestoreRecords',
@@ -16,14 +22,17 @@ export const restoreRecords = defineApi({
     /** Must be the value of the topic config `restore.in.progress`. */
     restoreId: string('identifier'),
     timeoutMs: int32(),
-    /** Batches with consecutive offsets, the first of which is the log end offset. */
+    /** The batches to append. Their offsets must be consecutive, and must start at the log end offset. */
     records: records({ nullable: '0+', default: null }),
   },
   response: {
-    /** OFFSET_OUT_OF_RANGE if the log ends elsewhere. REPLICA_NOT_AVAILABLE if the leader does not know this restore, or not yet. */
+    /**
+     * OFFSET_OUT_OF_RANGE if the batches do not start at the log end offset. REPLICA_NOT_AVAILABLE if the leader does not know `restoreId`,
+     * possibly because it has not learned of the restore yet.
+     */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),
-    /** The end of the log, also with OFFSET_OUT_OF_RANGE. All records below it are committed. */
+    /** The log end offset. It is also set if the error is OFFSET_OUT_OF_RANGE. All records below this offset are committed. */
     endOffset: int64({ default: -1n }),
     /** No transaction that starts below this offset is still open. */
     lastStableOffset: int64({ default: -1n }),

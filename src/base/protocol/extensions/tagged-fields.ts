@@ -9,39 +9,54 @@ export const firstPrivateTag = 10_000;
 
 /** Fields of an ApiVersions request. */
 export const apiVersionsRequestExtensions = {
-  /** Asks for the private APIs in addition to Kafka's. Only brokers and our own commands set it, so that no client sees an unknown key. */
+  /**
+   * Asks the broker to list the private APIs in addition to Kafka's APIs. Only brokers and our own commands set this flag, so that Kafka
+   * clients never see an unknown API key.
+   */
   includePrivateApis: bool({ versions: '3+', tag: 10_000, default: false }),
 };
 
 /** Fields of an ApiVersions response. */
 export const apiVersionsResponseExtensions = {
-  /** Set with REBOOTSTRAP_REQUIRED if the request has `includePrivateApis`: the broker that a misrouted connection has reached. */
+  /**
+   * Identifies the broker that a misrouted connection has actually reached. Set only if the error is REBOOTSTRAP_REQUIRED and the request
+   * has `includePrivateApis`.
+   */
   responder: struct({ nodeId: int32({ default: -1 }), isOtherCluster: bool() }, { versions: '5+', tag: 10_000, ignorable: true }),
 };
 
 /** Fields of a BrokerRegistration request. */
 export const brokerRegistrationRequestExtensions = {
   /**
-   * The broker epoch that the data directory has stored last; -1 if it is unknown. Unlike `previousBrokerEpoch`, it is also set after a
-   * crash. A lower epoch than that of the last registration shows that the directory is stale.
+   * The broker epoch that was last stored in the data directory; -1 if unknown. Unlike `previousBrokerEpoch`, this field is also set after
+   * a crash. If this epoch is lower than the epoch of the broker's last registration, the data directory is stale.
    */
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
-  /** The incarnations since that epoch was stored. If one of them has registered last, the directory is not stale. */
+  /**
+   * The incarnations of the broker that have started since `storedBrokerEpoch` was stored. Such an incarnation may have registered, and
+   * crashed before it stored its epoch. So the data directory is not stale if one of these incarnations made the last registration.
+   */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
-  /** The replicas in which recovery has found that acknowledged records may be lost. */
+  /** The broker's replicas that may have lost acknowledged records, according to log recovery. */
   lostPartitions: array({ topic: string('topicName'), partition: int32() }, { versions: '0+', tag: 10_002 }),
 };
 
 /** Fields of a BrokerHeartbeat request. */
 export const brokerHeartbeatRequestExtensions = {
-  /** True if the broker has the role controller. The controller may then make it a voter, at the first address of its registration. */
+  /**
+   * True if the broker has the controller role. The active controller may then add the broker as a voter, using the first address in the
+   * broker's registration.
+   */
   mayVote: bool({ versions: '0+', tag: 10_000, default: false }),
-  /** The broker's logs of the partitions that have neither a leader nor an eligible replica. The controller elects the best log. */
+  /**
+   * Where the broker's logs end, for each partition that has neither a leader nor an eligible replica. The controller elects the replica
+   * with the most recent log.
+   */
   logPositions: array(
     {
       topicId: uuid(),
       partition: int32(),
-      /** The leader epoch in which the broker has seen the partition without a leader. */
+      /** The leader epoch during which the broker saw that the partition had no leader. */
       leaderEpoch: int32(),
       /** The leader epoch of the last record; -1 if the log has none. */
       lastEpoch: int32(),
@@ -52,38 +67,55 @@ export const brokerHeartbeatRequestExtensions = {
     },
     { versions: '0+', tag: 10_001 },
   ),
-  /** How long an fsync has recently taken; -1 if that is unknown. The controller compares it among the brokers. */
+  /**
+   * Typical duration of the broker's recent fsyncs; -1 if unknown. The controller compares these durations across brokers to find slow
+   * disks.
+   */
   typicalSyncMs: int32({ versions: '0+', tag: 10_002, default: -1 }),
-  /** The broker's replicas for which `damagedReplicas` in its metadata is outdated. */
+  /**
+   * The broker's replicas that have become damaged or were repaired, where `damagedReplicas` in the metadata does not show this change yet.
+   */
   damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
 };
 
 /** Fields of a partition in an AlterPartition request. */
 export const alterPartitionRequestExtensions = {
-  /** Ends a handover instead of changing the ISR: the in-sync replica that has all records of the leader, or -1 to cancel. */
+  /**
+   * If set, the request ends a leadership handover instead of changing the ISR. The value is the next leader: an in-sync replica that has
+   * all records of the current leader. -1 cancels the handover.
+   */
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
-  /** The leader steps down because it lacks records that the new ISR has. Its in-sync followers lack these records too. */
+  /**
+   * True if the leader is stepping down because it lacks records that the new ISR has. The leader's in-sync followers lack these records
+   * too.
+   */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
 };
 
 /** Fields of a Fetch request. */
 export const fetchRequestExtensions = {
-  /** Set by the backup uploader, which reads like a consumer but does not count as a consumer. */
+  /** True if the backup uploader sends the fetch. The uploader reads like a consumer, but its bytes do not count as sent to consumers. */
   isUpload: bool({ versions: '12+', tag: 10_000, default: false, ignorable: true }),
-  /** The client reads only to measure lag. Any client can set this, so it must affect only statistics, never quotas or ACLs. */
+  /**
+   * True if the client reads only to measure lag. Any client can set this flag, so the flag must affect only statistics, never quotas or
+   * ACLs.
+   */
   isProbe: bool({ versions: '12+', tag: 10_001, default: false, ignorable: true }),
 };
 
 /** Fields of a partition in the Fetch request of a follower. */
 export const fetchRequestPartitionExtensions = {
   /**
-   * Set if the follower's log has diverged: the follower has all records of the leader below this offset. The follower fetches again before
-   * it truncates.
+   * Set if the follower's log has diverged from the leader's log. Below this offset, the follower has all records that the leader has. The
+   * follower reports this offset in one more fetch before it truncates its log.
    */
   commonEndOffset: int64({ versions: '12+', tag: 10_000, default: -1n }),
 };
 
-/** Fields of a partition in a Fetch response. Consumers get only the fields that concern the bucket. */
+/**
+ * Private fields of a partition in a Fetch response. Consumers get only the fields that concern reads from the bucket. The other fields are
+ * for followers.
+ */
 export const fetchPartitionExtensions = {
   /**
    * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
@@ -93,7 +125,7 @@ export const fetchPartitionExtensions = {
     {
       /** All removed tombstones were below this offset. */
       endOffset: int64({ default: -1n }),
-      /** Sequence number of the latest removal above the fetch offset, from 1. */
+      /** Sequence number of the latest removal of tombstones above the fetch offset. The numbers start at 1. */
       sequence: int32({ default: 0 }),
     },
     { versions: '12+', tag: 10_000 },
@@ -103,24 +135,36 @@ export const fetchPartitionExtensions = {
    * of the leader's next record. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
-  /** Whether the leader has only inferred its log start offset from its first segment. Earlier records may have been removed by mistake. */
+  /**
+   * Whether the leader has only inferred its log start offset from its first segment. If true, the records before that segment may have
+   * been removed by mistake.
+   */
   isLogStartGuessed: bool({ versions: '12+', tag: 10_004, default: false }),
-  /** Set with OFFSET_MOVED_TO_TIERED_STORAGE: where the follower restarts its log. */
+  /**
+   * The start of the leader's local log, at which the follower must restart its own log. Set if the error is
+   * OFFSET_MOVED_TO_TIERED_STORAGE.
+   */
   localLogStart: struct(
     {
       offset: int64({ default: -1n }),
-      /** The content of the leader's `.snapshot` file for that offset; empty if it has none. */
+      /**
+       * The leader's producer state at the local log start offset, as the content of its `.snapshot` file. Empty if the leader has no such
+       * file.
+       */
       producerSnapshot: bytes(),
     },
     { versions: '12+', tag: 10_002, ignorable: true },
   ),
-  /** The response has no records only because the broker is still downloading them from the bucket. */
+  /** True if the response has no records only because the broker is still downloading them from the bucket. */
   isDownloading: bool({ versions: '12+', tag: 10_003, default: false, ignorable: true }),
-  /** Set with KAFKA_STORAGE_ERROR if the bucket has failed, and not the disk. */
+  /** True if the error KAFKA_STORAGE_ERROR was caused by the bucket rather than by the disk. */
   hasBucketFailed: bool({ versions: '12+', tag: 10_005, default: false, ignorable: true }),
 };
 
-/** Why a range is not repaired, and what to do. `canGiveUp` is false if the broker has found a copy, or waits for a live source. */
+/**
+ * The reason why a damaged offset range is not repaired yet, and what to do. `canGiveUp` says whether an operator may accept the loss of
+ * the range. It is false if the broker has found a copy of the records, or is waiting to read a live source that may have a copy.
+ */
 const obstacle = () => ({ cause: string(), remedy: string(), canGiveUp: bool() });
 
 /** Fields of a directory in a DescribeLogDirs response. */
@@ -128,8 +172,8 @@ export const describeLogDirsResultExtensions = {
   /** The `-stray` directories with bytes that the broker could not use, oldest first. */
   setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
   /**
-   * Offset ranges that are not repaired yet. `endOffset` is exclusive. The outcome of transactions between `undecidedOffset` and the range
-   * is unknown.
+   * Damaged offset ranges that are not repaired yet. `endOffset` is exclusive. For transactions that are open between `undecidedOffset` and
+   * the start of the range, it is unknown whether they committed or aborted.
    */
   damagedRanges: array(
     { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64(), ...obstacle() },
@@ -141,7 +185,7 @@ export const describeLogDirsResultExtensions = {
 
 /** Fields of an acknowledgement batch in a ShareAcknowledge request. */
 export const acknowledgementBatchExtensions = {
-  /** How long the released records of the batch wait before their next delivery. -1 for the backoff of the group. */
+  /** How long the released records of the batch wait before their next delivery. With -1, the group's configured backoff applies. */
   releaseDelayMs: int32({ versions: '0+', tag: 10_000, default: -1 }),
 };
 
@@ -149,7 +193,10 @@ const replicaKey = () => ({ id: int32({ default: -1 }), directoryId: uuid() });
 
 /** Fields of a partition in a DescribeQuorum response. */
 export const describeQuorumPartitionExtensions = {
-  /** Set until the cluster is formed, so that new brokers can find each other. The address of `self` is in `nodes`. */
+  /**
+   * Information with which new brokers find each other. Set only until the cluster is formed. `self` is the responding broker, whose
+   * address is in `nodes`.
+   */
   discovery: struct(
     {
       /** The broker that responds. */
@@ -163,7 +210,7 @@ export const describeQuorumPartitionExtensions = {
 
 /** Fields of a RegisterBrokerRecord. */
 export const registerBrokerRecordExtensions = {
-  /** Whether the controller has found the broker's disk much slower than those of its peers. */
+  /** Whether the controller has found that this broker's disk is much slower than the disks of the other brokers. */
   hasSlowDisk: bool({ tag: 10_000, default: false }),
 };
 
@@ -176,11 +223,11 @@ export const brokerRegistrationChangeRecordExtensions = {
 /** Fields of a PartitionRecord. */
 export const partitionRecordExtensions = {
   /**
-   * The leader epoch that began with the last unclean election that an operator has allowed. Followers may truncate committed records of
-   * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
+   * The leader epoch that began with the last operator-approved unclean election. Followers may truncate committed records of earlier
+   * epochs. -1 if there was no such election, or if all replicas have caught up since that election.
    */
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -1 }),
-  /** The log start offset of a partition whose oldest records may be only in the bucket; -1 if it is not tiered. */
+  /** The log start offset of a tiered partition, whose oldest records may be only in the bucket; -1 if the partition is not tiered. */
   tieredLogStartOffset: int64({ tag: 10_001, default: -1n }),
   /** The in-sync replica to which the leader should hand the partition over; -1 if there is none. */
   successor: int32({ tag: 10_002, default: -1 }),

@@ -1,8 +1,9 @@
 import { defineApi, errorCode, int32, int64, uuid } from '../schema/index.ts';
 
 /**
- * RaiseTieredStart: the leader of a partition with remote.storage.enable asks the controller to delete records (DeleteRecords). If the
- * partition is not tiered yet, only its partition epoch changes, and the leader deletes the records itself.
+ * RaiseTieredStart: asks the controller to raise the log start offset of a partition with remote.storage.enable. The partition leader sends
+ * this request to carry out DeleteRecords. If the partition is not tiered yet, the controller changes only the partition epoch, and the
+ * leader deletes the records itself.
  */
 export const raiseTieredStart = defineApi({
   key: 10_014,

@@ -1,6 +1,9 @@
 import { defineMessage, int16, int32, string } from '../schema/index.ts';
 
-/** Header of all requests. The client id never has a compact length, so that brokers of any version can read an ApiVersions request. */
+/**
+ * Header of all requests. The client id is never encoded as a compact string, so that brokers of any version can read an ApiVersions
+ * request.
+ */
 export const requestHeader = defineMessage({
   name: 'RequestHeader',
   versions: '1-2',

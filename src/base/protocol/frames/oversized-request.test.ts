@@ -25,7 +25,9 @@ function read(frame: Buffer, chunkBytes = frame.length): Buffer[] | undefined {
   return request.response;
 }
 
-test.each([3, 8, 9, 12, 13])('each partition of a Produce request v%i gets MESSAGE_TOO_LARGE, however its bytes arrive', (version) => {
+test.each([
+  3, 8, 9, 12, 13,
+])('each partition of an oversized Produce request v%i gets MESSAGE_TOO_LARGE, however the request is split into chunks', (version) => {
   const partitionResponses = [0, 1, 2].map((index) => ({ index, errorCode: 'MESSAGE_TOO_LARGE' }));
   const topic = { ...(version >= 13 ? { topicId } : { name: 'bücher' }), partitionResponses };
 

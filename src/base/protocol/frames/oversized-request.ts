@@ -2,7 +2,7 @@ import { produce } from '../apis/produce.ts';
 import { includesVersion, ProtocolError, Reader, type ResponseInput } from '../schema/index.ts';
 import { encodeResponse } from './frames.ts';
 
-/** Maximum size of a request without its records. This is enough for thousands of partitions. */
+/** Maximum size of an oversized request, not counting its records. This is enough for thousands of partitions. */
 const maxKeptBytes = 64 * 1024;
 const firstVersionWithTopicIds = 13;
 
@@ -17,7 +17,7 @@ export class OversizedRequest {
   readonly #parser: Parser<Buffer[] | undefined>;
   #step: IteratorResult<number, Buffer[] | undefined>;
   #received: Buffer[] = [];
-  /** Bytes of the current step that have arrived. */
+  /** How many of the bytes that the parser has last asked for have arrived so far. */
   #stepBytes = 0;
   #keptBytes = 0;
 

@@ -7,7 +7,7 @@ export interface AbortedTransaction {
   readonly firstOffset: bigint;
 }
 
-/** Finds the batches of aborted transactions among the batches of a partition, which must be passed in order. */
+/** Identifies the batches that belong to aborted transactions. The caller must pass the batches of a partition in offset order. */
 export class AbortedBatches {
   readonly #pending: AbortedTransaction[];
   readonly #producers = new Set<bigint>();

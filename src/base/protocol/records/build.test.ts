@@ -5,7 +5,7 @@ import { RecordBatchBuilder } from './record-batch-builder.ts';
 
 const arbitraryText = fc.oneof(fc.string({ unit: 'binary', maxLength: 100 }), fc.string({ minLength: 60, maxLength: 70 }));
 
-test('text and its UTF-8 bytes are encoded in the same way', () => {
+test('a string and a buffer with the same UTF-8 bytes are encoded identically', () => {
   fc.assert(
     fc.property(fc.option(arbitraryText), fc.option(arbitraryText), arbitraryText, (key, value, header) => {
       const bytes = (text: string | null) => (text === null ? null : Buffer.from(text));

@@ -41,7 +41,7 @@ export interface RecordBatchInput {
   readonly isControl?: boolean | undefined;
   /** Default: CreateTime. With LogAppendTime, all records have the `timestamp` of the batch. */
   readonly timestampType?: TimestampType | undefined;
-  /** Timestamp of the records without their own timestamp. Default: -1, which means no timestamp */
+  /** Timestamp for each record that has no timestamp of its own. Default: -1, which means no timestamp */
   readonly timestamp?: bigint | number | undefined;
   /**
    * Last offset of the batch minus its base offset. Default: the offset delta of the last record. Compaction keeps the original value.
@@ -80,8 +80,8 @@ export function buildEmptyBatch(header: { baseOffset: bigint; endOffset: bigint;
 }
 
 /**
- * A record with its encoded size and its deltas. The size is computed before the record is encoded, because each record starts with its
- * size.
+ * A record that is about to be encoded, with its encoded size, offset delta and timestamp delta. The size is computed in advance, because
+ * each encoded record starts with its size.
  */
 interface PlannedRecord {
   readonly size: number;
@@ -166,7 +166,7 @@ function sizeOf(content: Uint8Array | string | null): number {
   return typeof content === 'string' && !isShortAscii(content) ? Buffer.byteLength(content) : content.length;
 }
 
-/** Maximum length of text that a loop encodes. For longer text, Node's encoder is faster. */
+/** Strings up to this length are encoded by a JavaScript loop. For longer strings, Node's encoder is faster. */
 const maxShortLength = 64;
 
 function isShortAscii(text: string): boolean {

@@ -1,4 +1,7 @@
-/** Reads record batches, without the APIs. Background threads load only this part of the protocol, so that they start fast. */
+/**
+ * Entry point that exports only the code for reading record batches, without the API definitions. Background threads load only this part of
+ * the protocol, so that they start fast.
+ */
 export { isTooLargeError } from '../compression/failures.ts';
 export { MemoryLease } from '../compression/memory.ts';
 export { KafkaError } from '../errors.ts';

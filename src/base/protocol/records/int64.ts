@@ -1,6 +1,6 @@
 /**
- * Reads and writes big-endian int64 fields. `Buffer.readBigInt64BE` computes with several temporary bigints, and a `DataView` is slow to
- * create. So these functions copy the bytes through one shared `DataView`.
+ * Reads and writes big-endian int64 fields by copying their bytes through one shared `DataView`. The alternatives are slower:
+ * `Buffer.readBigInt64BE` creates several temporary bigints, and a new `DataView` is slow to create.
  */
 const scratch = new DataView(new ArrayBuffer(8));
 

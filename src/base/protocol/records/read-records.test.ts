@@ -21,7 +21,11 @@ function inPieces(plain: Buffer, codec: 'snappy' | 'lz4' | 'zstd', pieceBytes: n
   return new RecordBatch(new RecordBatch(plain).withCompressedRecords(codec, Buffer.concat(frames)));
 }
 
-test.each(['snappy', 'lz4', 'zstd'] as const)('records that span %s chunks are read like uncompressed ones', (codec) => {
+test.each([
+  'snappy',
+  'lz4',
+  'zstd',
+] as const)('records that span several %s chunks are read in the same way as uncompressed records', (codec) => {
   fc.assert(
     fc.property(arbitraryRecords, fc.integer({ min: 1, max: 90 }), fc.integer({ min: 1, max: 6 }), (records, pieceBytes, cutBytes) => {
       const plain = new RecordBatch(buildRecordBatch({ records }));
@@ -36,7 +40,7 @@ test.each(['snappy', 'lz4', 'zstd'] as const)('records that span %s chunks are r
   );
 });
 
-test.each([-1, 0, 1])('a gzip member may end %i bytes after the input of one step', (distance) => {
+test.each([-1, 0, 1])('records are read correctly if a gzip member ends %i bytes after the end of a 64 KiB input block', (distance) => {
   const plain = new RecordBatch(buildRecordBatch({ records: [{ value: Buffer.alloc(70_000, 7) }] }));
   const content = plain.buffer.subarray(recordBatchHeaderSize);
   const stored = (length: number) => gzipSync(content.subarray(0, length), { level: 0, chunkSize: 100_000 });
@@ -48,7 +52,7 @@ test.each([-1, 0, 1])('a gzip member may end %i bytes after the input of one ste
   expect(summarize(new RecordBatch(batch))).toEqual(summarize(plain));
 });
 
-test('reading two batches alternately works, although decoders reuse their buffers', () => {
+test('two batches can be read alternately, even though decoders reuse their buffers', () => {
   const readers = ['a', 'b'].map((text) => {
     const plain = buildRecordBatch({ records: Array(3).fill({ value: text }) });
     return new RecordBatch(

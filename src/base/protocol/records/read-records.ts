@@ -65,7 +65,7 @@ const maxPrefixBytes = 26;
 /** Estimated memory of the objects of a decoded record, and of each of its headers. */
 const recordObjectBytes = 256;
 const headerObjectBytes = 160;
-/** Maximum size of a compressed record that is held in memory for a {@link RecordObserver}. */
+/** Maximum size of a record from a compressed batch that is held in memory so that a {@link RecordObserver} can inspect it. */
 const maxObservedBytes = 1024 * 1024;
 
 function malformedRecord(reason: string): KafkaError {
@@ -90,7 +90,7 @@ export function* summarizeRecords(content: Decompressor, batch: BatchHeader, obs
   for (let count = 0; ; count++) {
     if (mayScan && !hasOffsetGaps) count = scan.scan(content, count, Math.min(recordCount, lastOffsetDelta + 1), observer);
     if (count === recordCount && content.isComplete && content.at === content.bytes.length) break;
-    // The scan has stopped at an unusual record, or at the end of a chunk.
+    // Fall back to the slower RecordReader. The fast scan has stopped at a record that it cannot handle, or at the end of a chunk.
     reader ??= new RecordReader(content, batch, 0);
     reader.count = count;
     if (!hasOffsetGaps) reader.offsetDelta = count - 1;
@@ -107,9 +107,10 @@ export function* summarizeRecords(content: Decompressor, batch: BatchHeader, obs
 }
 
 /**
- * Fast path of {@link summarizeRecords} for uncompressed records. Nearly all batches need no further step.
+ * Fast path of {@link summarizeRecords} for uncompressed records. This path alone is enough for nearly all batches.
  * @param at position of the first record in `bytes`. The buffer ends with the last record
- * @returns undefined if the records are unusual, malformed, or too many for one step
+ * @returns undefined if the fast scan cannot handle the records: they are malformed, have an unusual encoding, or are too large to scan
+ * without pausing
  */
 export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): RecordSummary | undefined {
   const { recordCount, lastOffsetDelta } = batch;
@@ -121,14 +122,14 @@ export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): 
 }
 
 /**
- * Whether the scan can handle this base timestamp. Near the limits of int64, adding the deltas can overflow, which changes the order of the
- * timestamps.
+ * Whether the fast `RecordScan` can handle this base timestamp. Near the limits of int64, adding a timestamp delta can overflow, which
+ * changes the order of the timestamps.
  */
 function isScannable(baseTimestamp: bigint): boolean {
   return baseTimestamp < maxScannedTimestamp && baseTimestamp > minScannedTimestamp;
 }
 
-/** Joins the result of a scan with the timestamps of the records that were not scanned. */
+/** Builds the summary of a batch from the result of the fast scan, and from the timestamps of the records that the scan did not handle. */
 function summaryOf(
   batch: BatchHeader,
   scan: RecordScan,
@@ -147,11 +148,11 @@ function summaryOf(
 }
 
 /**
- * Reads the records of a batch while it is decompressed. {@link next} reads only the fields before the key. The rest of a record is held in
- * memory only if the caller asks for it with {@link decode} or {@link peek}, at most once.
- *
- * Verifies the length of each record, that the offsets increase up to the last offset of the batch, and that the number of records and bytes
- * matches the header. All steps throw KafkaError INVALID_RECORD for a malformed record, and the errors of {@link Decompressor.fill}.
+ * Reads the records of a batch while the batch is being decompressed. {@link next} reads only the fields before the key. The rest of a
+ * record is held in memory only if the caller asks for it with {@link decode} or {@link peek}. The caller may ask at most once per record.
+ * The reader verifies the length of each record, and that the offsets increase up to the last offset of the batch. It also verifies that
+ * the number of records and bytes matches the header. All steps throw KafkaError INVALID_RECORD for a malformed record, and the errors of
+ * {@link Decompressor.fill}.
  */
 export class RecordReader {
   readonly content: Decompressor;
@@ -216,7 +217,7 @@ export class RecordReader {
     return true;
   }
 
-  /** Decodes the current record. It stays valid, even after the batch is closed. */
+  /** Decodes the current record. The returned record stays valid even after the batch is closed. */
   *decode(): Steps<LogRecord> {
     const { content } = this;
     if (content.available < this.#unread) yield* this.#hold();
@@ -245,7 +246,10 @@ export class RecordReader {
     };
   }
 
-  /** Returns the current record without copying it, and without decoding its headers. It is valid until {@link next}. */
+  /**
+   * Returns the current record without copying it, and without decoding its headers. The returned record is valid until the next call of
+   * {@link next}.
+   */
   *peek(): Steps<RawRecord> {
     if (this.content.available < this.#unread) yield* this.#hold();
     const { bytes, at } = this.content;
@@ -254,7 +258,7 @@ export class RecordReader {
     return { key: this.hasKey ? body.subarray(0, this.#keySize) : null, hasValue: this.#valueSize >= 0, body };
   }
 
-  /** Validates the rest of the current record, and shows it to an observer. */
+  /** Validates the rest of the current record, and passes the record to an observer. */
   *observe(observer: RecordObserver): Steps<void> {
     const { content } = this;
     if (content.available < this.#unread) {
@@ -271,7 +275,7 @@ export class RecordReader {
     observer.onRecord(bytes, at, this.#keySize, this.#valueStart - droppedBytes, this.#valueSize);
   }
 
-  /** Validates the rest of the current record now. Otherwise {@link next} does it. */
+  /** Skips the rest of the current record, and validates it now. Without this call, {@link next} does the validation. */
   skip(): Steps<void> {
     return this.#readBody();
   }
@@ -329,7 +333,7 @@ export class RecordReader {
       const valueSize = this.#length('header value');
       const valueStart = this.#skip(valueSize);
       onHeader?.(keyStart, keySize, valueStart, valueSize);
-      // Yield only every 256 headers, because a header takes less time than a step of the scheduler.
+      // Yield only every 256 headers, because yielding to the scheduler takes longer than reading one header.
       if (left % 256 === 0) yield;
     }
     if (this.#unread !== 0) throw malformedRecord(`it has ${this.#unread} extra bytes after its headers`);

@@ -53,7 +53,7 @@ test('buildRecordBatch encodes strings as UTF-8, and uses defaults for missing f
   expect(batch.timestampType).toBe('CreateTime');
 });
 
-test('lastSequence continues with 0 after 2^31-1', () => {
+test('lastSequence wraps around to 0 after 2^31-1', () => {
   const records = [{ value: 'a' }, { value: 'b' }, { value: 'c' }];
   const batch = new RecordBatch(buildRecordBatch({ records, producerId: 1n, producerEpoch: 0, baseSequence: 2 ** 31 - 2 }));
 

@@ -208,7 +208,7 @@ export class RecordBatch {
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
   }
 
-  /** Points this view at a copy of the batch, and keeps the cached fields. */
+  /** Points this view at a copy of the batch in another buffer. The cached header fields are kept. */
   moveTo(copy: Buffer, position: number): void {
     this.#source = copy;
     this.position = position;
@@ -221,7 +221,7 @@ export class RecordBatch {
     this.#source.writeUInt32BE(this.#computeCrc(), this.position + layout.crc);
   }
 
-  /** Changes the producer in the header, and updates the checksum. */
+  /** Changes the producer id, producer epoch and base sequence in the header, and updates the checksum. */
   setProducer({ producerId, producerEpoch, baseSequence }: Pick<RecordBatch, 'producerId' | 'producerEpoch' | 'baseSequence'>): void {
     writeInt64(this.#source, this.position + layout.producerId, producerId);
     this.#producerId = producerId;
@@ -238,7 +238,10 @@ export class RecordBatch {
     this.setMaxTimestamp(BigInt(ms));
   }
 
-  /** Copies the batch with the timestamp type CreateTime. The records of the copy have their own timestamps again. */
+  /**
+   * Returns a copy of the batch with the timestamp type CreateTime. In the copy, each record reports its own stored timestamp again,
+   * instead of the log append time.
+   */
   withCreateTime(): RecordBatch {
     const bytes = Buffer.from(this.buffer);
     bytes.writeInt16BE(this.attributes & ~attributeBits.logAppendTime, layout.attributes);
@@ -270,8 +273,8 @@ export class RecordBatch {
   }
 
   /**
-   * Decodes all records, without a pause and without a limit. Use it only for batches that no client can write: control batches, and the
-   * logs of the metadata and the coordinators.
+   * Decodes all records synchronously, without any size limit. Use this method only for batches that no client can write: control batches,
+   * and batches of the metadata log and the coordinators' logs.
    * @throws the errors of {@link RecordReader}
    */
   *records(): Generator<LogRecord, void, undefined> {

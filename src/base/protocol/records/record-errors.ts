@@ -25,7 +25,7 @@ export class InvalidRecordsError extends KafkaError {
 }
 
 /**
- * Maximum number of invalid records that the response to a produce request lists, in all partitions together. Without this limit, a request
- * of 1 MB with thousands of compressed batches could cause millions of error messages.
+ * Maximum number of invalid records that a Produce response lists, across all partitions. Without this limit, a request of 1 MB with
+ * thousands of compressed batches could cause millions of error messages.
  */
 export const maxListedRecords = 1000;

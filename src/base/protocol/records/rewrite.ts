@@ -1,4 +1,7 @@
-/** Copies a batch with another codec or with fewer records. Only the compressed copy is held in memory as a whole. */
+/**
+ * Copies a batch with a different codec, or with fewer records. The decompressed records are streamed, so only the compressed copy is ever
+ * completely in memory.
+ */
 import type { Steps } from '#util';
 import type { Codec } from '../compression/codec.ts';
 import { Compressor } from '../compression/compressor.ts';
@@ -31,9 +34,9 @@ export function* recompressBatch(
 }
 
 /**
- * Copies some records of a batch. They keep their offsets, their timestamps and the bytes of their headers.
- * @param header the header of the copy
- * @param keeps must be true for at least one record
+ * Copies a batch with only the selected records. These records keep their offsets, their timestamps and the bytes of their headers.
+ * @param header the batch header of the copy
+ * @param keeps selects the records to copy. It must return true for at least one record
  */
 export function* filterBatch(
   batch: RecordBatch,

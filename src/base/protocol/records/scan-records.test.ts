@@ -66,7 +66,7 @@ function scansAll(bytes: Buffer, count: number): boolean {
   return new RecordScan().scan(content, 0, count) === count && content.at === bytes.length;
 }
 
-test('the scan accepts ordinary records without the slower reader', () => {
+test('the fast scan accepts ordinary records without falling back to the slower RecordReader', () => {
   fc.assert(fc.property(arbitraryRecords, (records) => scansAll(encode(records).bytes, records.length)));
 });
 
@@ -80,11 +80,11 @@ test('the scan accepts a value of 128 KiB and offset deltas of three bytes', () 
 test.each([
   { padded: 'key length', record: [0, 0, 0, 0x80, 0, 0] },
   { padded: 'offset delta', record: [0, 0, 0x80, 0, 0, 0] },
-])('the scan does not mistake the padding of the $padded for a missing field', ({ record }) => {
+])('if the $padded is a varint with a padding byte, the fast scan does not read that byte as the next field', ({ record }) => {
   expect(scansAll(Buffer.of(2 * record.length, ...record), 1)).toBe(false);
 });
 
-test('for records with a wrong or padded varint, the summary agrees with the decoded records', () => {
+test('for records with a wrong or overlong varint, the batch summary agrees with the decoded records', () => {
   const arbitraryDamage = fc.record({
     varint: fc.nat(16),
     add: fc.integer({ min: -3, max: 3 }),

@@ -2,14 +2,17 @@ import { chunkBytes } from '../compression/format.ts';
 
 /** Maximum number of bytes of a varint that the scan decodes. Longer varints are valid, but rare. */
 const maxVarintBytes = 4;
-/** Returned for a varint that the scan does not decode. It is odd, so it is never the length of a key, a value or a record. */
+/**
+ * Sentinel that is returned for a varint that the fast scan does not decode. The sentinel is odd, and odd zigzag values are negative
+ * numbers. So it cannot be mistaken for the length of a key, a value or a record.
+ */
 const unusual = -1;
 /** Minimum size of a record in bytes, without its length field. */
 const minRecordLength = 6;
 
 /**
- * Reads a varint without zigzag decoding: the result is twice the number, or an odd number if the number is negative. Accepts only the
- * shortest encoding of a number, so that {@link sizeOf} can compute the number of bytes read from the result.
+ * Reads a varint, and returns its raw zigzag value. That value is twice the number for a non-negative number, and odd for a negative
+ * number. Accepts only the shortest encoding of a number. So {@link sizeOf} can compute from the result how many bytes were read.
  */
 function readZigzag(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
@@ -34,7 +37,10 @@ function sizeOf(zigzag: number): number {
   return zigzag < 0x80 ? 1 : zigzag < 0x4000 ? 2 : zigzag < 0x20_0000 ? 3 : 4;
 }
 
-/** Sees the records of a batch while they are validated. Positions are in `bytes`, which is valid only during a call. A size of -1 means null. */
+/**
+ * Callbacks that inspect the records of a batch while the batch is validated. Positions refer to the buffer `bytes`, which is valid only
+ * during the call. A size of -1 means null.
+ */
 export interface RecordObserver {
   /** Called for each header of a record, before `onRecord`. The same header can be reported twice. */
   onHeader(bytes: Buffer, keyAt: number, keySize: number, valueAt: number, valueSize: number): void;
@@ -43,15 +49,15 @@ export interface RecordObserver {
   onSkippedRecord(): void;
 }
 
-/** The size of a key or value from its varint; -1 for null. */
+/** Converts the zigzag-encoded length of a key or value to its size in bytes; -1 for null. */
 function toSize(zigzag: number): number {
   return zigzag === 1 ? -1 : zigzag >>> 1;
 }
 
 /**
- * Validates the records of a batch in one pass that allocates no memory per record. The scan accepts only ordinary records: their numbers
- * have at most 28 bits and no padding, and their offsets have no gaps. If it stops at a record, `RecordReader` finds out whether the
- * record is valid.
+ * Validates the records of a batch in one fast pass that allocates no memory per record. The scan accepts only ordinary records. In an
+ * ordinary record, each varint has at most 28 bits and uses its shortest encoding, and the offset follows the previous offset without a
+ * gap. If the scan stops at a record, `RecordReader` decides whether that record is valid.
  */
 export class RecordScan {
   /** Lowest and highest difference between the timestamp of a record and the base timestamp of the batch, in milliseconds. */
@@ -62,7 +68,8 @@ export class RecordScan {
   maxRecordBytes = 0;
 
   /**
-   * Scans the records in the next chunk of `content`, and advances its position. Stops at a record that is not ordinary, or not in this chunk.
+   * Scans the records in the next chunk of `content`, and advances `content.at`. Stops at a record that this fast scan cannot handle, or
+   * that is not completely in the chunk.
    * @param first index of the next record
    * @param count index at which to stop
    * @returns the index of the first record that was not scanned
@@ -112,7 +119,7 @@ export class RecordScan {
   }
 }
 
-/** Whether `bytes[from..end)` are exactly the headers of a record, with their count. */
+/** Whether `bytes[from..end)` contains exactly a header count followed by that many record headers. */
 function areHeaders(bytes: Buffer, from: number, end: number, observer: RecordObserver | undefined): boolean {
   const count = readZigzag(bytes, from);
   if (count & 1) return false;

@@ -83,7 +83,7 @@ export class VarintReader {
     return (zigzag >>> 1) ^ -(zigzag & 1);
   }
 
-  /** Reads an int64. Returns a number if it is exact, otherwise a bigint. */
+  /** Reads an int64. Returns a JavaScript number if a number can represent the value exactly, otherwise a bigint. */
   varlong(): number | bigint {
     const bytes = this.bytes;
     let at = this.at;

@@ -9,7 +9,7 @@ import { includesVersion } from './versions.ts';
 /** Decodes one field or message. */
 export type DecodeFunction = (reader: Reader) => unknown;
 
-/** Message version and encoding in which a field is encoded or decoded, and its path for error messages. */
+/** Context for encoding or decoding a field: the message version, the encoding, and the field's path for error messages. */
 export interface FieldContext {
   readonly version: number;
   readonly flexible: boolean;

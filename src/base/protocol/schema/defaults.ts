@@ -48,12 +48,15 @@ export function createDefaultFactory(field: Field): () => unknown {
   };
 }
 
-/** Returns true for arrays and structs. Nobody changes a default buffer, because it is empty. */
+/** Whether a default value is mutable: true for arrays and structs. A default buffer counts as immutable, because it is empty. */
 function isMutable(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Buffer.isBuffer(value);
 }
 
-/** Returns a function that tells whether a value equals the default of a field. Missing values, also in structs, count as defaults. */
+/**
+ * Returns a function that tells whether a value equals the default of a field. A missing value counts as the default, and so does a missing
+ * field inside a struct.
+ */
 export function createDefaultCheck(field: Field): (value: unknown) => boolean {
   const isDefault = createPresentValueCheck(field);
   return (value) => value === undefined || isDefault(value);

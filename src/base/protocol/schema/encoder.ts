@@ -8,7 +8,10 @@ import { Writer } from './writer.ts';
 
 /** Maximum length of an error message in characters. This is enough to list about 20 partitions. */
 const maxErrorMessageLength = 1_000;
-/** Maximum length of all error messages of a response. A request can cause the same error for each of 100,000 partitions. */
+/**
+ * Maximum total length of all error messages in one response. The limit is needed because a request can cause the same error for each of
+ * 100,000 partitions.
+ */
 const maxErrorMessagesLength = 1_000_000;
 
 /** Encodes one field or message. */
@@ -40,7 +43,10 @@ export function compileSteppedEncoder(fields: Fields, version: number, flexible:
   return createSteppedEncoder(fields, { version, flexible, path: owner });
 }
 
-/** A part of a struct: consecutive plain fields, optionally followed by a list of structs. */
+/**
+ * A part of a struct that is encoded as a unit: a run of fields that are encoded without yielding, optionally followed by one list of
+ * structs.
+ */
 interface StructPart {
   readonly encodePlain: EncodeFunction;
   readonly list?: FieldEncoder & { readonly encodeElement: EncodeFunction | SteppedEncodeFunction };
@@ -144,8 +150,8 @@ function rejectUnsupportedValue(field: Field, context: FieldContext): EncodeFunc
 }
 
 /**
- * Writers for the values of tagged fields. Each value needs its own writer, because its size is written first. The writers are reused,
- * because creating a writer takes longer than encoding a small field.
+ * A pool of writers for the values of tagged fields. Each value is encoded with a separate writer, because its size must be written before
+ * the value. The writers are reused, because creating a writer takes longer than encoding a small field.
  */
 const spareWriters: Writer[] = [];
 
@@ -225,8 +231,9 @@ function createStringEncoder(nullable: boolean, compact: boolean, context: Field
 }
 
 /**
- * Truncates error messages. They often quote a string of the request. With a very long string, the message would not fit into the
- * response, and the client would not learn about the error. If a response has too many messages, the later errors have only their codes.
+ * Wraps an encoder so that it truncates error messages. Error messages often quote a string from the request. If that string is very long,
+ * the message would not fit into the response, and the client would not learn about the error. If a response has too many messages, the
+ * later errors have only their codes.
  */
 function truncateMessages(encode: EncodeFunction, nullable: boolean): EncodeFunction {
   const omitted = nullable ? null : '';

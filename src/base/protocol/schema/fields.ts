@@ -30,8 +30,8 @@ export interface FieldOptions<T> {
   /** Value of the field after decoding a version that does not contain it. Default: zero, empty, or a struct of defaults */
   readonly default?: T;
   /**
-   * If true, the value is ignored when a version without this field is encoded. Otherwise, encoding such a version fails unless the field
-   * has its default value.
+   * If true, encoding a version that lacks this field silently drops the field's value. If false, encoding such a version fails unless the
+   * field has its default value.
    */
   readonly ignorable?: boolean;
 }
@@ -50,7 +50,10 @@ export interface ArrayOptions extends NullableOptions<never> {
 }
 
 export interface StringOptions extends NullableOptions<string> {
-  /** With 'none', the string never has a compact length, even in flexible versions. The client id in request headers needs this. */
+  /**
+   * With 'none', the string is never encoded as a compact string, even in flexible versions. The client id in request headers needs this
+   * option.
+   */
   readonly flexible?: 'none';
 }
 
@@ -68,7 +71,10 @@ export interface Field<Decoded = unknown, Input = unknown, Omittable extends boo
   readonly ignorable: boolean;
   /** True if the field never has a compact length, even in flexible versions. */
   readonly neverFlexible: boolean;
-  /** What a string contains. Undefined for other fields, and for strings that clients never send. */
+  /**
+   * The kind of the string, such as topic name or group id, which determines its limits. Undefined if the field is not a string, or if
+   * clients never send the string.
+   */
   readonly stringKind: StringKind | undefined;
   /** Value of the option `unique`; empty if the elements are not structs. */
   readonly unique: readonly string[] | undefined;
@@ -156,7 +162,10 @@ export function bool<const O extends FieldOptions<boolean> = NoOptions>(options?
   return field('bool', options) as Scalar<boolean, O>;
 }
 
-/** A string field of up to 32,767 bytes in UTF-8. A string that clients send needs a kind, which selects its limits. */
+/**
+ * A string field of up to 32,767 bytes in UTF-8. If clients send the string, the definition must name its kind, such as 'topicName'. The
+ * kind determines the limits for the string.
+ */
 export function string<const O extends StringOptions = NoOptions>(kind: StringKind, options?: O): Scalar<string, O>;
 export function string<const O extends StringOptions = NoOptions>(options?: O): Scalar<string, O>;
 export function string(first?: StringKind | StringOptions, options?: StringOptions): Field {
@@ -174,8 +183,8 @@ export interface ExternalBytes {
 }
 
 /**
- * A field that contains record batches. Like {@link bytes}, but the default is null if the field is nullable, and the batches may be outside
- * of the memory when the field is encoded.
+ * A field that contains record batches. It differs from {@link bytes} in two ways. The default is null if the field is nullable. The
+ * batches to encode do not have to be in memory: they can be a part of a log file.
  */
 export function records<const O extends NullableOptions<Buffer> = NoOptions>(
   options?: O,
@@ -211,7 +220,8 @@ export function struct<F extends Fields, const O extends NullableOptions<never> 
 }
 
 /**
- * Returns true for the definition of a field, and false for an object of fields. Such an object may contain a field that is called `kind`.
+ * Returns true for the definition of a single field, and false for an object that maps names to fields. Note that such an object may
+ * contain a field named `kind`.
  */
 function isField(value: Field | Fields): value is Field {
   return typeof value.kind === 'string';

@@ -28,7 +28,7 @@ const clientMessages = [
 ];
 const clientStrings = clientMessages.flatMap(({ name, fields }) => stringsOf(name, fields));
 
-test('every string that a client can send has a kind', () => {
+test('every string field that a client can send declares its kind, which determines its limits', () => {
   expect(clientStrings.length).toBeGreaterThan(200);
   expect(clientStrings.filter(({ kind }) => kind === undefined)).toEqual([]);
 });
@@ -38,11 +38,11 @@ test.each([
   { kind: 'groupId', pattern: /\.groupIds?$/ },
   { kind: 'transactionalId', pattern: /[tT]ransactionalIds?$/ },
   { kind: 'memberId', pattern: /(memberId|[iI]nstanceId)$/ },
-])('every string that is named like a $kind has this kind', ({ kind, pattern }) => {
+])('every string field whose name suggests the kind $kind is declared with that kind', ({ kind, pattern }) => {
   expect(clientStrings.filter((string) => pattern.test(string.path) && string.kind !== kind)).toEqual([]);
 });
 
-test('an overlong topic name (above 249 characters) decodes to a short stand-in with the same prefix, equal for equal names', () => {
+test('a topic name above 249 characters decodes to a short stand-in with the same prefix; equal names get equal stand-ins', () => {
   const [valid, first, second] = ['a'.repeat(249), `${'a'.repeat(30_000)}1`, `${'a'.repeat(30_000)}2`];
   const meter = new InputMeter();
 
@@ -75,20 +75,20 @@ test('an id of 32,767 characters is decoded unchanged, but lowers the number of 
   expect(() => decode(offsetCommit, 8, commit(groupId, 129))).toThrow(/an id of 32767 characters, and therefore may have only 129 list/);
 });
 
-test('a list of many long ids is rejected before they are compared with each other', () => {
+test('a list of many long ids is rejected before the ids are compared with each other', () => {
   const groups = Array.from({ length: 300 }, (_, index) => String(index).padStart(20_000));
 
   expect(() => decode(describeGroups, 5, { groups })).toThrow(/may have only 212 list elements/);
 });
 
-test('free text does not limit the number of elements, but all strings together may have at most 8 MiB', () => {
+test('long free text does not lower the limit on list elements, but all strings together are limited to 8 MiB', () => {
   const text = 't'.repeat(16_384);
 
   expect(decode(offsetCommit, 8, commit('group', 500, text)).topics[0]!.partitions).toHaveLength(500);
   expect(() => decode(offsetCommit, 8, commit('group', 512, text))).toThrow(/more than 8388608 characters/);
 });
 
-test('unknown tagged fields count as elements, also in the header', () => {
+test('unknown tagged fields count towards the limit on list elements, including those in the request header', () => {
   const writer = new Writer();
   requestHeader.encode(1, writer, { requestApiKey: metadata.key, requestApiVersion: 9, correlationId: 1, clientId: null });
   writer.unsignedVarint(100_001);

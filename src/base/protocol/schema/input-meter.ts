@@ -10,25 +10,25 @@ export interface InputLimits {
   readonly maxTextLength: number;
 }
 
-/** The limits of a broker with enough memory. Clients send far less. */
+/** The input limits that apply if the broker has enough memory. Normal clients stay far below these limits. */
 export const maxInputLimits: InputLimits = { maxElements: 100_000, maxTextLength: 8 * 1024 * 1024 };
 
-/** Ids up to this length are short. They do not reduce the number of elements that a message may have. */
+/** Maximum length of an id that counts as short. Only longer ids reduce the number of list elements that a message may have. */
 const maxShortIdLength = 256;
-/** Estimated memory of a list element: the decoded object, and the item for it in the response. */
+/** Estimated memory for one list element of a request. It covers the decoded object and the corresponding item in the response. */
 const elementBytes = 256;
 
 /**
- * Measures a client's message while it is decoded, and enforces the limits on its decoded content. The size on the wire says little: two
- * bytes can become an object of a hundred bytes.
+ * Measures a client's message while it is decoded, and enforces the limits on its decoded content. Limiting the size on the wire is not
+ * enough, because two bytes can decode to an object of a hundred bytes.
  */
 export class InputMeter {
   /**
-   * The original names of overlong topics, keyed by the stand-ins that replace them in the decoded message. Responses contain the original
-   * names.
+   * The original text of each overlong topic name, keyed by the short stand-in that replaces the name in the decoded message. Responses
+   * contain the original names.
    */
   originalNames: Map<string, string> | undefined;
-  /** Whether the decoded message refers to the bytes of its frame. */
+  /** Whether the decoded message has byte fields, which are views of the frame's buffer. */
   hasByteFields = false;
   readonly #limits: InputLimits;
   #elements = 0;
@@ -72,8 +72,8 @@ export class InputMeter {
   }
 
   /**
-   * Creates the stand-in for an overlong name. It has the same prefix as the name, so that the same prefixed ACLs apply. A checksum keeps
-   * different names in a message apart.
+   * Creates the short stand-in for an overlong topic name. The stand-in has the same prefix as the name, so that the same prefixed ACLs
+   * apply. It also contains a checksum of the name, so that different names in a message get different stand-ins.
    */
   #replaceName(name: string): string {
     const standIn = `${name.slice(0, maxBytesOfKind.topicName).toWellFormed()}... (${crc32(name).toString(16)})`;
@@ -82,9 +82,9 @@ export class InputMeter {
   }
 
   /**
-   * Limits the product of the number of elements and the length of the longest id. Handlers repeat an id for each element: in map keys,
-   * records and error messages. They also compare long ids with each other, because V8 hashes a string above 16,383 characters only by its
-   * length.
+   * Enforces a limit on the number of list elements multiplied by the length of the longest id. The limit is needed because handlers repeat
+   * an id for each element: in map keys, records and error messages. Long ids are also slow as map keys. V8 hashes a string above 16,383
+   * characters only by its length, so such ids must be compared with each other.
    */
   #checkRepeatedIds(): void {
     const maxRepeatedIdLength = this.#limits.maxTextLength / 2;

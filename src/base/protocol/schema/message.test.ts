@@ -144,7 +144,7 @@ test('a nullable struct in a tagged field is encoded with the null marker 0 or 1
   expect(decodeMessage(tagged, 0, Buffer.from('010003010500', 'hex'))).toEqual({ s: { x: 5 } });
 });
 
-test('a field without the option default has the default value of its type', () => {
+test('a field that is defined without the `default` option gets the default value of its type', () => {
   const plain = defineMessage({
     name: 'Plain',
     versions: '0-1',

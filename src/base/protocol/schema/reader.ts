@@ -12,7 +12,7 @@ import { uuidText } from './uuid.ts';
 const knownTexts = new Array<string>(1024).fill('');
 const maxKnownLength = 64;
 
-/** @returns undefined unless the bytes are ASCII */
+/** Decodes a string through the cache of recently decoded strings. @returns undefined if the bytes are not all ASCII */
 function knownText(bytes: Buffer, start: number, length: number): string | undefined {
   let [hash, bits] = [0, 0];
   for (let at = start; at < start + length; at++) {
@@ -166,7 +166,7 @@ export class Reader {
     const known = length <= maxKnownLength ? knownText(this.buffer, start, length) : undefined;
     if (known !== undefined) return known;
     const text = this.buffer.toString('utf8', start, this.position);
-    // Invalid UTF-8 is decoded as U+FFFD. Only strings that contain this character need the exact check.
+    // Validate the UTF-8 bytes only if the decoded text contains U+FFFD, because invalid UTF-8 always decodes to this character.
     if (text.includes('\uFFFD') && !isUtf8(this.buffer.subarray(start, this.position))) this.fail('a string is not valid UTF-8');
     return text;
   }

@@ -1,7 +1,10 @@
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** Number of structs to decode or encode before their function is specialized. Most messages are too rare to reach this number. */
+/**
+ * Number of calls after which the decoder or encoder of a struct is replaced by specialized, generated code. Most messages are too rare to
+ * reach this number.
+ */
 const usesBeforeSpecialization = 1_000;
 
 type FieldDecoder = (reader: Reader) => unknown;
@@ -12,8 +15,8 @@ type FieldConverter = (value: unknown) => unknown;
 type StructConverter = (struct: Record<string, unknown>) => Record<string, unknown>;
 
 /**
- * Creates a function that decodes the fields of a struct in order. After some uses, it is replaced by generated code that contains the field
- * names, because V8 creates objects slowly if their field names are variables.
+ * Creates a function that decodes the fields of a struct in order. After many calls, the function is replaced by generated code with
+ * hard-coded field names. The generated code is faster, because V8 creates objects slowly if their field names are variables.
  */
 export function decodeFields(names: readonly string[], decoders: readonly FieldDecoder[]): StructDecoder {
   const count = names.length;
@@ -29,7 +32,10 @@ export function decodeFields(names: readonly string[], decoders: readonly FieldD
   };
 }
 
-/** Creates a function that encodes the fields of a struct in order. Like {@link decodeFields}, it is specialized after some uses. */
+/**
+ * Creates a function that encodes the fields of a struct in order. As in {@link decodeFields}, generated code replaces the function after
+ * many calls.
+ */
 export function encodeFields(names: readonly string[], encoders: readonly FieldEncoder[]): StructEncoder {
   const count = names.length;
   let uses = 0;
@@ -45,7 +51,10 @@ export function encodeFields(names: readonly string[], encoders: readonly FieldE
   };
 }
 
-/** Creates a function that converts the fields of a struct to a new struct. Like {@link decodeFields}, it is specialized after some uses. */
+/**
+ * Creates a function that converts the fields of a struct to a new struct. As in {@link decodeFields}, generated code replaces the function
+ * after many calls.
+ */
 export function convertFields(names: readonly string[], converters: readonly FieldConverter[]): StructConverter {
   let uses = 0;
   let specialized: StructConverter | undefined;
@@ -60,8 +69,8 @@ export function convertFields(names: readonly string[], converters: readonly Fie
 }
 
 /**
- * Compiles a function. Its body calls the functions of the fields as f0, f1 and so on. The code contains only names of the message
- * definitions, and nothing that a client has sent.
+ * Compiles a function from generated source code. In that code, f0, f1 and so on refer to the functions in `fields`. The code contains only
+ * names from the message definitions, and nothing that a client has sent.
  * @returns undefined if Node runs with --disallow-code-generation-from-strings
  */
 function generate<F>(fields: readonly unknown[], parameters: string, body: string): F | undefined {

@@ -2,8 +2,8 @@
 export const maxStringBytes = 0x7fff;
 
 /**
- * The kinds of strings that clients send, and the maximum length of a valid one in bytes. The limits are those of Apache Kafka. Each string
- * in the schema of a request has a kind.
+ * The kinds of strings that clients send, each with its maximum valid length in bytes. The limits are the same as in Apache Kafka. Each
+ * string in the schema of a request has a kind.
  */
 export const maxBytesOfKind = {
   topicName: 249,
@@ -14,7 +14,7 @@ export const maxBytesOfKind = {
   /** The member id or the instance id of a group member. */
   memberId: maxStringBytes,
   clientId: maxStringBytes,
-  /** A user name, with or without the type of its principal. */
+  /** A user name, with or without a principal type such as `User:`. */
   principal: maxStringBytes,
   /** The name of a resource with ACLs, configs or quotas. Another field says what type of resource it is. */
   resourceName: maxStringBytes,

@@ -24,7 +24,7 @@ const topic = (name: string, partitions: number[] | null, limit = 0, tags: numbe
 const decode = (topics: ReturnType<typeof topic>[], version = 0, names: string[] = []) =>
   decodeMessage(message, version, encodeMessage(message, version, { names, topics }));
 
-test('a unique array contains each element once after decoding', () => {
+test('an array with the `unique` option contains each element only once after decoding', () => {
   expect(decode([], 0, ['b', 'a', 'b', 'b']).names).toEqual(['b', 'a']);
 });
 
@@ -39,7 +39,7 @@ test('merging a list with null results in null, because null selects everything'
   expect(decode([topic('a', [1]), topic('a', null), topic('a', [2])]).topics).toMatchObject([{ partitions: null }]);
 });
 
-test('structs are identified only by fields that exist in the decoded version', () => {
+test('duplicate structs are detected only by the key fields that exist in the decoded version', () => {
   const topics = [topic('a', [1]), topic('b', [2])];
 
   expect(decode(topics, 0).topics).toHaveLength(2);

@@ -6,8 +6,9 @@ type Struct = Record<string, unknown>;
 export type Deduplicate = (values: unknown[]) => unknown[];
 
 /**
- * Creates a function that merges the repeated elements of a list with the option `unique`. Structs are repeated if their `unique` fields are
- * equal. Their inner lists are concatenated and deduplicated too, and for other fields the last value wins. Returns undefined for other lists.
+ * Creates a function that merges the duplicate elements of a list that has the option `unique`. Two structs are duplicates if their
+ * `unique` fields are equal. Lists inside such structs are concatenated and deduplicated too. For all other fields, the last value wins.
+ * Returns undefined for a list without the option `unique`.
  */
 export function createDeduplicator(list: Field, version: number): Deduplicate | undefined {
   if (list.unique === undefined) return undefined;

@@ -8,8 +8,8 @@ type AddDefaultsFunction = (value: unknown) => unknown;
 const addDefaultsByFields = new WeakMap<Fields, AddDefaultsFunction>();
 
 /**
- * Returns a copy of a message in which missing fields have their defaults, as after encoding and decoding. Brokers call this for requests
- * to themselves, which are never encoded.
+ * Returns a copy of a message in which missing fields have their defaults, as if the message had been encoded and decoded. A broker calls
+ * this for requests that it sends to itself, because those requests are never encoded.
  */
 export function withDefaults<D, I>(message: Message<D, I>, value: I): D {
   return cachedAddDefaults(message.fields)(value) as D;

@@ -22,7 +22,10 @@ export class Writer {
   hasError = false;
   /** Number of characters in the error messages that were written. */
   errorMessageLength = 0;
-  /** The names to write in place of their stand-ins; see `InputMeter`. */
+  /**
+   * The original overlong topic names, keyed by the short stand-ins that replaced them in the decoded request. The writer writes the
+   * original name in place of a stand-in; see `InputMeter`.
+   */
   originalNames: ReadonlyMap<string, string> | undefined;
   #buffers: Buffer[] = [];
   #chunk = Buffer.allocUnsafe(firstChunkBytes);
@@ -186,8 +189,8 @@ export class Writer {
   }
 
   /**
-   * Writes a short ASCII string with its length prefix, which has 1 byte for compact strings. Does nothing and returns false if the string is
-   * long or has other characters.
+   * Writes a short ASCII string with its length prefix. The prefix has 1 byte for a compact string, and otherwise 2. Writes nothing and
+   * returns false if the string is long or has non-ASCII characters.
    */
   #writeShortAscii(value: string, prefixBytes: 1 | 2): boolean {
     const { length } = value;

@@ -139,7 +139,9 @@ export const consumerGroupRegularExpressionKey = defineKey('ConsumerGroupRegular
   regularExpression: string(),
 });
 
-/** The topics that match a regular expression in the subscriptions of a consumer group, and when they were determined. */
+/**
+ * The topics that match a regular expression in the subscriptions of a consumer group, and the time at which the expression was resolved.
+ */
 export const consumerGroupRegularExpressionValue = defineMessage({
   name: 'ConsumerGroupRegularExpressionValue',
   apiKey: 16,

@@ -84,7 +84,8 @@ export const partitionRecord = defineMessage({
     /** Replicas outside the ISR that contain all committed records, so they can become leader without data loss (KIP-966). */
     eligibleLeaderReplicas: array(int32(), { versions: '2+', nullable: '2+', tag: 1, default: null }),
     /**
-     * The last leader before the ISR and the eligible leader replicas became empty. This broker may be elected when it returns (KIP-966).
+     * The broker that was the last leader before both the ISR and the ELR became empty. This broker may be elected when it returns
+     * (KIP-966).
      */
     lastKnownElr: array(int32(), { versions: '2+', nullable: '2+', tag: 2, default: null }),
     ...partitionRecordExtensions,

@@ -38,7 +38,7 @@ test.each([
   { hex: '010c09', fault: 'FeatureLevelRecord does not support version 9, only 0' },
   { hex: '020c00', fault: 'unknown frame version 2' },
   { hex: '017f00', fault: 'unknown key 127' },
-])('decodeMetadataRecord reports a record of a newer version as unsupported, not as malformed: $fault', ({ hex, fault }) => {
+])('decodeMetadataRecord reports a record from a newer Kafka version as unsupported, not as malformed: $fault', ({ hex, fault }) => {
   expect(() => decodeMetadataRecord(Buffer.from(hex, 'hex'))).toThrow(fault);
   expect(() => decodeMetadataRecord(Buffer.from(hex, 'hex'))).toThrow(KafkaError);
 });

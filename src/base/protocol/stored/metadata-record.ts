@@ -46,7 +46,7 @@ export function encodeMetadataRecord<M extends Message>({
 
 /**
  * Decodes a metadata record.
- * @throws ProtocolError if the bytes are malformed in every version of Kafka
+ * @throws ProtocolError if the bytes are malformed, so that no version of Kafka could have written them
  * @throws KafkaError UNSUPPORTED_VERSION for a frame version, record key or record version that Kafka 4.4.0 does not have
  */
 export function decodeMetadataRecord(buffer: Buffer): MetadataRecord {

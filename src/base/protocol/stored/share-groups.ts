@@ -91,7 +91,7 @@ export const shareGroupCurrentMemberAssignmentValue = defineMessage({
 
 export type ShareGroupCurrentMemberAssignmentValue = DecodedOf<typeof shareGroupCurrentMemberAssignmentValue>;
 
-/** Key of the record that lists the partitions whose state the share coordinator stores for a share group. */
+/** Key of the record that lists a share group's partitions with state in the share coordinator. */
 export const shareGroupStatePartitionMetadataKey = defineKey('ShareGroupStatePartitionMetadataKey', 15, { groupId: string() });
 
 const topicPartitionsInfo = { topicId: uuid(), topicName: string(), partitions: array(int32()) };

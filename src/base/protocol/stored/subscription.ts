@@ -10,8 +10,9 @@ export const consumerProtocolType = 'consumer';
 const latestKnownVersion = 3;
 
 /**
- * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3. A subscription that
- * lacks fields of its version is decoded as the latest version that fits: @platformatic/kafka labels the fields of version 0 as version 1.
+ * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3. If fields of the
+ * stated version are missing, the latest version that fits the bytes is used. This is needed because @platformatic/kafka states version 1,
+ * but sends only the fields of version 0.
  * @returns undefined if the metadata is not even valid in version 0
  */
 export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | undefined {

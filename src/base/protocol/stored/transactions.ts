@@ -58,7 +58,8 @@ export const endTxnMarker = defineMessage({
   flexible: 'none',
   fields: {
     /**
-     * Epoch of the transaction coordinator. Partition leaders reject markers with a lower epoch than in earlier markers of the producer.
+     * Epoch of the transaction coordinator. A partition leader rejects a marker if an earlier marker for the same producer had a higher
+     * coordinator epoch.
      */
     coordinatorEpoch: int32(),
   },

@@ -52,7 +52,7 @@ export class ByteReader {
     }
   }
 
-  /** Returns a number if the value is small enough, because a bigint is slower. */
+  /** Reads an Avro long. Returns a number instead of a bigint if the value is small enough, because a bigint is slower. */
   readLong(): number | bigint {
     const { bytes, position: start } = this;
     this.skipLong();
@@ -84,7 +84,7 @@ export class ByteReader {
     const start = this.skip(this.readLength());
     const { bytes, position: end } = this;
     let at = start;
-    // For a short ASCII string, this loop is faster than a native call with a view.
+    // Check a short ASCII string in a loop, which is faster than creating a buffer view and calling native code.
     if (end - start < 200) while (at < end && bytes[at]! < 0x80) at++;
     if (at < end && !isUtf8(bytes.subarray(at, end))) throw new Mismatch('expected a string, but found bytes that are not UTF-8');
     return start;
@@ -118,7 +118,10 @@ export class ByteWriter {
   /** Number of bytes written. Set a smaller value to discard the last bytes. */
   length = 0;
   #bytes = Buffer.allocUnsafe(256);
-  /** Number of bytes written, including discarded bytes. Defaults can make a payload far larger than its JSON. */
+  /**
+   * Number of bytes written, including bytes that were discarded later. Default values of fields can make a payload far larger than its
+   * JSON input.
+   */
   #totalBytes = 0;
 
   writeByte(byte: number): void {

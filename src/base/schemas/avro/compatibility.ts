@@ -21,7 +21,7 @@ import {
 /** Returns the reasons why `reader` cannot read all data of `writer`. */
 export function* findIncompatibilities(reader: AvroType, writer: AvroType, readerIsNew: boolean): Steps<Incompatibility[]> {
   const checker = new Checker(readerIsNew);
-  // Keep the open comparisons on an explicit stack, because a chain of named types can be far longer than the call stack allows.
+  // Keep the unfinished comparisons on an explicit stack, because recursion over a long chain of named types would overflow the call stack.
   const open = [checker.compare({ reader, writer, path: undefined })];
   let problems = compatible;
   for (let nextPause = 0; open.length > 0; ) {
@@ -49,7 +49,7 @@ const tooComplex: Incompatibility = {
   fix: 'Simplify the schema, or set the compatibility of the subject to NONE.',
 };
 
-/** The name of the outermost type, and the fields after it. */
+/** The path of a field: the name of the outermost type, followed by the field names. It is a linked list. */
 type Path = { readonly name: string; readonly parent: Path } | undefined;
 
 interface Pair<Type = AvroType> {
@@ -61,7 +61,9 @@ interface Pair<Type = AvroType> {
 interface Problem {
   readonly rule: string;
   readonly path: Path;
-  /** Builds the texts on demand, because most problems of a union's branches are never shown. */
+  /**
+   * Returns the texts for the problem and its fix. They are built on demand, because most problems found in union branches are never shown.
+   */
   explain(): readonly [problem: string, fix: string];
 }
 
@@ -83,7 +85,7 @@ const promotions: Partial<Record<AvroType['kind'], readonly AvroType['kind'][]>>
 class Checker {
   work = 0;
   readonly #readerIsNew: boolean;
-  /** By reader, then by writer. */
+  /** Cached comparison results, keyed by the reader type and then by the writer type. */
   readonly #results = new Map<NamedType, Map<NamedType, Problems>>();
   /**
    * Index of a union's branches, so that large unions do not take quadratic time. `byName` lists the named branches under their names and
@@ -130,8 +132,8 @@ class Checker {
   }
 
   /**
-   * Finds a union branch that can read the writer. If that fails, reports the problems of the branch with the writer's name, if any. These
-   * problems say more than Avro's MISSING_UNION_BRANCH.
+   * Finds a branch of the reader's union that can read the writer type. If there is none, but a branch has the same name as the writer
+   * type, reports the problems of that branch. They are more helpful than Avro's MISSING_UNION_BRANCH.
    */
   *#findBranch(reader: UnionType, writer: AvroType, path: Path): Comparison {
     const { unnamed, byName } = this.#branchesOf(reader);
@@ -235,7 +237,9 @@ class Checker {
     return { rule: 'READER_FIELD_MISSING_DEFAULT_VALUE', path, explain };
   }
 
-  /** Apache Avro throws an exception for this case, and has no name for it. */
+  /**
+   * Reports a reader field that matches several writer fields. Apache Avro throws an exception in this case, and has no rule name for it.
+   */
   #ambiguousField(matches: readonly string[], path: Path): Problem {
     const explain = (): [string, string] => [
       `Through its aliases, the field matches several fields of the ${this.#readerIsNew ? 'old' : 'new'} schema: ${listSome(matches)}.`,
@@ -255,14 +259,17 @@ function kindsMatch(reader: AvroType, writer: AvroType): boolean {
 
 const aliasesOf = perType(({ aliases }: NamedType) => new Set(aliases));
 
-/** Names match without their namespaces, but an alias must be the writer's full name. */
+/**
+ * Whether the names of two types match. Type names are compared without their namespaces, but an alias of the reader must equal the
+ * writer's full name.
+ */
 function namesMatch(reader: NamedType, writer: NamedType): boolean {
   if (reader.name === writer.name) return true;
   if (reader.namespace === writer.namespace) return aliasesOf(reader).has(writer.name);
   return writer.namespace !== '' && aliasesOf(reader).has(writer.fullName);
 }
 
-/** Keeps each problem once, although a type can appear in many places. */
+/** Merges two lists of problems without duplicates. Duplicates occur because a schema can use one type in many places. */
 function merge(first: Problems, second: Problems): Problems {
   if (first.length === 0) return second;
   if (second.length === 0 || first.length >= schemaLimits.maxIncompatibilities) return first;

@@ -10,7 +10,10 @@ interface Size {
 
 const oneByte: Size = { values: 1, bytes: 1 };
 
-/** Finds a type with far more values than bytes. Only null, empty records and deep nesting can cause that. */
+/**
+ * Describes a type of the schema that can have far more values than payload bytes, and so is expensive to process. Only null, empty records
+ * and deep nesting can cause this. Returns undefined if there is no such type.
+ */
 export function* explainCost(root: AvroType): Steps<string | undefined> {
   const sizes = new Map<AvroType, Size>();
   const sizeOf = (type: AvroType, depth: number): Size => {

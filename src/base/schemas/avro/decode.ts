@@ -14,16 +14,19 @@ export function decode(type: AvroType, payload: Buffer): string {
   return json;
 }
 
-/** The JSON before the value of each field. */
+/** For each field of a record type, the JSON text that is printed before the field's value. */
 const keysOf = perType(({ fields }: RecordType) => fields.map(({ name }, index) => `${index > 0 ? ',' : ''}${JSON.stringify(name)}:`));
 
-/** The extra work for a date or decimal, in values. Such a value is slow to format, and may take only one byte in the payload. */
+/**
+ * Extra work that is charged for a date or decimal, where one unit is one plain value. A date or decimal is slow to format, but may take
+ * only one byte in the payload.
+ */
 const logicalWork = 4;
 
 class Decoder {
   readonly #reader: ByteReader;
   readonly #budget: PayloadWork;
-  /** The key of the last record or map, if it has only one. */
+  /** The key of the most recently decoded record or map, if that value has exactly one key. */
   #onlyKey: string | undefined;
 
   constructor(reader: ByteReader) {

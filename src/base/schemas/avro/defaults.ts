@@ -9,7 +9,10 @@ import { type AvroType, fitsInteger } from './types.ts';
  * default for an enum or a fixed type.
  */
 export class DefaultChecker {
-  /** Whether a limit was exceeded, because nested unions of records can take exponential time. Once this is true, no default is valid. */
+  /**
+   * Whether the check has exceeded a limit. Limits are needed because nested unions of records can take exponential time. Once this is
+   * true, all defaults count as invalid.
+   */
   isOverLimit = false;
   #work = 0;
   readonly #pacer = new Pacer();
@@ -41,7 +44,7 @@ export class DefaultChecker {
         if (this.#pacer.isDue(type.fields.length >> 3)) yield;
         for (const field of type.fields) {
           const member = node.members.get(field.name);
-          // A missing field only needs a default. That default is checked separately.
+          // A field may be missing from the value if the field has its own default. That default is checked separately.
           if (member === undefined ? field.default === undefined : !(yield* this.isValid(field.type, member, depth + 1))) return false;
         }
         return true;

@@ -33,7 +33,7 @@ import { formOf } from './unions.ts';
 
 /**
  * Converts plain JSON to a payload.
- * @param branch if `type` is a union, the index of the branch that a bare value means
+ * @param branch if `type` is a union, the index of the branch to use for a value that is not wrapped in `{"TypeName": value}`
  * @throws Mismatch
  */
 export function encode(type: AvroType, node: JsonNode, jsonLength: number, branch: number | undefined): Buffer {
@@ -44,17 +44,21 @@ export function encode(type: AvroType, node: JsonNode, jsonLength: number, branc
   return writer.finish();
 }
 
-/** The work that a failed attempt costs for each level that it unwinds, in values. Throwing is slow. */
+/** Work that is charged for each nesting level that a thrown Mismatch unwinds, because throwing is slow. One unit is one plain value. */
 const mismatchWork = 10;
 
 class Encoder {
   readonly #writer: ByteWriter;
   readonly #budget: PayloadWork;
-  /** Whether the JSON is a default in a schema. There, bytes are characters, logical types are plain, and unions are always bare. */
+  /**
+   * Whether the JSON is a default value from a schema. In a default, each byte is written as one character, and logical types use their
+   * underlying type. Union values are never wrapped in `{"TypeName": value}`.
+   */
   readonly #readsDefaults: boolean;
   #defaults: Encoder | undefined;
   /**
-   * Cache of the union branch that each default has matched. Every row of a list can need the same default, and a failed attempt is slow.
+   * Cache of the union branch that each default value has matched. Every row of a list can need the same default, and trying a wrong branch
+   * is slow.
    */
   #defaultBranches: Map<UnionType, Map<JsonNode, number>> | undefined;
 
@@ -65,7 +69,7 @@ class Encoder {
   }
 
   value(type: AvroType, node: JsonNode, depth: number): void {
-    // Unions and defaults can visit a long string or number many times.
+    // Count the length of a string or number as work, because unions and defaults can make the encoder visit it many times.
     const length = node.type === 'string' ? node.value.length : node.type === 'number' ? node.text.length : 0;
     if (type.kind !== 'union') this.#budget.spend(1 + (length >> 5));
     switch (type.kind) {
@@ -142,7 +146,7 @@ class Encoder {
     if (this.#readsDefaults) bytes = node.type === 'string' ? Buffer.from(node.value, 'latin1') : undefined;
     else bytes = logical === undefined ? bytesFromJson(node) : logical.fromJson(node);
     if (bytes === undefined) throw mismatch(logical === undefined ? 'bytes in base64' : describeLogical(logical), node);
-    // A short number such as 1e900 can take much arithmetic.
+    // Charge for the encoded size of a logical type, because a short number such as 1e900 can need much arithmetic.
     if (logical !== undefined) this.#budget.spend(bytes.length >> 2);
     if (type.kind === 'bytes') this.#writer.writeInt(bytes.length);
     else if (bytes.length !== type.size) throw new Mismatch(`expected ${type.size} bytes, but found ${bytes.length}`);
@@ -175,7 +179,7 @@ class Encoder {
     }
   }
 
-  /** Writes the default, or else null if the type allows it. */
+  /** Encodes a field that the JSON omits. Writes the field's default, or else null if the type allows null. */
   #missingField({ type, default: node }: Field, depth: number): void {
     if (node === undefined) {
       const isNullable = type.kind === 'null' || (type.kind === 'union' && formOf(type).byJsonType.null.length > 0);
@@ -202,7 +206,10 @@ class Encoder {
     this.#writer.writeInt(0);
   }
 
-  /** @param chosen the branch to use for a bare value */
+  /**
+   * Encodes a value of a union.
+   * @param chosen the branch to use if the value is not wrapped in `{"TypeName": value}`
+   */
   union(type: UnionType, node: JsonNode, depth: number, chosen: number | undefined): void {
     if (this.#readsDefaults) {
       this.#unionDefault(type, node, depth);
@@ -215,7 +222,8 @@ class Encoder {
       writeBare();
       return;
     }
-    // The key names a branch, but it can also be the only key of a bare record or map.
+    // The only key of the object is the name of a branch, so try that branch. The object may instead be an unwrapped record or map with
+    // this key.
     const failure = this.#attempt(() => this.#branch(type, index, only[1], depth));
     if (failure !== undefined && this.#attempt(writeBare) !== undefined) throw Mismatch.within(only[0], failure);
   }
@@ -242,7 +250,7 @@ class Encoder {
       const hint = () => (node.members.size === 1 ? didYouMean([...node.members.keys()][0]!, byName.keys()) : '');
       throw new Mismatch(() => askForWrapper(type, candidates) + hint());
     }
-    // If there is no candidate, try all branches. The value may be in another accepted form, such as a long in quotes.
+    // If no branch has the JSON type of the value, try all branches. The value may be in another accepted form, such as a long in quotes.
     const start = this.#writer.length;
     const fitting = (candidates.length > 0 ? candidates : [...type.branches.keys()]).filter((index) => {
       const fits = this.#fits(type, index, node, depth);
@@ -262,7 +270,7 @@ class Encoder {
     this.value(type.branches[index]!, node, depth);
   }
 
-  /** Writes a branch if the value is valid for it. */
+  /** Writes the value as this branch of the union, if it is valid for the branch. Returns whether it was written. */
   #fits(type: UnionType, index: number, node: JsonNode, depth: number): boolean {
     return this.#attempt(() => this.#branch(type, index, node, depth)) === undefined;
   }

@@ -19,20 +19,23 @@ export function createExample(type: AvroType, branch: number | undefined): strin
   return json;
 }
 
-/** After this many values or levels, an example leaves out what it can: unions are null, and arrays and maps are empty. */
+/** After this many values or nesting levels, the rest of an example is minimal: unions are null, and arrays and maps are empty. */
 const maxValues = 500;
 const maxLevels = 20;
 
-/** Each method returns undefined if it finds no value. A record does not appear inside itself. */
+/** Builds an example value. Each method returns undefined if it finds no value. The builder never nests a record type inside itself. */
 class ExampleBuilder {
   readonly #budget = new PayloadWork();
   readonly #openRecords = new Set<RecordType>();
   #values = 0;
 
-  /** @param label the name of the field */
+  /**
+   * Returns the JSON of an example value of a type.
+   * @param label the name of the field that gets the value
+   */
   value(type: AvroType, label: string, depth: number): string | undefined {
     this.#values++;
-    // Charge enough work to keep the example short enough for `encode`, and below the length limit.
+    // Charge extra work for each value, so that the work limit keeps the example below the length limit and short enough for `encode`.
     this.#budget.spend(10 + label.length + (type.kind === 'fixed' ? type.size : 0));
     switch (type.kind) {
       case 'null':

@@ -83,7 +83,7 @@ test('an example of many optional records stays small', () => {
   expect(avro(optional).example().length).toBeLessThan(10_000);
 });
 
-test('unions cannot make the check of a default, or encoding, take exponential time', () => {
+test('unions cannot cause exponential time when a default is checked or a value is encoded', () => {
   const value = nest(60, 1, (inner) => ({ a: inner }));
   const twins = record('A', { a: ['A', record('B', { a: ['A', 'B'] })] });
   const wrapped = record('a', { a: ['null', 'a'] });
@@ -114,7 +114,7 @@ test('a chain of 5,000 named types does not overflow the stack', () => {
   expect(() => reader.example()).toThrow(PayloadError);
 });
 
-test('a comparison of very many pairs of types pauses often, and ends with COMPARISON_TOO_COMPLEX', () => {
+test('a comparison of very many type pairs often yields to the event loop, and ends with COMPARISON_TOO_COMPLEX', () => {
   const events = (leaf: string) => avro(times(1200, (index) => record(`n${index}.Event`, { a: leaf })));
   const steps = events('int').findIncompatibilities(events('string'), backward);
 
@@ -126,7 +126,7 @@ test('a comparison of very many pairs of types pauses often, and ends with COMPA
   expect(pauses).toBeGreaterThan(500);
 });
 
-test('damaged schemas, payloads and JSON cause only the errors of the registry, and accepted payloads round-trip', () => {
+test("corrupt schemas, payloads and JSON throw only the registry's own error types, and accepted payloads round-trip", () => {
   const random = new SeededRandom(process.env['SEED'] ?? 1);
   const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)]!;
   const original = record('shop.Order', {
@@ -194,7 +194,7 @@ test('damaged schemas, payloads and JSON cause only the errors of the registry, 
   expect(accepted).toBeGreaterThan(50);
 });
 
-test('the limit for values grows with the payload size up to a cap, because compression makes large payloads cheap to send', () => {
+test('the allowed number of values grows with the payload size only up to a cap, because large payloads can compress well', () => {
   const schema = avro(array(array('null')));
   const validate = (nulls: number, emptyArrays: number) => () => {
     const payload = Buffer.concat([long(1 + emptyArrays), long(nulls), Buffer.alloc(emptyArrays + 2)]);
@@ -210,11 +210,11 @@ test.each([
   ['records that double', doubling(30, 'null'), 'has more than 1000000 values'],
   ['a recursive list', list, undefined],
   ['an array of booleans', array('boolean'), undefined],
-])('the cost of %s is explained', (_, schema, message) => {
+])('explainCost says why a schema is expensive: %s', (_, schema, message) => {
   expect(finishSteps(avro(schema).explainCost!())).toEqual(message && expect.stringContaining(message));
 });
 
-test('sparse rows are encoded, even if their defaults do not match the first branch of the union', () => {
+test('rows that omit many fields are encoded, even if the field defaults do not match the first union branch', () => {
   const fields = Array.from({ length: 40 }, (_, index) => ({ name: `f${index}`, type: ['int', 'null'], default: null }));
   const schema = avro({ type: 'array', items: { type: 'record', name: 'Row', fields } });
 

@@ -25,7 +25,7 @@ export const parseAvro: SchemaParser = function* (text, options) {
 
 class ParsedAvro implements ParsedSchema {
   readonly type = 'AVRO';
-  /** For a union, the names of its named branches. */
+  /** If the schema is a union, the names of the branches that are named types. */
   readonly recordNames: readonly string[];
   readonly #root: AvroType;
   readonly #referenced: readonly NamedType[];
@@ -91,7 +91,7 @@ class ParsedAvro implements ParsedSchema {
   }
 }
 
-/** If the whole schema is `bytes`, Confluent's serializers write the bytes without their length. */
+/** Removes the length prefix from an encoded `bytes` value. If the whole schema is `bytes`, Confluent's serializers omit this prefix. */
 function withoutLength(value: Buffer): Buffer {
   const reader = new ByteReader(value, 0, value.length);
   return reader.readBytes(reader.readLength());

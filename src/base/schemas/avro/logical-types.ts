@@ -17,7 +17,7 @@ import { ByteReader, ByteWriter } from './binary.ts';
 import { Mismatch } from './mismatch.ts';
 
 export interface LogicalType<Value> {
-  /** For error messages, such as `a date`. */
+  /** The name of the type in error messages, such as `a date`. */
   readonly description: string;
   /** A value as JSON. */
   readonly example: string;
@@ -57,8 +57,8 @@ export function findBytesType(attributes: Attributes, size: number | undefined):
 }
 
 /**
- * Creates a date or time type, which also accepts its plain number. A short number in quotes is rejected, because "20260115" or "0830"
- * means something else.
+ * Creates a date or time type. Its JSON input may also be the underlying number. A short number in quotes is rejected, because "20260115"
+ * or "0830" probably means a date or time without separators.
  */
 function timeType(
   valueType: ValueType,
@@ -121,7 +121,10 @@ function decimal(precision: number, scale: number, size: number | undefined): Lo
   };
 }
 
-/** Each value has its own scale: the bytes contain the unscaled number as `bytes`, and the scale as `int`. */
+/**
+ * A decimal type in which each value has its own scale. The bytes contain the unscaled number as Avro `bytes`, followed by the scale as an
+ * Avro `int`.
+ */
 const bigDecimal: LogicalType<Buffer> = {
   valueType: { kind: 'string' },
   description: 'a decimal',
@@ -153,7 +156,10 @@ function fromTwosComplement(bytes: Buffer): bigint {
   return BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`));
 }
 
-/** Returns undefined if {@link fromTwosComplement} would refuse the result. @param size undefined for as few bytes as possible */
+/**
+ * Encodes an integer in two's complement. Returns undefined if {@link fromTwosComplement} would reject the result.
+ * @param size the number of bytes; undefined for as few as possible
+ */
 function toTwosComplement(value: bigint, size: number | undefined): Buffer | undefined {
   const length = size ?? ((value < 0n ? ~value : value).toString(2).length >> 3) + 1;
   if (length > maxDecimalBytes) return undefined;

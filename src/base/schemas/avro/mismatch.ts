@@ -3,15 +3,15 @@ import { PayloadError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
 
 /**
- * A value does not match its type. Each level adds its key to the path while the stack unwinds, so valid payloads do not pay for paths.
- * It is not an Error, because a union may try many branches, and a stack trace for each is too slow.
+ * Thrown if a value does not match its type. Each nesting level adds its key to the path while the stack unwinds, so no paths are built for
+ * valid payloads. This class does not extend Error, because a union may try many branches, and a stack trace for each is too slow.
  */
 export class Mismatch {
   readonly #reason: string | (() => string);
   /** Innermost first. */
   readonly #path: (string | number)[] = [];
 
-  /** @param reason a function if the text takes long to build */
+  /** @param reason the reason as text, or a function that returns the text if it is slow to build */
   constructor(reason: string | (() => string)) {
     this.#reason = reason;
   }
@@ -26,7 +26,7 @@ export class Mismatch {
     return error;
   }
 
-  /** Converts a Mismatch for the caller of a payload function. Returns any other error as it is. */
+  /** Converts a Mismatch to the PayloadError that callers expect. Returns any other error unchanged. */
   static toPayloadError(error: unknown): unknown {
     if (!(error instanceof Mismatch)) return error;
     return new PayloadError(formatPath(error.#path.toReversed()), typeof error.#reason === 'string' ? error.#reason : error.#reason());
@@ -34,8 +34,8 @@ export class Mismatch {
 }
 
 /**
- * Additional work for a record that needs no input: a default, or a record that takes no bytes. A small schema can nest millions of such
- * records.
+ * Extra work that is charged for an Avro record that consumes no input: a default value, or a record that takes no bytes. A small schema
+ * can nest millions of such records.
  */
 export const freeRecordWork = 6;
 

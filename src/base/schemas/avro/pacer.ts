@@ -1,6 +1,6 @@
 /**
- * Tells recursive steps when to yield. A yield passes through every open generator, so yielding for each item would be slow in a deep
- * schema.
+ * Tells recursive generators when to yield. They do not yield for each item, because a yield passes through all enclosing generators, which
+ * is slow in a deep schema.
  */
 export class Pacer {
   #work = 0;

@@ -53,9 +53,11 @@ export function* parseTypes({ schema, references }: SchemaText, isRegistered: bo
   return { root: yield* new Parser(schema, definitions, isRegistered).parse(), referenced };
 }
 
-/** Maximum length of a name. A namespace is repeated in each of its full names, so its length multiplies the memory of a schema. */
+/**
+ * Maximum length of a name. The limit bounds the memory of a schema, because a namespace is repeated in the full name of each of its types.
+ */
 const maxNameLength = 1000;
-/** Java clients cannot parse deeper JSON. */
+/** Maximum nesting depth of the schema's JSON. Java clients cannot parse deeper JSON. */
 const maxJsonDepth = 1000;
 /** Letters and digits of any script, as in Java. */
 const validName = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
@@ -81,10 +83,12 @@ class Parser {
   /** Tolerates invalid names and defaults, which older versions of Avro accept. */
   readonly #isLenient: boolean;
   readonly #pacer = new Pacer();
-  /** The names that are used but not yet defined. `type` is an empty object that the definition fills. */
+  /**
+   * The names that are used but not yet defined. `type` is an empty placeholder object, which is filled in when the definition is parsed.
+   */
   readonly #undefinedNames = new Map<string, { type: NamedType; use: JsonString }>();
   readonly #openRecords = new Set<string>();
-  /** The checks that need complete types. */
+  /** Checks that run at the end of parsing, because they need complete types. */
   readonly #lastChecks: Steps<void>[] = [];
   readonly #defaults = new DefaultChecker();
 
@@ -137,7 +141,8 @@ class Parser {
     const primitive = primitives.get(use.value);
     if (primitive !== undefined) return primitive;
     const { fullName } = splitName(use.value, namespace);
-    // Since Avro 1.12, a name inside a namespace can refer to a type without a namespace only after the definition of that type has ended.
+    // Inside a namespace, a name can also refer to a type that has no namespace. Since Avro 1.12, the definition of that type must already
+    // be complete.
     const withoutNamespace = this.#openRecords.has(use.value) && !this.#isLenient ? undefined : this.#definitions.get(use.value);
     const known = this.#definitions.get(fullName) ?? withoutNamespace ?? this.#undefinedNames.get(fullName)?.type;
     if (known !== undefined) return known;
@@ -292,7 +297,10 @@ class Parser {
     throw this.#error(`invalid default of the field ${name}: ${expectedButFound(describeType(type), node)}${fix}`, node);
   }
 
-  /** Two referenced schemas often define the same type. Avro allows that if the definitions are equal. */
+  /**
+   * Checks that two definitions of the same name are equal, because only then does Avro allow both. Two referenced schemas often define the
+   * same type.
+   */
   *#checkRedefinition(first: NamedType, second: NamedType, node: JsonObject): Steps<void> {
     let text = definitionTexts.get(first);
     if (text === undefined) definitionTexts.set(first, (text = yield* printDefinition(first)));
@@ -313,7 +321,7 @@ class Parser {
   }
 
   #checkName(name: string, node: JsonNode): void {
-    // Java checks each half of a surrogate pair, which is never a letter.
+    // Reject characters above U+FFFF, as Java does. Java checks each half of a surrogate pair separately, and a half is never a letter.
     if (this.#isLenient || (validName.test(name) && !/[\ud800-\udfff]/.test(name))) return;
     throw this.#error(`invalid name ${quote(name)}; use only letters, digits and "_", and do not start with a digit`, node);
   }

@@ -57,7 +57,7 @@ test.each<[unknown, string, string]>([
   [[paid, refunded], '02 0e', '{"shop.Refunded":{"order":7}}'],
   [['string', map('string')], '02 02 0c 737472696e67 00 00', '{"map":{"string":""}}'],
   [['int', record('R', { int: 'int' })], '02 0e', '{"R":{"int":7}}'],
-])('%j: the bytes %s are %s, in both directions', (schema, bytes, json) => {
+])('with the schema %j, the bytes %s decode to %s, and this JSON encodes to the same bytes', (schema, bytes, json) => {
   // Only the value of a field has the usual encoding for `bytes`.
   const parsed = avro(record('Outer', { v: schema }));
   const framed = hex(`ff${bytes}ff`);
@@ -92,7 +92,7 @@ test.each<[unknown, string, string]>([
     '{}',
     '{"price":"-0.01","ratio":"NaN","event":{"shop.Paid":{"order":1}}}',
   ],
-])('%j accepts %s as %s', (schema, json, decoded) => {
+])('the schema %j accepts the input %s as %s', (schema, json, decoded) => {
   expect(avro(schema).decode(avro(schema).encode(json))).toBe(decoded);
 });
 
@@ -161,7 +161,7 @@ test.each([300_000, 1_040_000])('an array of %i small numbers is valid and is de
   expect(avro(array('int')).decode(payload) === `[${'1,'.repeat(length - 1)}1]`).toBe(true);
 });
 
-test('a union of records has a record name, an example and a bare form for each branch', () => {
+test('each branch of a union of records has a record name, an example and an unwrapped JSON form', () => {
   const events = avro(['null', 'shop.Paid', 'shop.Refunded'], [paid, refunded]);
 
   expect(events.recordNames).toEqual(['shop.Paid', 'shop.Refunded']);
@@ -171,7 +171,7 @@ test('a union of records has a record name, an example and a bare form for each 
   expect(() => events.encode('{}', 'shop.Payd')).toThrow('the schema has no type "shop.Payd"; did you mean "shop.Paid"?');
 });
 
-test('an example fills optional fields, and ends recursion', () => {
+test('an example has values for optional fields, and is finite for a recursive schema', () => {
   const node = record('Node', { note: ['null', 'string'], price: money, next: ['null', 'Node'], children: array('Node') });
 
   expect(avro(node).example()).toBe('{"note":"note","price":"12.50","next":null,"children":[]}');

@@ -7,10 +7,10 @@ import { Pacer } from './pacer.ts';
 import { type AvroType, type Field, isNamed, type Name, type NamedType, type Properties, primitiveKinds, splitName } from './types.ts';
 
 /**
- * Defines each named type where it is first used.
+ * Prints the canonical text of a schema. Each named type is defined where it is first used.
  * @param referenced the types that appear only by name, because a referenced schema defines them
  * @param normalize sorts properties, aliases and the keys of defaults
- * @throws RegistryError INVALID_SCHEMA if that nests the definitions too deeply
+ * @throws RegistryError INVALID_SCHEMA if the printed definitions would be nested too deeply
  */
 export function* printSchema(root: AvroType, referenced: Iterable<NamedType>, normalize: boolean): Steps<string> {
   const printed = new Set(referenced);
@@ -43,7 +43,10 @@ class Printer {
     this.#shouldDefine = shouldDefine;
   }
 
-  /** @param namespace that of the enclosing record */
+  /**
+   * Prints a type.
+   * @param namespace the namespace of the enclosing record
+   */
   *type(type: AvroType, namespace: string, depth: number): Steps<void> {
     if (this.#pacer.isDue()) yield;
     if (type.kind === 'union') {
@@ -157,7 +160,10 @@ function capitalizeEscapes(json: string): string {
   return json.replace(/(?:\\\\)+|\\u00[01][a-f]/g, (match) => match.slice(0, -1) + match.at(-1)!.toUpperCase());
 }
 
-/** Jackson keeps all digits of an integer. It prints other numbers with `Double.toString`, which has the fewest digits since Java 19. */
+/**
+ * Prints a number as Jackson, the JSON library of Avro, does. Integers keep all their digits. Other numbers follow `Double.toString`, which
+ * prints the shortest form since Java 19.
+ */
 function printNumber(text: string): string {
   if (/^-?\d+$/.test(text)) return text === '-0' ? '0' : text;
   const value = Number(text);

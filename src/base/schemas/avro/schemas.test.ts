@@ -99,7 +99,7 @@ describe('parsing', () => {
     [record('my-shop.R', {}), 'invalid name "my-shop"'],
     [record('R', { '1st': 'int' }), 'invalid name "1st"'],
     [record('R', { a: record('shop.S', { b: ['null', 'R'] }) }), 'unknown type "shop.R"'],
-  ])('%j is tolerated only if it is already registered: %s', (schema, message) => {
+  ])('the invalid schema %j is accepted only if it is already registered: %s', (schema, message) => {
     expect(() => avro(schema)).toThrow(message);
     expect(avro(schema, [], { isRegistered: true }).type).toBe('AVRO');
   });
@@ -126,7 +126,7 @@ describe('compatibility', () => {
     ],
     ['an alias matches a type', fixed('n.G', 1, { aliases: ['F'] }), fixed('n.F', 1), 'NAME_MISMATCH'],
     ['a recursive type is promoted', list('long'), list('int'), 'TYPE_MISMATCH'],
-  ])('%s, but not the reverse', (_, reader, writer, rule) => {
+  ])('the reader can read the writer, but not the reverse: %s', (_, reader, writer, rule) => {
     expect(compare(reader, writer)).toEqual([]);
     expect(compare(writer, reader).map((problem) => problem.rule)).toEqual([rule]);
   });

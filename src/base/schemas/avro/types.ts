@@ -6,7 +6,7 @@ import type { LogicalType } from './logical-types.ts';
 export type AvroType = PlainType | IntegerType | BytesType | ArrayType | MapType | UnionType | NamedType;
 export type NamedType = RecordType | EnumType | FixedType;
 
-/** The attributes that Avro does not reserve, in the order of the text. */
+/** The custom attributes of a definition, whose names Avro does not reserve. They are in the same order as in the schema text. */
 export type Properties = ReadonlyMap<string, JsonNode> | undefined;
 
 export interface PlainType {
@@ -118,7 +118,10 @@ export function listSome<Item>(items: readonly Item[], format: (item: Item) => s
   return items.slice(0, shown).map(format).join(', ') + (items.length > shown ? ` and ${items.length - shown} more` : '');
 }
 
-/** Derives a table from a type on first use, and caches it. So a schema that is only stored or compared needs no memory for the codecs. */
+/**
+ * Returns a function that computes a lookup table for a type on first use, and caches the table. So a schema that is only stored or
+ * compared needs no memory for encoding and decoding tables.
+ */
 export function perType<Type extends AvroType, Table>(create: (type: Type) => Table): (type: Type) => Table {
   const tables = new WeakMap<Type, Table>();
   return (type) => {

@@ -98,13 +98,13 @@ function skipMap(values: AvroType, reader: ByteReader, budget: PayloadWork, dept
 }
 
 /**
- * Values without bytes, such as null and empty records, are counted but not visited. Otherwise each tiny payload of a batch could take the
- * time of a million values.
+ * What validation must read in a record type. Values that take no bytes, such as null and empty records, are counted but not visited.
+ * Otherwise, each tiny payload of a batch could take as long as a million values.
  */
 interface Layout {
-  /** The fields that have bytes. */
+  /** The fields that take at least one byte in the payload. */
   readonly storedFields: readonly Field[];
-  /** Number of values: one for each stored field, plus all values in the other fields. */
+  /** Number of values that the record counts as: one for each field in `storedFields`, plus all values in the fields that take no bytes. */
   readonly values: number;
 }
 

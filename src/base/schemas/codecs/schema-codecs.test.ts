@@ -50,7 +50,7 @@ test('a loaded schema is available without waiting, with its subjects', async ()
   expect(codecs.cached(1, '.')).toMatchObject({ subjects: new Set(['a-value']), allSubjects: new Set(['a-value', 'old']) });
 });
 
-test('a load does not join a read that started before it, and later loads share one read', async () => {
+test('load() never reuses a registry read that started earlier, and later load() calls share one read', async () => {
   const { codecs, state } = createCodecs();
   const early = codecs.load(2, '.');
   state.schemas.push('"long"');
@@ -87,7 +87,7 @@ test('an old entry is read again in the background, so a deletion is noticed', a
   await expect.poll(() => codecs.cached(1, '.')).toBeUndefined();
 });
 
-test('the latest version is read on every call if calls are rare, and once per second if they are frequent', async () => {
+test('the latest version is read on every call if calls are rare, but only once per second if calls are frequent', async () => {
   const { codecs, state, clock } = createCodecs();
   await codecs.findVersion('a-value', 'latest');
   state.schemas.push('"long"');
@@ -125,7 +125,7 @@ test('large schemas are evicted by their size, and unknown ids do not evict a sc
   }
 });
 
-test('an id is never taken from another context, even if the registry searches it there', async () => {
+test('a schema id is never resolved in another context, even if the registry searches other contexts', async () => {
   const builtIn = createTestRegistry();
   await builtIn.register(':.prod:a-value', { schema: '"long"' });
   const remote = { getSchema: builtIn.getSchema.bind(builtIn), listVersionsOfSchema: builtIn.listVersionsOfSchema.bind(builtIn) };

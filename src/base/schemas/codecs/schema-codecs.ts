@@ -8,20 +8,26 @@ import type { BuiltInRegistry, SchemaContent, SchemaRegistry, Version } from '..
 import { defaultContext, qualifySubject, splitSubject } from '../model/subjects.ts';
 import type { SchemaId } from '../model/wire.ts';
 
-/** Age at which a schema is read again in the background, to notice a deletion through another broker. */
+/** Age at which a cached schema is read again in the background. This detects that the schema was deleted through another broker. */
 const refreshAfterMs = 5_000;
-/** Age at which callers wait for the refresh, unless the registry has failed. Only a schema that was not used for a while gets this old. */
+/**
+ * If a cached schema is this old, callers wait for its refresh, unless the registry has failed. Only a schema that was not used for a while
+ * gets this old.
+ */
 const maxAgeMs = 10_000;
 /** Rate limit for rereading an answer that can change, such as "not found" or the latest version. It applies after an initial burst. */
 const readsPerSecond = 1;
 const burstSeconds = 20;
-/** How long callers get the previous answer, or the error, after a failed read. */
+/** After a failed registry read, callers get the previous answer or the error for this long, without a new read. */
 const failureTtlMs = 2_000;
 /** How long a caller waits for a slow registry if there is a previous answer. */
 const maxRereadWaitMs = 500;
 const maxListedVersions = 100;
 const defaultMaxBytes = 32 * 1024 * 1024;
-/** Estimated memory of an entry, and of a character of a schema with its parsed form. */
+/**
+ * Estimated memory of one cache entry. `bytesPerCharacter` is the additional memory per character of schema text, including the parsed
+ * schema.
+ */
 const entryBytes = 1024;
 const bytesPerCharacter = { AVRO: 12, JSON: 30, PROTOBUF: 40 };
 
@@ -31,13 +37,16 @@ export interface Codec {
   readonly id: SchemaId;
   readonly text: SchemaText;
   readonly schema: ParsedSchema;
-  /** The subjects that have the schema, in one context. */
+  /** The subjects in one context that have a version with this schema. */
   readonly subjects: ReadonlySet<string>;
   /** Like `subjects`, but including the subjects in which the schema is soft-deleted. */
   readonly allSubjects: ReadonlySet<string>;
 }
 
-/** The schema of a version. `subjects` contains only the requested subject, or the target of its alias. */
+/**
+ * The codec for one version of a subject. `subjects` contains only the requested subject. If the requested subject is an alias, `subjects`
+ * contains its target instead.
+ */
 export interface VersionCodec extends Codec {
   readonly id: number;
   readonly version: number;
@@ -63,11 +72,11 @@ interface Entry {
   codec: Codec | undefined;
   /** Monotonic time at which the read of `codec` started; undefined before the first answer. */
   readAt: number | undefined;
-  /** Number of invalidations before the read of `codec`. */
+  /** Number of times that the cache had been invalidated before `codec` was read. */
   generation: number;
   failure: { readonly error: unknown; readonly until: number } | undefined;
   bytes: number;
-  /** Whether the entry was used since eviction last passed it. */
+  /** Whether the entry was used since the eviction scan last visited it. */
   isUsed: boolean;
 }
 
@@ -75,9 +84,8 @@ type Read = (previous: Codec | undefined) => Promise<Codec | undefined>;
 
 /**
  * The cache of parsed schemas, by id, GUID or version. Its memory is bounded, and at most one read per schema runs at a time. While the
- * registry is down, the cache keeps returning its previous answers.
- * An id is looked up only in the context of its topic. If other contexts were searched, the id could change its meaning as soon as another
- * context has the same id.
+ * registry is down, the cache keeps returning its previous answers. An id is looked up only in the schema context of the record's topic. A
+ * search in other contexts would be unstable: the result could change as soon as another context assigns the same id.
  */
 export class SchemaCodecs {
   readonly #options: SchemaCodecsOptions;
@@ -103,7 +111,7 @@ export class SchemaCodecs {
   }
 
   /**
-   * Like {@link find}, but only for a schema that is in the cache, however old. Returns undefined at once for other ids. @throws
+   * Calls {@link find} if the schema is in the cache, no matter how old the entry is. Otherwise returns undefined at once. @throws
    * RegistryError
    */
   refreshed(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
@@ -111,7 +119,8 @@ export class SchemaCodecs {
   }
 
   /**
-   * Finds the schema of an id with a read that starts after this call. So the result includes each registration that has completed.
+   * Finds the schema of an id with a registry read that starts after this call. So the result reflects all registrations that completed
+   * before the call.
    * @returns undefined if the registry has no such schema
    * @throws RegistryError
    */
@@ -216,7 +225,10 @@ export class SchemaCodecs {
     if (this.#entries.get(entry.key) === entry) this.#resize(entry);
   }
 
-  /** Counts the memory of an entry, and evicts others. A used entry gets a second chance, so that a flood of unknown ids does not evict it. */
+  /**
+   * Updates the memory count of an entry, and evicts other entries if the cache is too large. A recently used entry is skipped once
+   * (second-chance eviction), so that a flood of unknown ids does not evict it.
+   */
   #resize(resized: Entry): void {
     const bytes = entryBytes + bytesPerCharacter[resized.codec?.text.type ?? 'AVRO'] * (resized.key.length + lengthOf(resized.codec));
     this.#bytes += bytes - resized.bytes;
@@ -239,8 +251,8 @@ export class SchemaCodecs {
 
   async #readId(id: SchemaId, context: string, previous: Codec | undefined): Promise<Codec | undefined> {
     const { registry } = this.#options;
-    // Other registries may not support contexts. They also search other contexts for an id that the default context lacks, so the subjects
-    // of the id must confirm its context.
+    // Do not name the default context to an external registry, which may not support contexts. If the default context lacks the id, such a
+    // registry also searches other contexts. So check afterwards that the subjects of the id are in the expected context.
     const subject = context === defaultContext && !('onInvalidation' in registry) ? undefined : `:${context}:`;
     const content = await registry.getSchema(id, { subject }).catch(ignoreNotFound);
     if (content === undefined) return undefined;
@@ -261,7 +273,9 @@ export class SchemaCodecs {
     return { id: found.id, version: found.version, subjects, allSubjects: subjects, ...parsed };
   }
 
-  /** The context in the address of a registry counts as the default context. */
+  /**
+   * Returns the subject name. If the registry's URL names a context, that context counts as the default context, and its prefix is removed.
+   */
   #nameOf({ subject }: { readonly subject: string }): string {
     const { context, name } = splitSubject(subject);
     return context === this.#options.registry.context ? name : subject;
@@ -269,7 +283,7 @@ export class SchemaCodecs {
 
   async #parse(content: SchemaContent, subject: string, previous: Codec | undefined): Promise<Pick<Codec, 'text' | 'schema'>> {
     const { registry, clock, parse = parseSchema } = this.#options;
-    // A reference never follows an alias.
+    // Resolve references without following subject aliases.
     const findVersion = (name: string, version: number) =>
       wait(registry.getVersion(name, version, { deleted: true, resolvedSubject: name }));
     const text = await clock.scheduler.run(resolveReferences(content, subject, findVersion));

@@ -38,11 +38,11 @@ test.each([
   ['// c\n1', 'line 1, column 1: expected a JSON value, but found "/"'],
   ['["a', 'line 1, column 2: the string is not closed'],
   ['['.repeat(1000), 'column 602: nested more than 601 levels deep'],
-])('an invalid schema has a line and a column: %#', (text, message) => {
+])('the error for an invalid schema contains a line and a column: %#', (text, message) => {
   expect(() => finishSteps(json.parseSchemaJson(text))).toThrow(message);
 });
 
-test('comments are white space if they are allowed', () => {
+test('comments count as white space if the parser allows comments', () => {
   expect(json.printJson(parse('// a\n[1, /* b */ 2] // c', { allowsComments: true }))).toBe('[1,2]');
 });
 
@@ -77,7 +77,7 @@ test('times are ISO 8601, and are never rounded', () => {
   expect(json.parseDate('2026-02-29')).toBeUndefined();
 });
 
-test('only base64 is read as bytes', () => {
+test('a string is accepted as bytes only if it is base64', () => {
   const texts = ['"/+8="', '"_-8"', '""', '"a"', '"a b="', '"ab="', '1'];
 
   const read = texts.map((text) => json.bytesFromJson(parse(text))?.toString('hex'));

@@ -42,7 +42,7 @@ export interface JsonNull {
 
 export interface PrintOptions {
   readonly sortsKeys?: boolean | undefined;
-  /** Default: the text as it was written. */
+  /** Formats a number. By default, a number is printed as it was written. */
   readonly printNumber?: ((text: string) => string) | undefined;
 }
 
@@ -76,7 +76,7 @@ export function* printJsonInSteps(root: JsonNode, { sortsKeys, printNumber }: Pr
   return text;
 }
 
-/** {@link printJsonInSteps} without a pause. */
+/** Like {@link printJsonInSteps}, but runs synchronously to the end. */
 export function printJson(node: JsonNode, options?: PrintOptions): string {
   return finishSteps(printJsonInSteps(node, options));
 }

@@ -1,6 +1,6 @@
 import type { JsonNode } from './nodes.ts';
 
-/** Converting between a bigint and text takes more than linear time, so exact numbers have at most this many digits. */
+/** Maximum number of digits in an exact number. It is limited because converting between a bigint and text takes more than linear time. */
 export const maxExactDigits = 1000;
 
 /** An exact number: `digits` times 10 to the power of `exponent`. `digits` has no zero at either end, and is empty for 0. */
@@ -35,8 +35,8 @@ export function compareNumbers(a: string, b: string): number {
 }
 
 /**
- * Reads a number, or a string with a number, as a multiple of 10 to the power of `-scale`: "12.3" is 1230 with scale 2. Returns undefined
- * for other values, and if the result would be rounded or have more than {@link maxExactDigits} digits.
+ * Reads a decimal from a JSON number or string, and returns its unscaled integer: with scale 2, "12.3" becomes 1230. Returns undefined for
+ * other values, and if the result would need rounding or have more than {@link maxExactDigits} digits.
  */
 export function decimalFromJson(node: JsonNode, scale: number): bigint | undefined {
   const number = node.type === 'number' ? parseExactNumber(node.text) : node.type === 'string' ? parseExactNumber(node.value) : undefined;

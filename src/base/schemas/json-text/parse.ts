@@ -27,8 +27,8 @@ export function parsePayloadJson(text: string, options: JsonOptions = {}): JsonN
 type OpenNode = { type: 'object'; at: number; members: Map<string, JsonNode> } | { type: 'array'; at: number; items: JsonNode[] };
 
 /**
- * Number of values that an object counts as, because it takes more time and memory than other values. An object also takes three
- * characters, so a text of 1 MB stays within the limit.
+ * Each object counts as this many values, because it takes more time and memory than other values. An object also takes three characters of
+ * text, so a text of 1 MB still stays within the limit on values.
  */
 const valuesPerObject = 3;
 
@@ -62,7 +62,7 @@ class JsonParser {
     return root;
   }
 
-  /** Reads the next value of the innermost object or array. Returns false if it has ended. */
+  /** Reads the next value of the innermost open object or array. Returns false if that object or array has ended. */
   #continueOpenNode(): boolean {
     const node = this.#open[this.#open.length - 1]!;
     const end = node.type === 'object' ? '}' : ']';

@@ -4,7 +4,7 @@
  */
 
 const secondsPerDay = 86_400;
-/** The days of 0000-01-01 and 9999-12-31, counted from 1970. */
+/** The dates 0000-01-01 and 9999-12-31, as days since 1970. */
 const firstDay = -719_528;
 const lastDay = 2_932_896;
 
@@ -16,7 +16,7 @@ export function dateToJson(days: number): string {
 /** Parses a date to days since 1970. */
 export function parseDate(text: string): number | undefined {
   const time = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
-  // Date.parse turns February 31 into a day in March.
+  // Check the day of the month, because Date.parse turns February 31 into a day in March.
   return new Date(time).getUTCDate() === Number(text.slice(8)) ? time / 1000 / secondsPerDay : undefined;
 }
 
@@ -54,7 +54,7 @@ export function parseTimestamp(text: string, digits: number): bigint | undefined
   return BigInt(days * secondsPerDay - offset) * 10n ** BigInt(digits) + sinceMidnight;
 }
 
-/** `fraction` includes the decimal point. */
+/** Splits a time into whole seconds and a fraction. `fraction` includes the decimal point. */
 function splitSeconds(value: bigint, digits: number): { seconds: number; fraction: string } {
   const perSecond = 10n ** BigInt(digits);
   const rest = ((value % perSecond) + perSecond) % perSecond;

@@ -15,12 +15,18 @@ export function bytesFromJson(node: JsonNode): Buffer | undefined {
   return data.length % 4 === 1 || /[^\w+/-]/.test(data) ? undefined : Buffer.from(data, 'base64');
 }
 
-/** The reason of a PayloadError for a wrong value. @param expected such as `a number` */
+/**
+ * Builds the reason text of a PayloadError for a wrong value.
+ * @param expected describes the expected value, such as `a number`
+ */
 export function expectedButFound(expected: string, node: JsonNode): string {
   return `expected ${expected}, but found ${describeJson(node)}`;
 }
 
-/** The end of a message about an unknown name: `; did you mean "price"?`, or nothing. Its work is bounded for any input. */
+/**
+ * Suggests a similar name, for the end of a message about an unknown name. Returns a text such as `; did you mean "price"?`, or an empty
+ * text. The running time is bounded for any input.
+ */
 export function didYouMean(name: string, names: Iterable<string>): string {
   const maxLength = 64;
   if (name.length > maxLength) return '';

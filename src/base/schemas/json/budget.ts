@@ -8,17 +8,17 @@ import { isMultiple, isWithin, keyOf, workOfMultiple } from './values.ts';
 const maxShortKeyLength = 64;
 
 /**
- * Limits the work for one payload, comparison or example. The operations whose time depends
- * on the input are methods, which count their work. All throw PayloadError at the limit.
+ * Limits the work for one payload, comparison or example. Operations whose running time depends on the input are methods of this class, so
+ * that their work is counted. All methods throw PayloadError when the limit is reached.
  */
 export class Budget extends PayloadWork {
   #patterns: Map<string, Pattern> | undefined;
-  /** The numbers that stand for long keys, by key and by value. */
+  /** For `shortKeyOf`: the short numbers that replace long keys, indexed by the long key and by the JSON value. */
   #numbered: { readonly keys: Map<string, string>; readonly nodes: Map<JsonNode, string> } | undefined;
-  /** Counts the uses of patterns that RE2 cannot run. */
+  /** How often a pattern was needed that RE2 cannot run, so that the result had to be guessed. */
   guesses = 0;
 
-  /** Undefined if RE2 cannot run the pattern. */
+  /** Whether the pattern matches the text. Returns undefined if RE2 cannot run the pattern. */
   matches(source: string, text: string): boolean | undefined {
     this.#patterns ??= new Map();
     let pattern = this.#patterns.get(source);
@@ -33,7 +33,10 @@ export class Budget extends PayloadWork {
     return pattern.test?.(text);
   }
 
-  /** The schemas of `properties` and `patternProperties` for a name. Undefined if it is an additional property. */
+  /**
+   * Returns the schemas in `properties` and `patternProperties` that apply to a property name. Returns undefined if none applies, which
+   * makes it an additional property.
+   */
   declaredSchemas({ properties, patternProperties }: ObjectRules, name: string): Schema[] | undefined {
     this.spend(1 + name.length / 64);
     const property = properties?.get(name);
@@ -47,7 +50,7 @@ export class Budget extends PayloadWork {
     return schemas;
   }
 
-  /** A key for maps that is the same for equal values. */
+  /** Returns a map key for a JSON value. Equal values have the same key. */
   keyOf(node: JsonNode): string {
     const key = keyOf(node);
     this.spend(1 + key.length / (node.type === 'string' ? 32 : 2));

@@ -66,7 +66,7 @@ test.each<[rule: string, wide: unknown, narrow: unknown]>([
     modern({ allOf: [open({ a: string })], properties: { b: string }, unevaluatedProperties: false }),
     modern({ allOf: [open({ a: string })], unevaluatedProperties: false }),
   ],
-])('%s: %j reads %j, but not the reverse', (rule, wide, narrow) => {
+])('%s: the schema %j can read all data of %j, but not the reverse', (rule, wide, narrow) => {
   expect(rulesOf(wide, narrow)).toEqual([]);
   expect(rulesOf(narrow, wide)).toEqual([rule]);
 });
@@ -78,18 +78,18 @@ test.each<[unknown, unknown]>([
   [{ oneOf: [{ const: 'a' }, { const: 'b' }] }, { enum: ['b', 'a'] }],
   [open({ a: { description: 'anything' } }), open({})],
   [open({ a: string }, { additionalProperties: string }), open({}, { additionalProperties: string })],
-])('%j and %j read each other', (a, b) => {
+])('the schemas %j and %j are compatible in both directions', (a, b) => {
   expect([rulesOf(a, b), rulesOf(b, a)]).toEqual([[], []]);
 });
 
 test.each<[rule: string, unknown, unknown]>([
   ['TYPE_CHANGED', string, integer],
   ['PATTERN_CHANGED', { pattern: 'a' }, { pattern: 'b' }],
-])('%s: %j and %j do not read each other', (rule, a, b) => {
+])('%s: the schemas %j and %j are incompatible in both directions', (rule, a, b) => {
   expect([rulesOf(a, b), rulesOf(b, a)]).toEqual([[rule], [rule]]);
 });
 
-test('a new required property needs a default and a closed object', () => {
+test('adding a required property is compatible only if it has a default and the object allows no additional properties', () => {
   const [a, required] = [{ ...string, default: '' }, { required: ['a'] }];
 
   expect(rulesOf(closed({ a }, required), closed({}))).toEqual([]);
@@ -109,7 +109,10 @@ test('LENIENT allows adding and removing optional properties, and nothing else',
   expect(rulesOf(closed({}), closed({ a: string }, required), true)).toEqual(['PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL a']);
 });
 
-test.each([true, false])('the message about an open object names both fixes (readerIsNew: %s)', (readerIsNew) => {
+test.each([
+  true,
+  false,
+])('the message about an object that allows additional properties names both fixes (readerIsNew: %s)', (readerIsNew) => {
   const [found] = compare(parse(open({ a: string })), parse(open({})), { readerIsNew });
 
   expect(found!.problem).toMatch(readerIsNew ? /^The new schema declares the property/ : /^The old schema declares the property/);
@@ -125,13 +128,13 @@ test('the suggested fix changes the new schema, whether it is the reader or the 
   expect(compare(reader, writer, { readerIsNew: false })).toMatchObject([{ fix: 'Keep "maxLength" as it was (5).' }]);
 });
 
-test('a change in a reference is found', () => {
+test('an incompatible change in a referenced schema is detected', () => {
   const withAddress = (zip: object) => parse(open({ address: { $ref: 'address.json' } }), { 'address.json': open({ zip }) });
 
   expect(compare(withAddress(string), withAddress(integer))).toMatchObject([{ rule: 'TYPE_CHANGED', field: 'address.zip' }]);
 });
 
-test('a cached result that assumed a recursive pair to be compatible is not reused after that pair has failed', () => {
+test('a cached result that assumed two recursive schemas to be compatible is dropped if they prove incompatible', () => {
   const [a, b] = [{ $ref: '#/definitions/a' }, { $ref: '#/definitions/b' }];
   const schemaWith = (value: object, first: object) => open({ first, b }, { definitions: { a: open({ b, value }), b: open({ a }) } });
 

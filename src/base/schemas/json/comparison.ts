@@ -40,14 +40,20 @@ interface Pair {
   readonly writer: Conjunction;
 }
 
-/** Yields a pair to get its problems, or nothing to allow a pause. So the depth of the schemas does not affect the call stack. */
+/**
+ * One check of a comparison, as a generator. It yields a pair of schemas to receive the problems of that pair, or yields undefined to let
+ * other work run. So deeply nested schemas do not grow the call stack.
+ */
 type Check<Result = readonly Problem[]> = Generator<Pair | undefined, Result, readonly Problem[]>;
 
 const { maxIncompatibilities } = schemaLimits;
 /** Work limit of a comparison. A pair of schemas costs about five units. */
 const maxWork = 2 * schemaLimits.maxComparisonWork;
 const maxOpenPairs = 10_000;
-/** Each split of a union adds a part, so this limits the recursion. */
+/**
+ * Maximum number of parts in the writer's conjunction. Each split of a union into its branches adds a part, so this number also limits the
+ * recursion.
+ */
 const maxSplitParts = 100;
 
 class Comparison {
@@ -127,7 +133,10 @@ class Comparison {
     return found;
   }
 
-  /** Compares a writer that allows only a few values. This needs no rules, because the reader validates each value. */
+  /**
+   * Compares with a writer that allows only a few listed values. Each value is validated against the reader, so no keywords need to be
+   * compared.
+   */
   *#compareValues(reader: Schema, writer: Conjunction): Check {
     const found: Problem[] = [];
     for (const value of valuesOf(writer)!.values()) {
@@ -142,8 +151,8 @@ class Comparison {
   }
 
   /**
-   * Runs a check for the branches of the writer's unions. Each value matches a branch of each union, so one compatible union is enough.
-   * Returns undefined if the writer has no unions.
+   * Runs a check for each branch of the writer's unions (`anyOf` and `oneOf`). A value of the writer must match all of these unions. So it
+   * is enough if all branches of one union pass the check. Returns undefined if the writer has no unions.
    */
   *#splitWriter(
     writer: Conjunction,
@@ -166,7 +175,11 @@ class Comparison {
     return { ...narrowed, types: narrowed.types & writer.types };
   }
 
-  /** @param hint the branch to try first. Most changes keep the order of the branches @param split the union that `writer` is a branch of */
+  /**
+   * Compares a union of the reader with the writer.
+   * @param hint index of the branch to try first, because most schema changes keep the order of the branches
+   * @param split the union that `writer` is a branch of
+   */
   *#compareUnion(union: Union, writer: Conjunction, hint = 0, split?: Union): Check {
     if (hint === 0 && union.keyword === 'oneOf' && split?.keyword === 'anyOf' && this.#overlap(split) && this.#overlap(union))
       return [problems.overlap()];
@@ -183,11 +196,11 @@ class Comparison {
     return types.length === 1 ? found : yield* this.#collect(types, (types) => this.#findBranch(union, { ...writer, types }, hint));
   }
 
-  /** If no branch accepts the writer, returns the problems of the closest one. */
+  /** Finds a branch of the reader's union that accepts the writer. If there is none, returns the problems of the closest branch. */
   *#findBranch({ keyword, branches }: Union, writer: Conjunction, hint: number): Check {
     let closest: readonly Problem[] | undefined;
     for (let count = 0; count < branches.length; count++) {
-      // Outwards from the hint: 0, 1, -1, 2, -2, ...
+      // Try the branches in order of their distance from the index `hint`: 0, 1, -1, 2, -2, ...
       const distance = count % 2 === 1 ? (count + 1) / 2 : branches.length - count / 2;
       const found = yield { reader: branches[(hint + distance) % branches.length]!, writer };
       if (found.length === 0) return found;
@@ -199,7 +212,7 @@ class Comparison {
     return closest ?? [problems.branch(keyword, writer.types)];
   }
 
-  /** Whether two branches allow the same type. */
+  /** Whether any two branches of the union allow the same JSON type. */
   #overlap({ branches }: Union): boolean {
     let seen = 0;
     return branches.some((branch) => {
@@ -210,7 +223,7 @@ class Comparison {
     });
   }
 
-  /** Compares the own keywords of `reader`, except its unions. */
+  /** Compares the keywords that `reader` itself has, except its unions (`anyOf` and `oneOf`). */
   *#comparePart(reader: Schema, writer: Conjunction): Check {
     if (writer.types === 0) return [];
     if (valuesOf(writer) !== undefined) return yield* this.#compareValues(reader, writer);
@@ -319,7 +332,7 @@ class Comparison {
     return under(name, found);
   }
 
-  /** Compares a required property. The reader may require a property that the writer may lack, if the property has a default. */
+  /** Checks a property that the reader requires. It is compatible if the writer requires it too, or if it has a default in the reader. */
   #compareRequired(name: string, rules: ObjectRules, written: readonly ObjectRules[]): readonly Problem[] {
     this.#budget.spend(1 + written.length);
     if (written.some(({ required }) => required?.has(name))) return [];
@@ -350,7 +363,10 @@ class Comparison {
     return [[rules.additionalProperties ?? anything], ...patterns.map(([, schema]) => [schema])];
   }
 
-  /** Each part of the writer constrains all values of the writer, so it is enough if the reader accepts all cases of one part. */
+  /**
+   * Whether the reader accepts all possible cases of at least one part of the writer. One part is enough, because each value of the writer
+   * must satisfy every part.
+   */
   *#acceptsOnePart(reader: Schema, parts: readonly (readonly Schema[][])[]): Check {
     let first: readonly Problem[] | undefined;
     for (const cases of parts.length > 0 ? parts : [[[]]]) {
@@ -397,7 +413,7 @@ class Comparison {
     );
   }
 
-  /** Whether the writer allows no value of `forbidden`. */
+  /** Whether no value that the writer allows can match the schema `forbidden`. */
   *#excludes(forbidden: Schema, written: readonly LogicRules[], writer: Conjunction): Check<boolean> {
     if ((conjunctionOf([forbidden], this.#budget).types & writer.types) === 0) return true;
     for (const { not } of written) if (not !== undefined && (yield* this.#accepts(not, [forbidden]))) return true;

@@ -6,14 +6,20 @@ export interface Union {
   readonly branches: readonly Schema[];
 }
 
-/** All schemas that apply to one value. Only the own keywords of the parts count, because `$ref` and `allOf` are resolved. */
+/**
+ * All schemas that apply to one value. `$ref` and `allOf` are already expanded into parts, so only the keywords directly in each part
+ * matter.
+ */
 export interface Conjunction {
   readonly parts: readonly Schema[];
   readonly unions: readonly Union[];
   readonly types: number;
 }
 
-/** Resolves `$ref` and `allOf`. @param base parts that are already resolved. Their unions are left out */
+/**
+ * Collects all schemas that apply to a value, by following `$ref` and `allOf`.
+ * @param base parts that were already collected. Their `anyOf` and `oneOf` are not added to the unions of the result
+ */
 export function conjunctionOf(schemas: readonly Schema[], budget: Budget, base: readonly Schema[] = []): Conjunction {
   budget.spend(base.length + schemas.length);
   const parts = new Set(base);

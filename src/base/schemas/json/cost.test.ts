@@ -54,7 +54,7 @@ test.each([
   ]).toEqual([undefined, undefined]);
 });
 
-test('a recursive oneOf checks each value once for each branch, even if the tag comes last', () => {
+test('a recursive oneOf checks each value once per branch, even if the discriminating property comes last', () => {
   const branch = (tag: number) => ({ properties: { child: { $ref: '#' }, tag: { const: tag } }, required: ['tag'] });
   const schema = { oneOf: [0, 1, 2, 3, 4].map(branch) };
   const nested = (tag: number) => `${'{"child":'.repeat(50)}{"tag":${tag}}${',"tag":4}'.repeat(50)}`;
@@ -88,7 +88,7 @@ test.each([
   expect(errorOf(parse(schema), nested(invalid))).toContain('matches no schema');
 });
 
-test('a tree with uniqueItems reads a large leaf once, and still finds equal items', () => {
+test('uniqueItems in nested arrays reads a large innermost value only once, and still finds duplicates', () => {
   const schema = parse({ properties: { children: { uniqueItems: true, items: { $ref: '#' } } } });
   const tree = (leaves: string) => `${'{"children":[{},'.repeat(80)}${leaves}${']}'.repeat(80)}`;
   const name = JSON.stringify('x'.repeat(450_000));

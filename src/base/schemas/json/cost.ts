@@ -6,12 +6,12 @@ import { estimatePattern } from './patterns.ts';
 import type { Schema } from './schema.ts';
 import { workOfMultiple } from './values.ts';
 
-/** Generators pass each step through all of their callers, so deeper schemas are not followed. */
+/** The estimate ignores schemas below this depth, because each yield passes through all enclosing generators, which is slow. */
 const maxDepth = schemaLimits.maxDepth;
-/** An item takes at least a digit and a comma, and a property `"":0,`. */
+/** Minimum JSON size of an array item (a digit and a comma) and of an object property (`"":0,`). */
 const minBytes = { item: 2, property: 5 };
 
-/** Says why a valid payload can need more work than its size allows. */
+/** Explains why a valid payload of this schema can exceed the work limit for its size. Returns undefined if no payload can. */
 export function* explainCost(root: Schema): Steps<string | undefined> {
   const estimate = new Estimate();
   const perByte = yield* estimate.perByte(root, 0);
@@ -48,7 +48,10 @@ class Estimate {
     return work;
   }
 
-  /** The work for each byte of a value's content. A cycle adds nothing, because the validator remembers the results of references. */
+  /**
+   * Estimates the work for each byte of a value's content. A cycle of references adds no work, because the validator caches the results for
+   * referenced schemas.
+   */
   *perByte(schema: Schema, depth: number): Steps<number> {
     const known = this.#perByte.get(schema);
     if (known !== undefined || depth > maxDepth) return known ?? 0;
@@ -78,7 +81,9 @@ class Estimate {
     return work;
   }
 
-  /** The most expensive of several schemas for a part that takes at least this many bytes. */
+  /**
+   * Estimates the work per byte for an item or property that takes at least `bytes` bytes. Uses the most expensive of the given schemas.
+   */
   *#inside(parts: readonly (Schema | undefined)[], bytes: number, depth: number): Steps<number> {
     let most = 0;
     for (const part of parts) if (part) most = Math.max(most, (yield* this.perValue(part, 0)) / bytes + (yield* this.perByte(part, depth)));

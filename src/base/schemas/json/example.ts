@@ -42,14 +42,18 @@ class ExampleSearch {
   readonly #withOptional: boolean;
   readonly #budget = new Budget(schemaLimits.maxPayloadWork / 5);
   readonly #validator = new Validator(this.#budget);
-  /** The parts of the values that are being built, from the outside in. */
+  /** For each value that is still being built, the schemas that apply to it. The outermost value comes first. */
   readonly #open: (readonly Schema[])[] = [];
 
   constructor(withOptional: boolean) {
     this.#withOptional = withOptional;
   }
 
-  /** @param variant makes the items of an array differ @param taken the keys of values that must not repeat */
+  /**
+   * Finds a value that all of the schemas accept.
+   * @param variant a number that varies the value, so that the items of an array differ
+   * @param taken the keys of values that are already used, and must not be returned again
+   */
   find(schemas: readonly Schema[], name: string, variant = 0, taken?: Set<string>): JsonNode | undefined {
     for (const candidate of this.#candidates(conjunctionOf(schemas, this.#budget), name, variant)) {
       const key = this.#budget.keyOf(candidate);
@@ -84,7 +88,7 @@ class ExampleSearch {
       else if (type === 'boolean') for (const value of [true, false]) yield { type, at: 0, value };
       else if (type === 'null') yield { type, at: 0 };
       else {
-        // A recursive schema gets its optional parts only once.
+        // If a schema occurs inside itself, omit its optional content in the inner occurrence.
         this.#budget.spend(this.#open.length * parts.length);
         const isRecursive = this.#open.some((outer) => outer.some((part) => (part.object ?? part.array) && parts.includes(part)));
         for (const withOptional of this.#withOptional && !isRecursive ? [true, false] : [false]) {
@@ -151,7 +155,10 @@ class ExampleSearch {
     yield (name.slice(0, Math.min(60, Math.max(0, maxLength - suffix.length))) + suffix).padEnd(minLength, 'x');
   }
 
-  /** Takes the first alternative of each group. @param repeats for `*` and `+` */
+  /**
+   * Builds a string for a regular expression, with the first alternative of each group.
+   * @param repeats the number of repetitions for `*` and `+`
+   */
   #stringOfPattern(pattern: string, repeats: number): string {
     this.#budget.spend(pattern.length + pattern.length ** 2 / 100);
     const groups = [{ text: '', last: '', isComplete: false }];

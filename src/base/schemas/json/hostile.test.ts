@@ -44,7 +44,7 @@ function createGenerator(seed: number) {
 
 const seed = Number(process.env['SEED'] ?? 1);
 
-test('a schema reads itself, and a compatible reader accepts the values of the writer', () => {
+test('a schema is compatible with itself, and a compatible reader accepts the values of the writer', () => {
   const { root, value } = createGenerator(seed);
   const values = Array.from({ length: 60 }, () => JSON.stringify(value()));
   const schemas = Array.from({ length: 70 }, root).map((text) => {
@@ -66,7 +66,7 @@ test('a schema reads itself, and a compatible reader accepts the values of the w
   expect(compatible).toBeGreaterThan(200);
 });
 
-test('damaged schemas and payloads cause only the errors of the registry', () => {
+test("corrupt schemas and payloads throw only the registry's own error types", () => {
   const { random, pick, root, value } = createGenerator(seed);
   const pieces = [
     '1e999999999999',
@@ -142,7 +142,7 @@ test('a comparison that is too expensive ends with an incompatibility', () => {
   expect(compare(reader, writer)).toMatchObject([{ rule: 'SCHEMA_TOO_COMPLEX' }]);
 });
 
-test('long strings do not become keys of maps, because V8 would compare each with all others', () => {
+test('long strings are never used as Map keys, because V8 would compare each such key with all others', () => {
   const long = 'a'.repeat(16_384);
 
   expect(errorOf(parse({}), { [long]: 1 })).toContain('a key has more than 16383 characters');
@@ -150,7 +150,7 @@ test('long strings do not become keys of maps, because V8 would compare each wit
   expect(errorOf(parse({ items: { enum: [long, `${long}b`] }, uniqueItems: true }), [long, `${long}b`, long])).toContain('equals item 0');
 });
 
-test('objects count as several values', () => {
+test('each JSON object counts as several values towards the limit on values', () => {
   expect(errorOf(parse({}), `[${'{},'.repeat(666_666)}{}]`)).toContain('more than 2000000 values');
 });
 
@@ -164,6 +164,6 @@ test.each([
   ['^a*.{1,255}$', false],
   ['^?.{1,255}$', false],
   ['^b|.{1,255}$', false],
-])('whether the pattern %s has only a few states at a time is %s', (pattern, isCheap) => {
+])('the pattern %s is cheap per character, because few states are active at once: %s', (pattern, isCheap) => {
   expect(compilePattern(pattern).costPerCharacter < 2).toBe(isCheap);
 });

@@ -16,7 +16,10 @@ import type { Schema } from './schema.ts';
 import { toPayloadError, Validator } from './validator.ts';
 import { valueTypeOf } from './value-type.ts';
 
-/** Parses a JSON Schema. `$ref` can only name a part of it or of its references. @throws RegistryError INVALID_SCHEMA */
+/**
+ * Parses a JSON Schema. A `$ref` can point only into this schema or into the schemas that it references. @throws RegistryError
+ * INVALID_SCHEMA
+ */
 export function* parseJsonSchema(text: SchemaText, options: ParseOptions = {}): Steps<ParsedSchema> {
   const { json, root } = yield* readSchema(text, options);
   return new JsonSchema(json, root);

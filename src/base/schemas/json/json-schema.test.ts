@@ -24,7 +24,7 @@ describe('parsing', () => {
     expect(() => parse(text)).toThrow(expect.objectContaining({ errorCode: 42201, message: expect.stringContaining(message) }));
   });
 
-  test('an error in a reference names the reference', () => {
+  test('the message for an error in a referenced schema contains the name of the reference', () => {
     expect(() => parse({}, { 'a.json': { type: 1 } })).toThrow('column 9: "type" needs a string, but has 1 (in the reference "a.json")');
   });
 
@@ -154,7 +154,7 @@ describe('validation', () => {
   });
 });
 
-test('an example has a valid value for each property, and ends a recursion', () => {
+test('an example has a valid value for each property, and is finite for a recursive schema', () => {
   const properties = {
     name: string,
     at: { type: 'string', format: 'date-time' },

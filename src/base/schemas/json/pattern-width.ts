@@ -15,12 +15,16 @@ interface State {
   readonly next: State[];
 }
 
-/** Creates the states of a part of a pattern, and returns the first one. */
+/** Creates the automaton states for a part of a pattern, and returns the first state. `next` is the state that follows the part. */
 type Part = (next: State) => State;
 
 const gaveUp = Symbol('gave up');
 
-/** @param tokens see `patternTokens` @returns the width, which is infinite if it is unknown, and the steps of the search */
+/**
+ * Measures the width of a pattern: the maximum number of automaton states that can be active at once.
+ * @param tokens see `patternTokens`
+ * @returns the width, or Infinity if it is unknown, and the number of steps that the search took
+ */
 export function measureWidth(tokens: readonly string[]): { readonly width: number; readonly steps: number } {
   const automaton = new Automaton(tokens);
   try {
@@ -32,7 +36,10 @@ export function measureWidth(tokens: readonly string[]): { readonly width: numbe
   }
 }
 
-/** Thompson's automaton, as RE2 builds it. Where it is not exact, it accepts more, so the width is never too low. */
+/**
+ * A Thompson automaton (NFA), as RE2 builds it. Where this model is inexact, it accepts more texts than RE2. So it never underestimates the
+ * number of active states.
+ */
 class Automaton {
   steps = 0;
   readonly #tokens: readonly string[];
@@ -48,7 +55,7 @@ class Automaton {
   findWidth(): number {
     const start = this.#alternatives()(this.#state([]));
     if (this.#at < this.#tokens.length) throw gaveUp;
-    // Characters that are in the same classes have the same effect.
+    // Group the characters that belong to the same character classes, because they cause the same transitions.
     let alphabet = [allCharacters];
     for (const bits of this.#classes.values()) alphabet = alphabet.flatMap((group) => [group & bits, group & ~bits]).filter(Boolean);
     const seen = new Set<string>();

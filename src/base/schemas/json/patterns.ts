@@ -4,10 +4,13 @@ import { measureWidth } from './pattern-width.ts';
 
 const maxPatternLength = 2000;
 const maxExpandedSize = 2000;
-/** For a pattern with more states than this, it is worth measuring how many states can be active at once. */
+/**
+ * If a pattern has more states than this, measure how many of them can be active at once. For smaller patterns, measuring is not worth the
+ * time.
+ */
 const maxUnmeasuredStates = 128;
 
-/** The costs are in the units of `schemaLimits.maxPayloadWork`. */
+/** A compiled pattern with its costs. The costs are in the units of `schemaLimits.maxPayloadWork`. */
 export interface Pattern {
   readonly compilationCost: number;
   readonly costPerCharacter: number;
@@ -19,14 +22,15 @@ export interface Pattern {
 export const patternTokens =
   /\\(?:[pPu]\{[\w=]*\}|u\w{4}|x\w\w|c\w|.)|\[(?:\\.|[^\]\\])*\]|\((?:\?(?:<\w+>|<?.))?|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gsu;
 
-/** Java or Python accept inline flags, atomic groups and possessive repetitions. */
+/** Matches regex syntax that Java or Python accept, but JavaScript does not: inline flags, atomic groups and possessive repetitions. */
 const syntaxOfOtherLanguages = /\(\?[a-zA-Z>]|[*+?}]\+/;
 
 /** Whether a pattern is invalid in the regex syntax of all languages. Only parses the pattern. */
 export function isMalformedPattern(source: string): boolean {
   if (source.length > maxPatternLength || syntaxOfOtherLanguages.test(source)) return false;
   try {
-    // With the flag `u`, harmless escapes are errors. Without it, ranges of characters above U+FFFF are errors.
+    // Replace characters above U+FFFF, and parse without the flag `u`. With the flag, harmless escapes would be errors. Without the flag,
+    // ranges of such characters would be errors.
     new RegExp(source.replace(/\\u\{\w+\}|[\u{10000}-\u{10ffff}]/gu, '\uffff'));
     return false;
   } catch {
@@ -71,7 +75,7 @@ function compile(source: string): Pattern {
   const { translated, ...costs } = estimatePattern(source);
   try {
     const expression = translated === undefined ? undefined : compileClientRe2(translated);
-    // Use a matcher instead of `test`, which would keep up to 8 MB of states for each pattern.
+    // Use a matcher instead of RE2's `test` method, which would cache up to 8 MB of states for each pattern.
     return { ...costs, test: expression && ((text) => expression.matcher(text).find()) };
   } catch {
     return { ...costs, costPerCharacter: 0, test: undefined };
@@ -79,9 +83,9 @@ function compile(source: string): Pattern {
 }
 
 /**
- * Removes the counts of repetitions in which RE2 follows only one position at a time. This is the case if only one path leads to the
- * repetition, or if the repetition does not match the character before it. So `^.{1,255}$` and `@[a-z]{1,255}` are cheap, although they
- * have 500 states.
+ * Removes the repetition counts that add states but no matching time, because only one of their states is active at once. This is the case
+ * if only one path leads to the repetition, or if the repeated token does not match the preceding character. So `^.{1,255}$` and
+ * `@[a-z]{1,255}` are cheap, although they have 500 states.
  */
 function withoutIdleStates(tokens: readonly string[]): string[] {
   let hasOneWay = tokens[0] === '^' && !tokens.includes('|');

@@ -3,18 +3,21 @@ import { describeJson, formatPath, type JsonNode, quote } from '../json-text/ind
 import type { Incompatibility } from '../model/format.ts';
 import { describeTypes } from './schema.ts';
 
-/** A problem and its two fixes: the first applies if the new schema is the reader, the second if it is the writer. */
+/**
+ * The texts for a problem and its two fixes. The first fix applies if the new schema is the reader. The second fix applies if the new
+ * schema is the writer.
+ */
 type Texts = readonly [problem: string, fixOfReader: string, fixOfWriter: string];
 
 export interface Problem {
   readonly rule: string;
-  /** A linked list, so that an outer comparison can add its key without a copy. */
+  /** The path to the problem. It is a linked list, so that an outer comparison can prepend its key without copying the path. */
   readonly path?: Path | undefined;
   readonly describe: (reader: string, writer: string) => Texts;
 }
 
 interface Path {
-  /** -1 stands for all items, and `*` for all other properties. */
+  /** A property name or an array index. -1 stands for all items of an array, and `*` for all undeclared properties. */
   readonly key: string | number;
   readonly rest: Path | undefined;
 }
@@ -52,7 +55,10 @@ export const problems = {
       isEnum ? `Add ${describeJson(value)} to "enum".` : `Accept ${describeJson(value)}.`,
       `Remove ${describeJson(value)} from "enum".`,
     ]),
-  /** @param change how the value of the keyword differs in the reader, if the writer has it too */
+  /**
+   * Creates the problem for a keyword that differs between reader and writer.
+   * @param change the end of the rule name, which says how the value has changed. It is used only if both schemas have the keyword
+   */
   keyword: (keyword: string, readerValue: string, writerValue?: string, change = 'CHANGED') =>
     problem(`${keyword.replace(/[A-Z]/g, '_$&').toUpperCase()}_${writerValue === undefined ? 'ADDED' : change}`, (reader, writer) => [
       `${reader} has "${keyword}" (${readerValue}), but ${writer} has ${writerValue ?? 'no such limit'}.`,

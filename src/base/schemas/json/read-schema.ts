@@ -23,11 +23,11 @@ export function readSchema(text: SchemaText, options: ParseOptions): Steps<{ jso
 /** The draft of a schema without a known `$schema`, as in Confluent's registry. */
 const defaultDraft = 7;
 const metaSchemaUri = /^https?:\/\/json-schema\.org\/(?:draft-0([467])|draft\/(2019|2020)-\d\d)\/schema#?$/;
-/** The base of a document without an absolute `$id`. It only serves to resolve relative names. */
+/** The base URI of a document without an absolute `$id`. It is used only to resolve relative URIs. */
 const defaultBase = 'registry://schemas/';
 const maxUriLength = 2000;
 
-/** The keywords that earlier drafts ignore. */
+/** The first draft that supports each of these keywords. Earlier drafts ignore the keyword. */
 const firstDrafts = new Map([
   ...['const', 'contains', 'propertyNames'].map((keyword) => [keyword, 6] as const),
   ...['if', 'then', 'else'].map((keyword) => [keyword, 7] as const),
@@ -62,7 +62,7 @@ class SchemaReader {
   readonly #unread: Schema[] = [];
   readonly #refs: { schema: Schema; keyword: string; node: JsonNode }[] = [];
   readonly #resources = new Map<string, Resource>();
-  /** The roots of the references, by their names without a fragment. */
+  /** The root resource of each referenced schema, keyed by the name of the reference without its URI fragment. */
   readonly #references = new Map<string, Resource>();
 
   constructor(isRegistered: boolean) {
@@ -116,7 +116,7 @@ class SchemaReader {
     let count = 0;
     for (const schema of this.#unread) {
       const { members } = schema.source as JsonObject;
-      // Up to draft 7, `$ref` replaces the other keywords. They can still contain the targets of references.
+      // Up to draft 7, the keywords next to a `$ref` do not apply. But other references can still point to schemas inside these keywords.
       const isOnlyRef = schema.resource!.draft <= 7 && members.has('$ref');
       const idKeyword = schema.resource!.draft === 4 && !members.has('$id') ? 'id' : '$id';
       const rules = isOnlyRef ? new Schema(schema.source, schema.resource) : schema;
@@ -200,7 +200,8 @@ class SchemaReader {
       }
       case 'exclusiveMinimum':
       case 'exclusiveMaximum':
-        // The boolean is from draft 4, but schemas without `$schema` use it too.
+        // The boolean form of `exclusiveMinimum` and `exclusiveMaximum` is from draft 4. Accept it in any draft, because schemas without
+        // `$schema` use it too.
         if (node.type !== 'boolean') restrictNumbers(schema, keyword === 'exclusiveMinimum' ? 'minimum' : 'maximum', node, true);
         break;
       case 'multipleOf':
@@ -331,7 +332,9 @@ class SchemaReader {
     }
   }
 
-  /** Clients name a reference by the text of `$ref`, or by its absolute URI. */
+  /**
+   * Finds the resource that a `$ref` points to. Clients name a referenced schema either by the text of the `$ref`, or by its absolute URI.
+   */
   #findResource(address: string, base: string): Resource | undefined {
     return this.#resources.get(resolveUri(address, base) ?? '') ?? this.#references.get(address);
   }
@@ -348,7 +351,7 @@ class SchemaReader {
     return this.#schemaAt(node, resource);
   }
 
-  /** Rejects references that lead only to each other. Validation limits the depth of other cycles. */
+  /** Rejects a cycle that consists only of references. Other cycles are allowed, because validation has a depth limit. */
   *#rejectCycles(): Steps<void> {
     const firstVisitor = new Map<Schema, Schema>();
     for (const { schema: start } of this.#refs) {

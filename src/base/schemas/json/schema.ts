@@ -6,9 +6,9 @@ export const typeBits = { object: 1, array: 2, string: 4, number: 24, integer: 8
 export const allTypes = 127;
 
 export class Schema {
-  /** 0 for the schema `false`. */
+  /** The allowed types, as a sum of `typeBits`. 0 for the schema `false`. */
   types: number = allTypes;
-  /** `enum` and `const`, by {@link keyOf}. */
+  /** The values that `enum` and `const` allow, keyed by {@link keyOf}. */
   values: ReadonlyMap<string, JsonNode> | undefined;
   number: NumberRules | undefined;
   string: StringRules | undefined;
@@ -25,7 +25,7 @@ export class Schema {
     if (source?.type === 'boolean' && !source.value) this.types = 0;
   }
 
-  /** Whether it has keywords other than `$ref` that affect validation. */
+  /** Whether this schema has keywords that affect validation, apart from `$ref`. */
   get hasRules(): boolean {
     return this.types !== allTypes || (this.values ?? this.number ?? this.string ?? this.array ?? this.object ?? this.logic) !== undefined;
   }
@@ -45,16 +45,16 @@ export interface Resource {
   readonly uri: string;
   readonly root: JsonNode;
   readonly document: SchemaDocument;
-  /** 4, 6, 7, 2019 or 2020. */
+  /** The JSON Schema draft: 4, 6, 7, 2019 or 2020. */
   readonly draft: number;
   readonly anchors: Map<string, Schema>;
-  /** `$recursiveAnchor` has the empty name. */
+  /** The schemas with a dynamic anchor, by anchor name. A `$recursiveAnchor` is stored under the empty name. */
   readonly dynamicAnchors: Map<string, Schema>;
 }
 
 export interface SchemaDocument {
   readonly text: string;
-  /** The name of the reference; undefined for the schema itself. */
+  /** For a referenced schema, the name of the reference. Undefined for the main schema. */
   readonly name: string | undefined;
 }
 
@@ -80,7 +80,7 @@ export interface ArrayRules {
   maxItems?: number;
   uniqueItems?: boolean;
   prefixItems?: readonly Schema[];
-  /** For the items after `prefixItems`. */
+  /** The schema for the array items that follow those in `prefixItems`. */
   items?: Schema;
   unevaluatedItems?: Schema;
   contains?: Schema;
@@ -97,7 +97,10 @@ export interface ObjectRules {
   additionalProperties?: Schema;
   unevaluatedProperties?: Schema;
   propertyNames?: Schema;
-  /** Schemas for the whole object, which apply if it has a property. A list of names is a schema with `required`. */
+  /**
+   * Pairs of a property name and a schema. If the object has the property, the whole object must match the schema. A dependency that is a
+   * list of names is stored as a schema with `required`.
+   */
   dependencies?: [name: string, schema: Schema][];
 }
 

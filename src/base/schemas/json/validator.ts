@@ -29,13 +29,19 @@ import {
 } from './schema.ts';
 import { typeOf } from './values.ts';
 
-/** Each level of a payload can need several schemas, such as `$ref`, `oneOf` and the object. */
+/**
+ * Maximum nesting of schemas during validation. It is a multiple of the payload depth, because one level of a payload can need several
+ * schemas, such as `$ref`, `oneOf` and the object schema.
+ */
 const maxNestedSchemas = 4 * schemaLimits.maxDepth;
 
-/** Limits for the results that one validation remembers. */
+/** Limits for the result cache of one validation: the minimum work that makes a result worth caching, and the maximum number of results. */
 const minRememberedWork = 32;
 const maxResults = 200_000;
-/** Work that is charged for a new scope. It is much higher than the time would justify, because the scope stays in memory. */
+/**
+ * Work that is charged for a new dynamic scope. The charge is much higher than the CPU time would justify, because the scope stays in
+ * memory.
+ */
 const scopeWork = 500;
 const noAnchors = new Map<string, Schema>();
 
@@ -78,7 +84,10 @@ class DynamicScope {
   }
 }
 
-/** The keys or indexes that a schema has checked. It exists only if `unevaluatedProperties` or `unevaluatedItems` needs it. */
+/**
+ * The property names or item indexes that a schema has evaluated. Undefined unless `unevaluatedProperties` or `unevaluatedItems` needs this
+ * set.
+ */
 type Evaluated = Set<string | number> | undefined;
 
 export function toPayloadError({ path, reason }: Failure): PayloadError {
@@ -86,8 +95,8 @@ export function toPayloadError({ path, reason }: Failure): PayloadError {
 }
 
 /**
- * Interprets schemas. A pattern that RE2 cannot run never causes a failure: `not`, `oneOf`, `if` and `maxContains` do not rely on a match
- * that needed such a guess.
+ * Validates JSON values by interpreting their schemas. A pattern that RE2 cannot run never causes a failure: the validator assumes that it
+ * matches. `not`, `oneOf`, `if` and `maxContains` never reject a value because of such an assumed match.
  */
 export class Validator {
   readonly #budget: Budget;
@@ -99,7 +108,10 @@ export class Validator {
     this.#budget = budget;
   }
 
-  /** @throws PayloadError only at a limit */
+  /**
+   * Validates a value against a schema.
+   * @throws PayloadError only if a limit is exceeded
+   */
   check(schema: Schema, node: JsonNode, evaluated?: Evaluated): Failure | undefined {
     this.#budget.spend(node.type === 'number' ? 1 + node.text.length / 32 : 1);
     if (schema.types !== allTypes && (schema.types & typeOf(node)) === 0) return wrongType(schema.types, node);
@@ -197,7 +209,7 @@ export class Validator {
   }
 
   #checkUnique(items: readonly JsonNode[]): Failure | undefined {
-    // An entry of a large map takes as long as several checks.
+    // Charge four units per item, because adding an entry to a large map takes as long as several checks.
     this.#budget.spend(4 * items.length);
     const indexes = new Map<string, number>();
     for (const [index, item] of items.entries()) {
@@ -307,7 +319,10 @@ export class Validator {
     return fail(() => `found ${describeJson(node)}, which matches no schema of "${keyword}" (closest: ${example()})`);
   }
 
-  /** Checks a schema that may fail. Its properties count as evaluated only if it matches. */
+  /**
+   * Checks a value against a schema that it does not have to match, such as a branch of `anyOf`. Properties count as evaluated only if the
+   * value matches.
+   */
   #try(schema: Schema, node: JsonNode, evaluated: Evaluated): Failure | 'match' | 'guess' {
     const { guesses } = this.#budget;
     const own = evaluated && new Set<string | number>();

@@ -1,7 +1,10 @@
 import { jsonType, mergeTypes, TypeExpansion, type ValueType } from '../model/value-type.ts';
 import { allTypes, type Schema, typeBits } from './schema.ts';
 
-/** The usual type of valid JSON. An open object can have more properties, and `format` is not validated. */
+/**
+ * Returns the type that valid JSON usually has. This is no guarantee: an object may allow additional properties, and `format` is not
+ * validated.
+ */
 export function valueTypeOf(schema: Schema, expansion = new TypeExpansion()): ValueType {
   const { ref, logic, values } = schema;
   const expand = (inner: Schema) => valueTypeOf(inner, expansion);
@@ -30,7 +33,7 @@ export function valueTypeOf(schema: Schema, expansion = new TypeExpansion()): Va
         const { properties = new Map<string, Schema>(), additionalProperties } = schema.object ?? {};
         const fields = new Map(Array.from(properties, ([name, property]) => [name, expand(property)]));
         if (fields.size === 0 && additionalProperties?.types) return { kind: 'map', items: expand(additionalProperties) };
-        // A part that only adds rules, such as `required`, says nothing about the type.
+        // Merge only the parts that describe a struct. A part that only adds rules, such as `required`, says nothing about the type.
         return parts
           .map(expand)
           .filter(({ kind }) => kind === 'struct')

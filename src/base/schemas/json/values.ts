@@ -22,7 +22,7 @@ export function keyOf(node: JsonNode): string {
   return node.type === 'string' ? JSON.stringify(node.value) : printJson(node, keyOptions);
 }
 
-/** Whether each number within `inner` is also within `outer`. */
+/** Whether each number that satisfies the bound `inner` also satisfies the bound `outer`. */
 export function isWithin(inner: Bound, outer: Bound, keyword: 'minimum' | 'maximum'): boolean {
   const order = compareNumbers(inner.limit.text, outer.limit.text) * (keyword === 'minimum' ? 1 : -1);
   return order > 0 || (order === 0 && (inner.isExclusive || !outer.isExclusive));
@@ -38,14 +38,18 @@ export function workOfMultiple(length: number, divisor: JsonNumber): number {
   return 4 + digits / 4 + (digits * (Math.min(length, digitsPerPart) + padding)) / 1000;
 }
 
-/** @param divisor greater than 0 */
+/**
+ * Whether `value` is an exact multiple of `divisor`.
+ * @param divisor must be greater than 0
+ */
 export function isMultiple(value: JsonNumber, divisor: JsonNumber): boolean {
   const x = parseExactNumber(value.text)!;
   const y = parseExactNumber(divisor.text)!;
   if (x.digits === '') return true;
   const zeros = x.exponent - y.exponent;
   if (zeros < 0) return false;
-  // Limit the zeros: the divisor has fewer than four prime factors 2 or 5 per digit, so more zeros do not change the result.
+  // Append at most four zeros per digit of the divisor. More zeros cannot change the result, because each digit gives the divisor fewer
+  // than four prime factors of 2 or 5.
   const digits = x.digits + '0'.repeat(Math.min(zeros, 4 * y.digits.length));
   const modulus = BigInt(y.digits);
   let rest = BigInt(digits.slice(0, digitsPerPart)) % modulus;

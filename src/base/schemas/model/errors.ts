@@ -36,7 +36,7 @@ export type RegistryErrorName = keyof typeof errorCodes;
 export class RegistryError extends Error {
   readonly errorCode: number;
 
-  /** @param error a number only for the response of another registry */
+  /** @param error the name of the error. A numeric code is passed only for an error that another registry has returned */
   constructor(error: RegistryErrorName | number, message: string, options?: ErrorOptions) {
     super(message, options);
     this.name = 'RegistryError';
@@ -65,7 +65,10 @@ export function invalidSchema(reason: string, text: string, at: number): Registr
 
 const postponedText = 'Could not ask the schema registry to validate the records, so none was written. Retry later.';
 
-/** The error of a Produce request whose records need a registry that is unavailable. Producers of all versions retry after this code. */
+/**
+ * Creates the error for a Produce request whose records cannot be validated, because the schema registry is unavailable. Producers of all
+ * versions retry after this error code.
+ */
 export function validationPostponedError(reason: string): KafkaError {
   return new KafkaError('NOT_ENOUGH_REPLICAS', `${postponedText} ${reason}`);
 }
@@ -76,8 +79,8 @@ export function isValidationPostponed({ errorName, message }: KafkaError): boole
 }
 
 /**
- * Builds the reason why a broker rejects a record. The text quotes the record, so only the producer of the record may see it; see {@link
- * withoutContent}.
+ * Builds the message that says why a broker rejects a record. The message quotes the record's content, so only the producer may see it; see
+ * {@link withoutContent}.
  */
 export function describeMismatch(part: string, id: number | string, reason: string): string {
   return `The ${part} does not match schema id ${id}: ${reason}`;

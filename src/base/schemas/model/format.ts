@@ -34,7 +34,7 @@ export interface Incompatibility {
   readonly rule: string;
   /** Path of the field or type, such as `Order.items.price`. Empty for the whole schema. */
   readonly field: string;
-  /** A sentence that calls the schemas "the new schema" and "the old schema". */
+  /** A sentence that describes the problem. It refers to the schemas as "the new schema" and "the old schema". */
   readonly problem: string;
   /** An imperative sentence about the new schema, such as `Give the field a default.` */
   readonly fix: string;
@@ -47,34 +47,50 @@ export interface ComparisonOptions {
   readonly isLenient: boolean;
 }
 
-/** A valid schema. Payloads are the bytes after the schema id; for Protobuf, they start with the path of the message. */
+/**
+ * A valid schema. In its methods, a payload means the bytes after the schema id. A Protobuf payload starts with the message indexes, which
+ * identify its message type.
+ */
 export interface ParsedSchema {
   readonly type: SchemaType;
-  /** Full names of the types that a payload can have. The first is the default. They name subjects with RecordNameStrategy. */
+  /**
+   * Full names of the types that a payload can have. The first type is the default. RecordNameStrategy uses these names as subject names.
+   */
   readonly recordNames: readonly string[];
   /** The text that the registry stores and compares. */
   canonicalText(normalize: boolean): Steps<string>;
   /** Only for Avro: {@link canonicalText} with the referenced types written out. */
   resolvedText?(normalize: boolean): Steps<string>;
-  /** Says why a valid payload can need more than `workForPayload` allows; undefined if none can. */
+  /** Explains why a valid payload can need more work than `workForPayload` allows. Returns undefined if no payload can. */
   explainCost?(): Steps<string | undefined>;
   /** Only for Protobuf: the FileDescriptorProto in base64. @param name the name of the file */
   serializedText?(name: string): Steps<string>;
-  /** Compares this schema, as the reader, with a writer of the same type. Returns no reasons if it can read all data of the writer. */
+  /**
+   * Compares this schema, as the reader, with a writer schema of the same format. Returns an empty list if this schema can read all data of
+   * the writer.
+   */
   findIncompatibilities(writer: ParsedSchema, options: ComparisonOptions): Steps<Incompatibility[]>;
   /** The full name of the type of a payload. @throws PayloadError */
   recordNameOf(payload: Buffer): string | undefined;
   /** Checks `bytes` from `start` to `end`, without building values. @throws PayloadError */
   validate(bytes: Buffer, start: number, end: number): void;
   /**
-   * Returns compact JSON that {@link encode} accepts.
-   * @param recordName only for Protobuf: the message of a payload that does not start with its path
+   * Decodes a payload to compact JSON that {@link encode} accepts.
+   * @param recordName only for Protobuf: the message type to use if the payload does not start with message indexes
    * @throws PayloadError
    */
   decode(payload: Buffer, recordName?: string): string;
-  /** The type of the JSON that {@link decode} returns. @param recordName only for Protobuf; undefined if the schema has no such message */
+  /**
+   * The type of the JSON that {@link decode} returns.
+   * @param recordName only for Protobuf: the message type. The result is undefined if the schema has no such message
+   */
   valueType(recordName?: string): ValueType | undefined;
-  /** @param json may contain numbers that a double cannot hold @param recordName one of {@link recordNames} @throws PayloadError */
+  /**
+   * Encodes JSON to a payload.
+   * @param json may contain numbers that a double cannot hold
+   * @param recordName one of {@link recordNames}
+   * @throws PayloadError
+   */
   encode(json: string, recordName?: string): Buffer;
   /** JSON that {@link encode} accepts, with a plausible value for each field. It is always the same for a schema. */
   example(recordName?: string): string;

@@ -17,7 +17,10 @@ export const schemaLimits = {
   maxJsonValues: 2_000_000,
   /** Size of one payload that is parsed as JSON, or encoded from it. */
   maxPayloadBytes: 16 * 1024 * 1024,
-  /** Length of the JSON of one decoded payload. Field names can make it far larger than its bytes, and the event loop copies it at once. */
+  /**
+   * Maximum length of the JSON of one decoded payload. Field names can make the JSON far larger than the payload, and copying the JSON
+   * blocks the event loop.
+   */
   maxJsonLength: 8 * 1024 * 1024,
   /** Work for one comparison of two schemas, in pairs of types. */
   maxComparisonWork: 1_000_000,

@@ -1,11 +1,11 @@
 /**
- * Counts the work on one payload. Only this count decides whether a payload is refused, so all brokers agree. Elapsed time decides only
- * where the work runs.
+ * Counts the work on one payload. Only this count, and never elapsed time, decides whether a payload is rejected. So all brokers reject the
+ * same payloads. Elapsed time decides only where the work runs.
  */
 import { PayloadLimitError } from './errors.ts';
 import { schemaLimits } from './limits.ts';
 
-/** Only this many bytes of a payload raise its work limit, because compression makes a payload of any size cheap to send. */
+/** The work limit grows with the payload size only up to this many bytes, because compression makes a payload of any size cheap to send. */
 const maxCountedBytes = 2 * 1024 * 1024;
 /** Amount of work between two checks of the clock. This much work takes up to a millisecond. */
 const checkInterval = 256;
@@ -15,13 +15,14 @@ const checkInterval = 256;
  */
 const maxStep = 2_000;
 /**
- * Maximum JSON length in `tryBriefly`. Longer JSON is quick to build from shared field names, but slow to copy, and its memory must be
- * counted.
+ * Maximum JSON length in `tryBriefly`. Longer JSON can be built quickly, because it reuses the strings of field names. But it is slow to
+ * copy, and its memory must be counted.
  */
 const maxBriefJsonLength = 128 * 1024;
 
 /**
- * Thrown to stop overdue work. It is a symbol, because a symbol has no stack trace, and no format confuses it with an error in the payload.
+ * Thrown to stop work that has exceeded its time. It is a symbol, so it needs no stack trace, and no schema format mistakes it for an error
+ * in the payload.
  */
 export const interrupted = Symbol('interrupted');
 let isOverdue: (() => boolean) | undefined;
@@ -32,8 +33,8 @@ export function workForPayload(bytes: number, workPerByte: number = schemaLimits
 }
 
 /**
- * Runs a function of a `ParsedSchema`, but gives up when `check` returns true. The work is not a generator, because for most payloads that
- * would cost more than the work itself.
+ * Runs a method of a `ParsedSchema`, but stops it and returns `interrupted` as soon as `check` returns true. These methods are not
+ * generators, because for most payloads a generator would cost more than the work itself.
  */
 export function tryBriefly<Result>(work: () => Result, check: () => boolean): Result | typeof interrupted {
   isOverdue = check;
@@ -47,7 +48,7 @@ export function tryBriefly<Result>(work: () => Result, check: () => boolean): Re
   }
 }
 
-/** Call it while the JSON of a payload grows. @throws PayloadLimitError */
+/** Checks the length limit for decoded JSON. Call it repeatedly while the JSON of a payload is being built. @throws PayloadLimitError */
 export function checkJsonLength(length: number): void {
   if (length <= maxBriefJsonLength) return;
   if (isOverdue !== undefined) throw interrupted;
@@ -55,7 +56,7 @@ export function checkJsonLength(length: number): void {
     throw new PayloadLimitError('', `the JSON has more than ${schemaLimits.maxJsonLength} characters`);
 }
 
-/** One unit is about the time to check one value. */
+/** Counts and limits the work on one payload. One unit of work is about the time to check one value. */
 export class PayloadWork {
   readonly #limit: number;
   #spent = 0;
@@ -70,7 +71,7 @@ export class PayloadWork {
     return this.#spent;
   }
 
-  /** Call it before the work. @throws the result of {@link limitError} */
+  /** Charges work against the limit. Call it before doing the work. @throws the result of {@link limitError} */
   spend(work: number): void {
     if ((this.#spent += work) <= this.#checkAt) return;
     if (this.#spent > this.#limit) throw this.limitError(this.#limit);

@@ -9,9 +9,10 @@ import { qualifySubject, splitSubject } from './subjects.ts';
 export type FindVersion = (subject: string, version: number) => Task<SchemaContent>;
 
 /**
- * Collects the schemas that a schema references, directly or indirectly. Each name is resolved once, so a cycle ends.
- * @param subject a subject of the schema. References without a context are in the context of this subject
- * @throws RegistryError INVALID_SCHEMA if there are too many
+ * Collects the schemas that a schema references, directly or indirectly. Each name is resolved only once, so a cycle of references causes
+ * no endless loop.
+ * @param subject a subject of the schema. A reference that names no context uses the context of this subject
+ * @throws RegistryError INVALID_SCHEMA if there are too many references
  */
 export function* resolveReferences(content: SchemaContent, subject: string, findVersion: FindVersion): Task<SchemaText> {
   const references: { name: string; schema: string }[] = [];

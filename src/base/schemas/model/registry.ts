@@ -37,7 +37,7 @@ export interface SchemaMetadata {
   readonly sensitive?: readonly string[] | undefined;
 }
 
-/** Clients run the rules. The registry only stores them. */
+/** A rule of a schema's rule set. Clients execute rules, and the registry only stores them. */
 export type Rule = Readonly<Record<string, unknown>>;
 
 export interface RuleSet {
@@ -77,7 +77,10 @@ export interface SubjectVersion extends SchemaContent {
   readonly guid?: string | undefined;
   /** Only present if the version is soft-deleted. */
   readonly deleted?: true | undefined;
-  /** The subjects that are aliases of this one. Only present in a list with {@link RegistryOptions.aliases}. */
+  /**
+   * The subjects that are aliases of this subject. Only present in the results of a list request with the option {@link
+   * RegistryOptions.aliases}.
+   */
   readonly aliases?: readonly string[] | undefined;
 }
 
@@ -85,7 +88,7 @@ export interface SubjectVersion extends SchemaContent {
 export interface Registration extends SubjectVersion {
   /** False if the subject already had the schema. */
   readonly isNew?: boolean;
-  /** Says why large records of a new schema can be too expensive to check. */
+  /** For a new schema: a warning that explains why large records with this schema can be too expensive to validate. */
   readonly warning?: string | undefined;
 }
 
@@ -97,7 +100,7 @@ export interface RegistryConfig {
   readonly alias?: string | undefined;
   readonly normalize?: boolean | undefined;
   readonly validateFields?: boolean | undefined;
-  /** False admits schemas with mistakes that do not affect the data. */
+  /** If false, the registry accepts new schemas with mistakes that do not affect the data. */
   readonly validateNewSchemas?: boolean | undefined;
   readonly validateRules?: boolean | undefined;
   readonly compatibilityGroup?: string | undefined;
@@ -108,36 +111,47 @@ export interface RegistryConfig {
   readonly overrideRuleSet?: RuleSet | undefined;
 }
 
-/** The query parameters of the API. Each method uses those that its route has. */
+/** The query parameters of the REST API. Each method uses only the parameters that its REST route supports. */
 export interface RegistryOptions {
   /** Include soft-deleted versions. */
   readonly deleted?: boolean | undefined;
   readonly deletedOnly?: boolean | undefined;
   /** Default for listing subjects: `:*:`, which means all contexts. Default for listing schemas: the default context. */
   readonly subjectPrefix?: string | undefined;
-  /** Omit the subjects of the built-in registry in which all versions have an {@link owner}. */
+  /** Only for the built-in registry: omit a subject if all of its versions have an {@link owner}. */
   readonly withoutOwner?: boolean | undefined;
   readonly latestOnly?: boolean | undefined;
-  /** Also list the targets of the aliases that have the prefix, with the names of these aliases. Older registries ignore it. */
+  /**
+   * If an alias starts with the subject prefix, also list its target subject, together with the name of the alias. Older registries ignore
+   * this option.
+   */
   readonly aliases?: boolean | undefined;
   readonly normalize?: boolean | undefined;
-  /** `serialized` returns a Protobuf schema as a FileDescriptorProto in base64, and `resolved` an Avro schema with its referenced types. */
+  /**
+   * The format of the returned schema. `serialized` returns a Protobuf schema as a FileDescriptorProto in base64. `resolved` returns an
+   * Avro schema with its referenced types inlined.
+   */
   readonly format?: string | undefined;
-  /** Selects the context of an id. */
+  /** A subject that selects the context in which a schema id is looked up. */
   readonly subject?: string | undefined;
   readonly fetchMaxId?: boolean | undefined;
   readonly permanent?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly defaultToGlobal?: boolean | undefined;
-  /** The result of {@link SchemaRegistry.resolveSubject} that the caller has authorized. It is used even if the alias has changed since. */
+  /**
+   * The subject that the caller got from {@link SchemaRegistry.resolveSubject}, and for which it has checked authorization. The registry
+   * uses this subject even if the alias has changed since.
+   */
   readonly resolvedSubject?: string | undefined;
-  /** The user whose share of the built-in registry is charged for a change. Undefined for a user who may fill the whole registry. */
+  /**
+   * The user whose storage quota in the built-in registry is charged for a change. Undefined for a user who may fill the whole registry.
+   */
   readonly owner?: string | undefined;
 }
 
 /**
- * The registry does not authorize, and returns whole lists: its callers filter and page them. For configs and modes, a subject of undefined
- * means the global setting. All methods throw RegistryError.
+ * A schema registry. It does not check authorization, and it returns complete lists, so callers must filter and page them. For configs and
+ * modes, an undefined subject means the global setting. All methods throw RegistryError.
  */
 export interface SchemaRegistry {
   /** The context of subjects that do not name a context. Default: the default context. */
@@ -147,8 +161,8 @@ export interface SchemaRegistry {
   register(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<Registration>;
   lookUp(subject: string, request: SchemaRequest, options?: RegistryOptions): Promise<SubjectVersion>;
   /**
-   * Returns a message for each incompatibility.
-   * @param version undefined for the versions that a registration would compare with
+   * Checks the compatibility of a schema, and returns a message for each incompatibility.
+   * @param version the version to compare with. If undefined, uses the same versions as a registration would
    */
   checkCompatibility(subject: string, version: Version | undefined, request: SchemaRequest, options?: RegistryOptions): Promise<string[]>;
   listSubjects(options?: RegistryOptions): Promise<string[]>;
@@ -180,7 +194,10 @@ export interface SchemaRegistry {
 
 /** The registry of a broker, whose state is in the topic `_schemas`. */
 export interface BuiltInRegistry extends SchemaRegistry {
-  /** Why the registry rejects all changes, with the fix; undefined if it does not. A mode of READONLY is not such a reason. */
+  /**
+   * Explains why the registry rejects all changes, and how to fix that. Returns undefined if it accepts changes. The mode READONLY is not
+   * reported here.
+   */
   explainReadOnly(): Promise<string | undefined>;
   /** Makes this registry the writer of a `_schemas` topic that another registry has created or written to. */
   takeOver(): Promise<void>;

@@ -3,8 +3,8 @@
 export const defaultContext = '.';
 
 /**
- * `name` is empty for the context itself, as in `:.staging:`. A name in the default context never starts with a context. Otherwise,
- * {@link qualifySubject} would return the name of another subject.
+ * Splits a subject into its context and its name. `name` is empty for the context itself, as in `:.staging:`. In the default context,
+ * `name` never starts with a context prefix, because {@link qualifySubject} would then return a different subject.
  */
 export function splitSubject(given: string): { context: string; name: string } {
   const subject = given.replace(/^(?::\.:)+/, '');
@@ -17,7 +17,7 @@ export function qualifySubject(context: string, name: string): string {
   return context === defaultContext ? name : `:${context}:${name}`;
 }
 
-/** Accepts `name`, `.name` and `:.name:`. */
+/** Parses the name of a context. Accepts the forms `name`, `.name` and `:.name:`. */
 export function parseContext(text: string): string {
   return `.${text.replace(/^:?\.?/, '').replace(/:$/, '')}`;
 }

@@ -12,7 +12,10 @@ export type ValueType =
 
 export const jsonType: ValueType = { kind: 'json' };
 
-/** Limit for the expansion. A small schema that uses each of its types twice would expand to millions of fields. */
+/**
+ * Maximum number of nested types in an expanded schema. Without a limit, a small schema that uses each of its types twice would expand to
+ * millions of fields.
+ */
 const maxNestedTypes = 500;
 const maxDepth = 20;
 
@@ -21,7 +24,10 @@ export class TypeExpansion {
   readonly #path = new Set<object>();
   #count = 0;
 
-  /** Expands a type that contains others. Returns {@link jsonType} if it contains itself, or if the tree has become too large. */
+  /**
+   * Expands a type that contains other types. Returns {@link jsonType} if the type is recursive, or if the expanded tree has become too
+   * large.
+   */
   nested(definition: object, expand: () => ValueType): ValueType {
     if (this.#path.has(definition) || this.#path.size >= maxDepth || ++this.#count > maxNestedTypes) return jsonType;
     this.#path.add(definition);
@@ -37,7 +43,10 @@ const widenings = [
   ['float', 'double'],
 ];
 
-/** The narrowest type for the values of both types. A struct gets the fields of both, those of `a` first. */
+/**
+ * Returns the narrowest type that can hold the values of both types. A merged struct has the fields of `a`, followed by the other fields of
+ * `b`.
+ */
 export function mergeTypes(a: ValueType, b: ValueType): ValueType {
   if (a.kind === 'null' || b.kind === 'null') return a.kind === 'null' ? b : a;
   if (a.kind !== b.kind) {

@@ -2,11 +2,14 @@
 
 export type RecordPart = 'key' | 'value';
 
-/** Byte 0, and the id as a big-endian int32. */
+/** Length of the schema id prefix: the magic byte 0, followed by the id as a big-endian int32. */
 export const idPrefixLength = 5;
 export const guidHeaderLength = 17;
 
-/** The record headers that can contain the GUID of a schema. The payload then has no prefix. The last such header counts. */
+/**
+ * The record headers that can contain the GUID of a schema. With such a header, the payload has no schema id prefix. If a header is
+ * repeated, its last occurrence applies.
+ */
 export const schemaIdHeaders = { key: '__key_schema_id', value: '__value_schema_id' } as const;
 
 /** An id, or a GUID in the form of a UUID. */
@@ -39,8 +42,8 @@ export interface NamedPayload {
 }
 
 /**
- * Finds the schema that the key or value of a record names, in a header or in its prefix.
- * @returns undefined for a tombstone, and if the record names no schema. Ids count from 1
+ * Finds the schema id or GUID of a record's key or value, in a record header or in the prefix of the bytes. Valid ids start at 1.
+ * @returns undefined for a tombstone, and if the record names no schema
  */
 export function findPayload(
   part: RecordPart,
@@ -70,7 +73,7 @@ export function createGuidHeader(guid: string, payload: Buffer, hasPath: boolean
       if (!(byte >= 0x80)) return value;
     }
   };
-  // The path is a count and the indexes. They are zigzag varints, so the count is doubled.
+  // The message path consists of a count, followed by the indexes. All are zigzag varints, so the stored count is twice the real count.
   if (hasPath) for (let left = readVarint() >> 1; left > 0; left--) readVarint();
   const header = Buffer.concat([Buffer.of(1), Buffer.from(guid.replaceAll('-', ''), 'hex'), payload.subarray(0, at)]);
   return { header, rest: payload.subarray(at) };

@@ -82,7 +82,7 @@ const changes: [string, string, string, string, string][] = [
   ],
 ];
 
-test.each(changes)('%s is checked in both directions', (_, oldText, newText, backward, forward) => {
+test.each(changes)('the compatibility of a schema change is checked in both directions: %s', (_, oldText, newText, backward, forward) => {
   const [before, after] = [parse(oldText), parse(newText)];
 
   const found = [compare(after, before, true), compare(before, after, false)];
@@ -90,7 +90,7 @@ test.each(changes)('%s is checked in both directions', (_, oldText, newText, bac
   expect(found.map((list) => list.map(({ rule, field }) => `${rule} ${field}`).join())).toEqual([backward, forward]);
 });
 
-test('a type can change only within its group', () => {
+test('the type of a field can change only within its group of compatible types', () => {
   const groups = [
     'int32 int64 uint32 uint64 bool E F',
     'sint32 sint64',

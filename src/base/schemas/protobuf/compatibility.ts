@@ -35,7 +35,8 @@ class Comparison {
     for (const message of this.#reader.allMessages) yield void readerMessages.set(this.#nameOf(message), message);
     for (const message of this.#writer.allMessages) {
       const match = readerMessages.get(this.#nameOf(message));
-      // A map entry or group is a part of its field. A nested message is not reported again after its parent.
+      // Do not report a removed map entry or group, because it belongs to its field. Do not report a nested message if its parent was
+      // removed too.
       if (match !== undefined && !message.owner?.isMap) this.#pairs.set(message, match);
       else if (message.owner === undefined && (message.parent === undefined || this.#pairs.has(message.parent)))
         this.#messageRemoved(message);
@@ -60,7 +61,7 @@ class Comparison {
     return this.#readerIsNew ? 'the old schema' : 'the new schema';
   }
 
-  /** The name without the package of the schema, so that a changed package is only one incompatibility. */
+  /** Returns the name without the schema's package, so that a renamed package is reported as only one incompatibility. */
   #nameOf({ fullName, file }: Message | Field): string {
     const isOwn = (file === this.#reader || file === this.#writer) && file.package !== '';
     return isOwn ? fullName.slice(file.package.length + 1) : fullName;
@@ -92,7 +93,7 @@ class Comparison {
     yield;
   }
 
-  /** Checks a field that only one schema has. */
+  /** Reports an incompatibility if a field that exists in only one of the two schemas is required. */
   #checkRequired(field: Field, rule: string, isInNew: boolean): void {
     if (!field.isRequired) return;
     const [has, lacks] = isInNew ? ['new', 'old'] : ['old', 'new'];
@@ -119,7 +120,7 @@ class Comparison {
       changed('REQUIRED_FIELD_ADDED', oldLabel ?? 'optional', newLabel ?? 'optional', `Keep the field ${oldLabel ?? 'optional'}.`);
   }
 
-  /** Returns the rule that the types break. */
+  /** Compares the types of two fields. Returns the name of the violated rule, or undefined if the types are compatible. */
   #compareTypes(reader: Field, writer: Field): string | undefined {
     if (reader.isMap && writer.isMap) {
       const compare = (number: number) =>
@@ -138,7 +139,7 @@ class Comparison {
     }
     if ((reader.scalar ?? writer.scalar) !== undefined || ((reader.message ?? reader.enum) && (writer.message ?? writer.enum)))
       return 'FIELD_KIND_CHANGED';
-    // An import is missing, so only the names are known.
+    // Compare only the type names, because the definitions are in a missing import.
     return reader.typeName.split('.').at(-1) === writer.typeName.split('.').at(-1) ? undefined : 'FIELD_NAMED_TYPE_CHANGED';
   }
 

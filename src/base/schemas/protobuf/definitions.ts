@@ -16,14 +16,14 @@ export type OptionValue =
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
   | { readonly kind: 'message'; readonly entries: readonly OptionEntry[] };
 
-/** The name of an extension is in square brackets. */
+/** An entry in an option value. If the entry is an extension, its name is in square brackets. */
 export interface OptionEntry {
   readonly name: string;
   readonly value: OptionValue;
 }
 
 export interface Option {
-  /** `(a.b).c` has the parts `(a.b)` and `c`. */
+  /** The parts of the option's name. For example, `(a.b).c` has the parts `(a.b)` and `c`. */
   readonly path: readonly string[];
   readonly value: OptionValue;
   readonly at: number;
@@ -36,8 +36,8 @@ export class Definition {
   /** The options as written in the text. The options of a field include `default` and `json_name`. */
   options: Option[] = [];
   /**
-   * The options as in a descriptor: an encoded message such as google.protobuf.FieldOptions. After linking, it contains the options whose
-   * definitions are known.
+   * The options in the form that a descriptor uses: an encoded message such as google.protobuf.FieldOptions. After linking, this buffer
+   * contains the options whose definitions are known.
    */
   encodedOptions: Buffer | undefined;
   /** All options in a normal form, which is the same for text and descriptor. */
@@ -51,9 +51,9 @@ export class Definition {
 export class Named extends Definition {
   readonly name: string;
   readonly file: ProtoFile;
-  /** The message around the definition. */
+  /** The message that contains this definition. */
   readonly parent: Message | undefined;
-  /** Without a leading dot. The linker sets it. */
+  /** The fully qualified name, without a leading dot. The linker sets it. */
   fullName = '';
 
   constructor(name: string, container: Container, at: number) {
@@ -95,16 +95,16 @@ export class ProtoFile extends Definition {
   edition: string | undefined;
   package = '';
   readonly imports: Import[] = [];
-  /** In the order of the descriptor, which the path in a payload refers to. */
+  /** The top-level messages, in the same order as in the descriptor. The message indexes in a payload refer to this order. */
   readonly messages: Message[] = [];
   readonly enums: Enum[] = [];
   readonly extensions: Field[] = [];
   readonly services: Service[] = [];
-  /** Including nested ones, parents first. The linker fills both lists. */
+  /** All messages of the file, including nested messages, with parents first. The linker fills this list and the next list. */
   readonly allMessages: Message[] = [];
   readonly allExtensions: Field[] = [];
 
-  /** Number of definitions, including those in the files of this schema that were parsed earlier. */
+  /** Number of definitions so far. It includes the definitions in the schema's other files that were parsed before this file. */
   definitionCount: number;
 
   constructor(source: string, earlierDefinitions: number) {
@@ -113,7 +113,10 @@ export class ProtoFile extends Definition {
     this.definitionCount = earlierDefinitions;
   }
 
-  /** @throws RegistryError if there are too many */
+  /**
+   * Counts one more definition.
+   * @throws RegistryError if there are too many definitions
+   */
   countDefinition(at: number): void {
     const { maxDefinitions } = protobufLimits;
     if (++this.definitionCount > maxDefinitions)
@@ -127,7 +130,7 @@ export class ProtoFile extends Definition {
 
 export class Message extends Named {
   visibility: Visibility | undefined;
-  /** Including the fields of oneofs. */
+  /** All fields of the message, including the fields of its oneofs. */
   readonly fields: Field[] = [];
   readonly oneofs: Oneof[] = [];
   readonly messages: Message[] = [];
@@ -137,12 +140,12 @@ export class Message extends Named {
   readonly reservedRanges: NumberRange[] = [];
   readonly reservedNames: string[] = [];
 
-  // The linker sets the rest.
+  // The linker sets the following properties.
   /** The map field or group that defines this message. */
   owner: Field | undefined;
   readonly members = new Map<string, Named>();
   readonly fieldsByNumber = new Map<number, Field>();
-  /** By name and by JSON name. */
+  /** The fields, keyed both by name and by JSON name. */
   readonly fieldsByName = new Map<string, Field>();
   readonly requiredFields: Field[] = [];
 }
@@ -152,14 +155,15 @@ export class Field extends Named {
   /** The label as written. A map field has `repeated`. */
   label: Label | undefined;
   scalar: Scalar | undefined;
-  /** As written. Empty for a scalar. */
+  /** The type name as written in the source. Empty for a scalar type. */
   typeName = '';
   isGroup = false;
   oneof: Oneof | undefined;
   /** Only for an extension: the extended message, as written. */
   extendeeName: string | undefined;
 
-  // The linker sets this and the following properties. A registered schema may lack an import, so a field may have no type at all.
+  // The message type of the field. The linker sets this property and the following properties. A field may have no resolved type at all,
+  // because a registered schema may lack an import.
   message: Message | undefined;
   enum: Enum | undefined;
   extendee: Message | undefined;
@@ -169,7 +173,7 @@ export class Field extends Named {
   isMap = false;
   isRequired = false;
   isPacked = false;
-  /** The message is between two tags, like a group, and has no length. */
+  /** Whether the field's message is encoded like a group: between a start tag and an end tag, without a length prefix. */
   isDelimited = false;
   /** Whether a value of zero differs from no value. */
   hasPresence = false;
@@ -194,7 +198,7 @@ export class Enum extends Named {
   readonly reservedRanges: NumberRange[] = [];
   readonly reservedNames: string[] = [];
 
-  // The linker sets the rest.
+  // The linker sets the following properties.
   /** A closed enum allows only its own numbers, as in proto2. */
   isClosed = false;
   readonly names = new Map<number, string>();

@@ -130,7 +130,7 @@ describe('limits', () => {
     expect(() => parse(text)).toThrow(message);
   });
 
-  test('the limit for definitions includes the references', () => {
+  test('the limit on the number of definitions also counts the definitions in referenced schemas', () => {
     const half = `message M { reserved ${'1,'.repeat(25_000)} 1; }`;
 
     expect(() => parse(half, { 'a.proto': half })).toThrow('more than 50000 definitions');
@@ -143,11 +143,11 @@ describe('limits', () => {
     expect(() => parse(`${head} option (r) = { ${'r {'.repeat(60)} ${'}'.repeat(60)} };`)).toThrow('too deeply nested');
   });
 
-  test('a message that requires itself has no example', () => {
+  test('a message with a required field of its own type has no example', () => {
     expect(() => parse('message M { required M a = 1; required M b = 2; }').example()).toThrow('M has no example');
   });
 
-  test('references may import each other, and may form a chain of 500 files', () => {
+  test('referenced files may import each other, and may form a chain of 500 files', () => {
     const chain = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [`${n}`, `import public "${(n + 1) % 500}"; message M${n} {}`]));
 
     expect(parse(proto3('import "0"; message Top { M499 last = 1; }'), chain).example()).toBe('{"last":{}}');
@@ -175,7 +175,7 @@ describe('limits', () => {
     expect(() => schema.decode(bytes(`00${'0a00'.repeat(1000)}`))).toThrow('the JSON has more than');
   });
 
-  test('the example of a schema that doubles with each level is small', () => {
+  test('the example stays small for a schema whose number of values doubles with each nesting level', () => {
     const schema = parse(proto3(`${repeat(60, (n) => `message M${n} { M${n + 1} a = 1; M${n + 1} b = 2; }`)} message M60 {}`));
 
     expect(schema.example().length).toBeLessThan(10_000);

@@ -76,7 +76,7 @@ class ProtobufSchema implements ParsedSchema {
         writeMessagePath(type),
       ).finish();
     });
-    // This finds missing required fields, and numbers that a closed enum lacks.
+    // Validate the encoded payload, to find missing required fields and numbers that a closed enum does not define.
     this.validate(payload, 0, payload.length);
     return payload;
   }

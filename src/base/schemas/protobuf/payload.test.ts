@@ -30,7 +30,7 @@ describe('JSON', () => {
     ['string', '""', `"é😀\\n${'x'.repeat(200)}"`],
     ['bytes', '""', '"AP8="'],
     ['E', '"B"', '-7'],
-  ])('of %s survives the round trip, with the bytes that @bufbuild/protobuf writes', (type, first, second) => {
+  ])('the JSON of %s survives the round trip, and encodes to the same bytes as with @bufbuild/protobuf', (type, first, second) => {
     const fields = `${type} a = 1; repeated ${type} b = 2; optional ${type} c = 3; map<string, ${type}> d = 4; M e = 5;`;
     const schema = parse(proto3(`message M { ${fields} } enum E { A = 0; B = 1; }`));
     const inner = `"a":${first},"b":[${first},${second}],"c":${first},"d":{"k":${second}}`;
@@ -62,7 +62,7 @@ describe('JSON', () => {
     ['map<bool, E>', '{"true":"B","false":"A"}'],
     ['map<sint64, M>', '{"-1":{"v":{}}}'],
     ['double', '-0'],
-  ])('of %s survives the round trip: %s', (type, value) => {
+  ])('the JSON of %s survives the round trip: %s', (type, value) => {
     expect(roundTrip(withField(type), `{"v":${value}}`)).toBe(`{"v":${value}}`);
   });
 
@@ -73,17 +73,17 @@ describe('JSON', () => {
     ['google.protobuf.Timestamp', '1500', '"1970-01-01T00:00:01.500Z"'],
     ['google.protobuf.Timestamp', '"2026-01-31T09:30:00+01:00"', '"2026-01-31T08:30:00Z"'],
     ['confluent.type.Decimal', '12.30', '"12.30"'],
-  ])('of %s may be %s, which means %s', (type, value, decoded) => {
+  ])('the JSON input for %s may be %s, which means %s', (type, value, decoded) => {
     expect(roundTrip(withField(type), `{"v":${value}}`)).toBe(`{"v":${decoded}}`);
   });
 
-  test('has the names of the .proto file, accepts camelCase, and shows zero unless the field has presence', () => {
+  test('JSON uses the .proto field names, accepts camelCase, and shows zero values unless the field has presence', () => {
     const schema = parse(proto3('message M { int32 order_id = 1; bool is_paid = 2; optional bool b = 3; M m = 4; repeated M l = 5; }'));
 
     expect(roundTrip(schema, '{"orderId":1}')).toBe('{"order_id":1,"is_paid":false,"l":[]}');
   });
 
-  test('keeps unknown fields, groups and extensions', () => {
+  test('JSON keeps unknown fields, groups and extensions', () => {
     const schema = parse(samples.proto2);
     const json = '{"query":"q","packed":[],"result":[{"url":"u"}],"[old.Search.page]":2,"@unknown":"+AEH"}';
 
@@ -93,7 +93,7 @@ describe('JSON', () => {
     expect(schema.decode(payload)).toBe(json);
   });
 
-  test('follows the features of editions', () => {
+  test('the JSON conversion respects the features of Protobuf Editions', () => {
     const payload = parse(samples.editions).encode('{"id":0,"name":"","level":0,"packed":[1,2],"expanded":[1,2],"cause":{"id":1}}');
 
     expect(payload).toEqual(bytes('00 0800 1800 22020102 28012802 33080134'));
@@ -109,11 +109,11 @@ describe('JSON', () => {
     ['{"order_id":"a","orderId":"b"}', 'orderId', 'the field is set twice, as "order_id" and as "orderId"'],
     ['{"at":"today"}', 'at', expect.stringContaining('expected a time such as')],
     ['[]', '', 'expected an object, but found an array'],
-  ])('%s is rejected with its field and reason', (json, field, reason) => {
+  ])('the JSON %s is rejected, and the error has the field and the reason', (json, field, reason) => {
     expect(() => parse(samples.proto3).encode(json)).toThrow(expect.objectContaining({ name: 'PayloadError', field, reason }));
   });
 
-  test.each(Object.entries(samples))('of the example of each message in %s survives the round trip', (_, sample) => {
+  test.each(Object.entries(samples))('the example JSON of each message in %s survives the round trip', (_, sample) => {
     const schema = parse(sample);
 
     for (const name of schema.recordNames) {
@@ -130,7 +130,7 @@ describe('a payload', () => {
     ['00 0a03746561 1007', 'Order', '{"id":"tea","count":7}'],
     ['0200 1007', 'Order', '{"id":"","count":7}'],
     ['040200 0801', 'Other.B', '{"b":true}'],
-  ])('%s starts with the path of %s', (hex, name, json) => {
+  ])('the payload %s starts with the message indexes of %s', (hex, name, json) => {
     expect([order.recordNameOf(bytes(hex)), order.decode(bytes(hex))]).toEqual([name, json]);
   });
 
@@ -140,23 +140,23 @@ describe('a payload', () => {
     ['0a00', '{"id":"","count":0}'],
     ['1007', '{"id":"","count":7}'],
     ['', '{"id":"","count":0}'],
-  ])('%j without a path, as @kafkajs/confluent-schema-registry writes it, is the first message', (hex, json) => {
+  ])('the payload %j without message indexes, as from @kafkajs/confluent-schema-registry, is read as the first message', (hex, json) => {
     expect(order.decode(bytes(hex))).toBe(json);
   });
 
-  test('finds a nested message whether or not its index counts the entry of a map', () => {
+  test("a payload's index finds a nested message, whether or not the serializer has counted map entry messages", () => {
     const schema = parse(proto3('message M { map<bool, bool> m = 1; message N {} }'));
 
     expect([schema.recordNameOf(bytes('040002')), schema.recordNameOf(bytes('040000'))]).toEqual(['M.N', 'M.N']);
   });
 
-  test('with a decimal of the registry shows its value', () => {
+  test("a payload with the registry's decimal type is decoded to its decimal value", () => {
     const schema = parse(proto3('import "confluent/type/decimal.proto"; message Row { confluent.type.Decimal price = 1; }'));
 
     expect(schema.decode(bytes('00 0a08 0a0204d2 100a 1802'))).toBe('{"price":"12.34"}');
   });
 
-  test('with a list of an imported enum is readable, even if a registered schema lacks the import', () => {
+  test('a payload with a list of an imported enum is readable, even if the registered schema lacks the import', () => {
     const text = proto3('import "colour.proto"; message Shirt { repeated Colour colours = 1; string id = 2; }');
     const colour = proto3('enum Colour { NONE = 0; RED = 1; BLUE = 2; }');
     const payload = bytes('0a020102 120161');
@@ -165,7 +165,7 @@ describe('a payload', () => {
     expect(parse(text, {}, { isRegistered: true }).decode(payload)).toBe('{"id":"a","@unknown":"CgIBAg=="}');
   });
 
-  test('is merged as in Protobuf: the last value wins, messages merge, and lists may be packed or not', () => {
+  test('a payload is decoded as in Protobuf: the last value wins, messages merge, and lists may be packed or not', () => {
     const schema = parse(proto3('message M { int32 a = 1; M m = 2; repeated int32 l = 3; oneof o { bool x = 4; bool y = 5; } }'));
 
     const json = schema.decode(bytes('00 0801 0802 12020803 12021804 1801 1a020203 2001 2801'));
@@ -185,7 +185,7 @@ describe('a payload', () => {
     ['0202 0a00 00', '', 'expected a Protobuf field, but found the invalid tag 0'],
     ['0202 0a00 0c', '', 'group 1 ends, but has not started'],
     ['0210', '', 'the payload starts with the indexes of a message that the schema does not have'],
-  ])('%s is rejected with its field and reason', (hex, field, reason) => {
+  ])('the JSON %s is rejected, and the error has the field and the reason', (hex, field, reason) => {
     const schema = parse(samples.proto2);
     const error = expect.objectContaining({ name: 'PayloadError', field, reason });
 

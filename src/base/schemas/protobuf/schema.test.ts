@@ -12,7 +12,7 @@ describe('canonical text', () => {
     message M { /* another */ N n = 2 [json_name = "x", deprecated = true]; oneof o { E e = 4; bool b = 3; } message N {} map<string,N> m = 1; }
     message L {}`;
 
-  test('has no comments, and has syntax, package, imports, options, messages and enums in this order', () => {
+  test('the canonical text has no comments, and its order is syntax, package, imports, options, messages, enums', () => {
     expect(textOf(parse(text))).toBe(`syntax = "proto3";
 package p;
 
@@ -44,7 +44,7 @@ enum E {
 `);
   });
 
-  test('with normalize sorts imports, options and fields, qualifies type names, and keeps the order of messages', () => {
+  test('normalization sorts imports, options and fields, qualifies type names, and keeps the order of messages', () => {
     expect(textOf(parse(text), true)).toBe(`syntax = "proto3";
 package p;
 
@@ -76,14 +76,14 @@ enum E {
   });
 
   describe.each(Object.entries(samples))('of a file in %s', (_, sample) => {
-    test.each([false, true])('stays the same when it is parsed again, with normalize=%s', (normalize) => {
+    test.each([false, true])('the canonical text stays the same when it is parsed and printed again, with normalize=%s', (normalize) => {
       const canonical = textOf(parse(sample), normalize);
 
       expect(textOf(parse(canonical), normalize)).toBe(canonical);
       expect(textOf(parse(canonical), true)).toBe(textOf(parse(sample), true));
     });
 
-    test('with normalize is the same for the text and the descriptor', () => {
+    test('a .proto text and its descriptor have the same normalized text', () => {
       const fromDescriptor = parse(descriptorOf(parse(sample)));
 
       expect(textOf(fromDescriptor, true)).toBe(textOf(parse(sample), true));
@@ -91,7 +91,10 @@ enum E {
     });
   });
 
-  test.each([false, true])('keeps the index of each nested message among the entries of maps, with normalize=%s', (normalize) => {
+  test.each([
+    false,
+    true,
+  ])('the canonical text keeps the order of nested messages relative to map entries, with normalize=%s', (normalize) => {
     const schema = parse(proto3('message M { message A {} map<bool, A> b = 2; message C {} map<bool, A> d = 1; message E {} }'));
 
     const { nestedType } = readDescriptor(descriptorOf(parse(textOf(schema, normalize)))).messageType[0]!;
@@ -99,7 +102,7 @@ enum E {
     expect(nestedType.map(({ name }) => name.replace(/.Entry/, 'map'))).toEqual(['A', 'map', 'C', 'map', 'E']);
   });
 
-  test('turns an explicit map entry, as other registries print it, into a map', () => {
+  test('the canonical text turns an explicit map entry message, as other registries print it, into a map field', () => {
     const entry = 'message TagsEntry { option map_entry = true; string key = 1; int32 value = 2; }';
 
     expect(textOf(parse(proto3(`message M { repeated .M.TagsEntry tags = 1; ${entry} }`)))).toContain(
@@ -107,14 +110,14 @@ enum E {
     );
   });
 
-  test('keeps an option whose definition is not imported, which the descriptor leaves out', () => {
+  test('an option whose definition is not imported stays in the canonical text, but is omitted from the descriptor', () => {
     const schema = parse(proto3('option (scalapb.options) = { flat_package: true }; message M {}'));
 
     expect(textOf(schema, true)).toContain('option (scalapb.options) = {\n  flat_package: true\n};');
     expect(readDescriptor(descriptorOf(schema)).options).toBeUndefined();
   });
 
-  test('keeps the visibility and the imports for options of edition 2024, also through a descriptor', () => {
+  test('the visibility and the option imports of edition 2024 are kept, also after conversion to a descriptor', () => {
     const text = 'edition = "2024";\n\nimport option "confluent/meta.proto";\n\nlocal message M {}\nexport enum E {\n  A = 0;\n}\n';
 
     expect(textOf(parse(descriptorOf(parse(text))))).toBe(text);
@@ -122,7 +125,7 @@ enum E {
 });
 
 describe('a descriptor', () => {
-  test('has resolved types, map entries, oneofs for optional fields, and JSON names', () => {
+  test('a descriptor has resolved types, map entries, oneofs for optional fields, and JSON names', () => {
     const text = proto3('package p; message M { optional E my_e = 1; map<int32, M> by_id = 2; oneof o { bool b = 3; } } enum E { A = 0; }');
 
     const file = readDescriptor(descriptorOf(parse(text)));
@@ -140,7 +143,7 @@ describe('a descriptor', () => {
     expect(createFileRegistry(file, () => undefined).getMessage('p.M')!.field['byId']!.fieldKind).toBe('map');
   });
 
-  test('from protoc is the same after it was stored as text', () => {
+  test('a descriptor from protoc is unchanged after it was stored as text and converted back', () => {
     const original = toBinary(FileDescriptorProtoSchema, { ...file_google_protobuf_type.proto, name: 'test.proto' });
 
     const stored = textOf(parse(Buffer.from(original).toString('base64')));
@@ -187,13 +190,13 @@ describe('imports', () => {
     expect(() => parse(text, { 'a.proto': a, 'b.proto': 'import "a.proto";' })).toThrow('Add: import "a.proto";');
   });
 
-  test('an error in a reference names the reference', () => {
+  test('the message for an error in a referenced schema contains the name of the reference', () => {
     expect(() => parse('import "a.proto";', { 'a.proto': 'message {' })).toThrow('In the reference "a.proto": Invalid schema at line 1');
   });
 });
 
 describe('an invalid schema', () => {
-  test('gets 42201 with the line and column', () => {
+  test('an invalid schema gets the error 42201, with the line and column', () => {
     expect(() => parse('syntax = "proto3";\nmessage M {\n  string a = 1\n}')).toThrow(
       expect.objectContaining({ errorCode: 42201, message: 'Invalid schema at line 4, column 1: expected ";", but found "}".' }),
     );

@@ -16,9 +16,9 @@ export interface Candidate {
 
 /**
  * Compares a new schema with earlier versions, according to the compatibility level of its subject.
- * @param only the version to compare with. Default: the latest version in the schema's compatibility group, or all its versions for a
- * transitive level
- * @returns a message for each incompatibility with the newest incompatible version
+ * @param only the version to compare with. By default, this is the latest version in the schema's compatibility group. For a transitive
+ * level, the default is all versions in that group
+ * @returns a message for each incompatibility. Only the newest incompatible version is reported
  */
 export function* findIncompatibilities(core: Core, subject: string, candidate: Candidate, only?: StoredVersion): Task<string[]> {
   const versions = only === undefined ? core.state.versionsOf(subject) : [only];
@@ -58,7 +58,7 @@ export function* compareWithVersions(
   return [];
 }
 
-/** The console splits this text into its parts. */
+/** Formats an incompatibility as a message. The console parses this message, so it depends on the format. */
 function formatIncompatibility({ field, problem, fix, rule }: Incompatibility, version: number): string {
   return `${field === '' ? '' : `Field ${field}: `}${problem} Fix: ${fix} (${rule}, compared with version ${version})`;
 }

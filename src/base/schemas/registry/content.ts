@@ -1,4 +1,4 @@
-/** The content of a schema id: a text with references, metadata and rule set. */
+/** The content that a schema id stands for: the schema text, its references, its metadata and its rule set. */
 import { createHash } from 'node:crypto';
 import type { Rule, RuleSet, SchemaContent, SchemaMetadata } from '../model/registry.ts';
 import { formatGuid } from '../model/wire.ts';
@@ -7,7 +7,10 @@ const ruleKinds = ['migrationRules', 'domainRules', 'encodingRules'] as const;
 /** The allowed values in a rule. Confluent's clients and server cannot read a rule with any other value. */
 const ruleValues = { kind: ['TRANSFORM', 'CONDITION'], mode: ['UPGRADE', 'DOWNGRADE', 'UPDOWN', 'WRITE', 'READ', 'WRITEREAD'] };
 
-/** Puts the parts in the order of Confluent's records, and removes empty ones. Equal contents then have equal JSON. */
+/**
+ * Normalizes a schema's content: orders its properties as in Confluent's `_schemas` records, and removes empty properties. Equal contents
+ * then have equal JSON.
+ */
 export function tidyContent({ schemaType, references = [], metadata, ruleSet, schema }: SchemaContent): SchemaContent {
   return withoutEmpty({
     schemaType,
@@ -30,7 +33,7 @@ export function mergeMetadata(...parts: (SchemaMetadata | undefined)[]): SchemaM
   });
 }
 
-/** A later rule replaces an earlier one with the same name. Returns undefined if there are no rules. */
+/** Merges rule sets. A later rule replaces an earlier rule with the same name. Returns undefined if there are no rules. */
 export function mergeRuleSets(...parts: (RuleSet | undefined)[]): RuleSet | undefined {
   const merge = (rules: readonly Rule[]) => [...new Map(rules.map((rule) => [rule.name, withoutEmpty(rule) ?? {}])).values()];
   return withoutEmpty(Object.fromEntries(ruleKinds.map((kind) => [kind, merge(parts.flatMap((part) => part?.[kind] ?? []))])));
@@ -53,7 +56,9 @@ export function explainInvalidRuleSet(ruleSet: RuleSet | undefined): string | un
   return undefined;
 }
 
-/** Compares parts of tidy contents. The order of keys does not count. */
+/**
+ * Whether two parts of schema contents, such as their metadata, are equal. Both must come from `tidyContent`. The order of keys is ignored.
+ */
 export function isSamePart(a: unknown, b: unknown): boolean {
   return a === b || sortedJson(a) === sortedJson(b);
 }
@@ -64,8 +69,8 @@ export function isSameContent(a: SchemaContent, b: SchemaContent): boolean {
 }
 
 /**
- * The GUID of a tidy content, as Confluent's registry computes it. The parts are hashed without separators, so different contents can have
- * the same GUID.
+ * Computes the GUID of a result of `tidyContent`, in the same way as Confluent's registry. The parts are hashed without separators, so
+ * different contents can have the same GUID.
  */
 export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaContent): string {
   const hash = createHash('md5').update(schema);

@@ -66,7 +66,10 @@ function removeSettings({ configs, modes }: RegistryState, subject: string): Cha
   return types.map((type) => ({ type, subject, value: null }));
 }
 
-/** A soft-deleted schema still needs its references, because consumers can read it by its id. */
+/**
+ * Checks that no schema references these versions. References from soft-deleted schemas count too, because consumers can still read such a
+ * schema by its id.
+ */
 function* checkUnreferenced(state: RegistryState, subject: string, versions: readonly number[], isPermanent: boolean): Steps<void> {
   const deleted = new Set(versions);
   const referrer = (yield* findReferrers(state, subject, versions)).find(

@@ -1,4 +1,7 @@
-/** Finds the version that has the schema of a request, however the schema is formatted. The rules for new schemas do not apply here. */
+/**
+ * Finds the registered version that matches the schema in a request, ignoring differences in formatting. The validation rules for new
+ * schemas do not apply to this lookup.
+ */
 import { createHash } from 'node:crypto';
 import type { Steps, Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
@@ -12,14 +15,20 @@ import { parseContent } from './queries.ts';
 import { parseRequest, type RequestedSchema, sortReferences } from './request.ts';
 import type { StoredSchema, StoredVersion } from './state.ts';
 
-/** The property of the metadata that repeats the number of the version. */
+/** The metadata property that contains a copy of the version number. */
 export const versionProperty = 'confluent:version';
 
 const lenient = { isRegistered: true };
-/** Cache of the identity of each stored schema. Null for a schema of another registry that cannot be parsed. */
+/**
+ * Cache of the identity (the hash of the normalized text) of each stored schema. Null if another registry has stored the schema and it
+ * cannot be parsed here.
+ */
 const identities = new WeakMap<StoredSchema, string | null>();
 
-/** Returns the newest version with the same text, or else with the same identity. @throws RegistryError INVALID_SCHEMA */
+/**
+ * Returns the newest version with the same text, or else the newest version with the same normalized text. @throws RegistryError
+ * INVALID_SCHEMA
+ */
 export function* findVersion(core: Core, versions: readonly StoredVersion[], wanted: RequestedSchema): Task<StoredVersion | undefined> {
   const candidates: StoredVersion[] = [];
   for (const each of versions.toReversed()) {
@@ -33,7 +42,8 @@ export function* findVersion(core: Core, versions: readonly StoredVersion[], wan
   const verbatim = withText(wanted.content.schema);
   if (verbatim !== undefined) return verbatim;
   const parsed = yield* parseRequest(core, wanted, lenient);
-  // Prefer the same text, because another registry can have several versions with one identity. Their producers must keep their ids.
+  // Prefer a version with exactly the same text. Another registry may have stored several versions with the same normalized text, and each
+  // producer must keep getting the same id.
   const canonical = withText(yield* parsed.canonicalText(wanted.isNormalized));
   if (canonical !== undefined) return canonical;
   const identity = yield* identityOf(parsed);
@@ -46,7 +56,10 @@ export function* findVersion(core: Core, versions: readonly StoredVersion[], wan
   return undefined;
 }
 
-/** Metadata and rules count only if the request has them, because serializers do not know them. */
+/**
+ * Whether a stored schema has the type, metadata and rules of the request. Metadata and rules are compared only if the request has them,
+ * because serializers do not know them.
+ */
 function hasRequestedParts({ schemaType, metadata, ruleSet }: SchemaContent, { request, content }: RequestedSchema): boolean {
   const compared = (part: SchemaMetadata | undefined) => {
     const { [versionProperty]: _, ...properties } = part?.properties ?? {};
@@ -60,8 +73,8 @@ function hasRequestedParts({ schemaType, metadata, ruleSet }: SchemaContent, { r
 }
 
 /**
- * The references to compare. A built-in file counts only if both schemas reference it, because serializers omit such files, and other tools
- * register them.
+ * Returns the references to compare. A reference to a built-in file is compared only if both schemas have it. Serializers omit such
+ * references, but other tools register them.
  */
 function referencesOf({ schemaType, references = [] }: SchemaContent, other: SchemaContent, referrer: string) {
   const isOptional = (name: string) => schemaType === 'PROTOBUF' && isBuiltInFile(name);

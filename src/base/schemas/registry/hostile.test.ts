@@ -15,7 +15,7 @@ test('each spelling of a subject has one canonical name', () => {
   }
 });
 
-test('repeated context prefixes cannot replace a version or an id', async () => {
+test('a subject with repeated context prefixes cannot overwrite an existing version or id', async () => {
   const registry = createTestRegistry();
   await registry.register(':.x:orders', fixed('Order'));
 
@@ -46,7 +46,7 @@ test('only two large schemas are parsed at a time, and small schemas and changes
   expect(await checks).toHaveLength(20);
 });
 
-test('a comparison with many slow versions ends after 20 s, and the next change runs', async () => {
+test('a compatibility check against many slow versions stops after 20 s, so that the next change can run', async () => {
   const clock = new NodeClock();
   let [skippedMs, parseMs] = [0, 0];
   vi.spyOn(clock, 'monotonic').mockImplementation(() => skippedMs);
@@ -87,7 +87,7 @@ test.each(['{"defaultMetadata":{"tags":{"a":1}}}', '{"overrideRuleSet":{"domainR
   expect(await registry.register('a', fixed('A'))).toMatchObject({ id: 1 });
 });
 
-test('a takeover keeps the ids that the other registry has deleted in a context', async () => {
+test("after taking over another registry's topic, ids that were deleted in a context are not reused", async () => {
   const log = new MemorySchemaLog();
   await log.create();
   const key = '{"keytype":"SCHEMA","subject":":.x:a","version":1,"magic":1}';
@@ -98,7 +98,7 @@ test('a takeover keeps the ids that the other registry has deleted in a context'
   expect(await createTestRegistry({ log }).register(':.x:b', fixed('B'))).toMatchObject({ id: 8 });
 });
 
-test.each([{ kind: 'CHECK' }, { mode: 'write' }])('rejects the rule %o, which clients cannot read', async (rule) => {
+test.each([{ kind: 'CHECK' }, { mode: 'write' }])('the registry rejects the rule %o, which clients cannot read', async (rule) => {
   const request = { ...fixed('A'), ruleSet: { domainRules: [{ name: 'r', ...rule }] } };
 
   await expect(createTestRegistry().register('a', request)).rejects.toMatchObject({ errorCode: 42210 });
@@ -121,7 +121,7 @@ test('one user can fill only a share of the registry, even after soft deletions 
   await registry.register('c', large('C'), greedy);
 });
 
-test('a small broker refuses a schema that is too long for its memory, and never skips a stored one in a check', async () => {
+test('a broker with little memory rejects a schema that is too long, and its checks never skip a long stored schema', async () => {
   const log = new MemorySchemaLog();
   const long = fixed('Long', 'x'.repeat(2_000));
   await createTestRegistry({ log }).register('stored', long);

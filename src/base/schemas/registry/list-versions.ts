@@ -17,7 +17,7 @@ export async function listAllVersions(
   const { context: only, name } = splitSubject(prefix);
   const contexts = name === prefix ? new Set([defaultContext, ...(await registry.listContexts())]) : [only];
   const all: SubjectVersion[][] = [];
-  // Older registries do not know the prefix `:*:`.
+  // List each context separately, because older registries do not support the prefix `:*:` for all contexts.
   for (const context of contexts) {
     const subjectPrefix = qualifySubject(context, name) || undefined;
     const listed = await registry.listSchemas({ subjectPrefix, deleted, latestOnly });
@@ -31,7 +31,8 @@ export async function listAllVersions(
 /** Marks the soft-deleted versions. Other registries list such versions without marking them. */
 async function markDeleted(registry: SchemaRegistry, versions: SubjectVersion[], subjectPrefix: string | undefined) {
   const active = new Set((await registry.listSchemas({ subjectPrefix })).map(versionKey));
-  // A deletion during the listing moves other versions to an earlier page. So ask again before a version counts as deleted.
+  // Confirm with a second request that a version is deleted. A deletion during the paged listing moves other versions to an earlier page,
+  // so the listing can miss active versions.
   for (const subject of new Set(versions.filter((each) => !each.deleted && !active.has(versionKey(each))).map(({ subject }) => subject)))
     for (const version of (await ifFound(registry.listVersions(subject))) ?? []) active.add(versionKey({ subject, version }));
   return versions.map((each): SubjectVersion => (active.has(versionKey(each)) ? each : { ...each, deleted: true }));

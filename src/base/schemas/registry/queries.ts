@@ -1,4 +1,4 @@
-/** Finds subjects, versions and schemas. The messages for missing ones are Confluent's, because some clients compare them. */
+/** Finds subjects, versions and schemas. The "not found" messages are the same as Confluent's, because some clients compare their text. */
 import type { Steps, Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import type { ParsedSchema, ParseOptions } from '../model/format.ts';
@@ -40,8 +40,9 @@ export function versionNotFound(version: Version): RegistryError {
 }
 
 /**
- * Finds an id in the context of `subject`. For an unqualified subject, Confluent's clients rely on a search: the first context in which the
- * subject has this id wins over the default context. The codecs of a broker never use this search.
+ * Finds a schema by id in the context of `subject`. If the subject names no context, the contexts are searched, because Confluent's clients
+ * rely on that. The first context in which the subject has this id takes precedence over the default context. A broker's own schema cache
+ * never uses this search.
  * @throws RegistryError SCHEMA_NOT_FOUND
  */
 export function requireSchema(state: RegistryState, id: SchemaId, subject = ''): StoredSchema {
@@ -102,7 +103,7 @@ export function* listSchemas(state: RegistryState, options: RegistryOptions): St
   return found;
 }
 
-/** The aliases with a prefix, by their target. */
+/** Finds the aliases that start with a prefix, grouped by their target subject. */
 function* findAliases(state: RegistryState, prefix: string): Steps<Map<string, string[]>> {
   const aliasOf = (subject: string) => state.configs.get(subject)?.alias;
   const aliases = (yield* findSubjects(state.configs.keys(), prefix)).filter((each) => aliasOf(each) && splitSubject(each).name !== '');
@@ -113,7 +114,7 @@ export function listContexts(state: RegistryState): string[] {
   return [...new Set([defaultContext, ...state.contexts(), ...state.declaredContexts])].sort();
 }
 
-/** The versions that reference one of these versions of a subject, including soft-deleted ones. */
+/** Finds the schema versions that reference any of the given versions of a subject. The result includes soft-deleted versions. */
 export function* findReferrers(state: RegistryState, subject: string, versions: readonly number[]): Steps<StoredVersion[]> {
   const wanted = new Set(versions);
   const referrers: StoredVersion[] = [];
@@ -157,6 +158,6 @@ export function* formatContent<Content extends SchemaContent>(
   if (!isResolved && (format !== 'serialized' || content.schemaType !== 'PROTOBUF')) return content;
   const parsed = yield* parseContent(core, subject, content, { isRegistered: true });
   if (isResolved) return { ...content, schema: yield* parsed.resolvedText!(false) };
-  // Use the same file name as Confluent. Clients rename each file after the reference that leads to it.
+  // Use the same file name as Confluent. Clients replace the name of each file with the name in the reference to that file.
   return { ...content, schema: yield* parsed.serializedText!('default') };
 }

@@ -10,16 +10,19 @@ const maxRunMs = 20_000;
 const maxSmallLength = 32_000;
 const maxWaitingQueries = 1_000;
 
-/** Aborts a query. It is not a RegistryError, because a query treats a RegistryError as a mistake in the schema that it parses. */
+/**
+ * Thrown to abort a query. It is not a RegistryError, because the query would treat a RegistryError as a mistake in the schema that is
+ * being parsed.
+ */
 class Overload extends Error {
   errorName: 'OPERATION_TIMEOUT' | 'SCHEMA_TOO_LARGE' = 'OPERATION_TIMEOUT';
 }
 
-/** The limit of a broker with little memory. It also parses fewer schemas at a time. */
+/** The schema size limit for a broker with little memory. Such a broker also parses fewer schemas at a time. */
 export interface SmallBroker {
   /** Length of a schema with its references. */
   readonly maxLength: number;
-  /** Says which setting to raise. */
+  /** Advice for the error message, which names the setting to increase. */
   readonly advice: string;
 }
 

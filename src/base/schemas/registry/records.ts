@@ -1,6 +1,6 @@
 /**
- * The records of `_schemas`, in the format of Confluent's registry. Compaction compares the bytes of keys, so the order of their properties
- * must never change: a tombstone with another key would let a deleted schema return.
+ * The records of `_schemas`, in the format of Confluent's registry. The order of the properties in a key must never change, because
+ * compaction compares keys as bytes. If a tombstone had different key bytes, the deleted schema could reappear.
  */
 import { isNestedDeeper } from '#text';
 import { schemaTypes } from '../model/format.ts';
@@ -18,7 +18,7 @@ export interface VersionValue {
 
 /** A value of null is a tombstone. The subject of a global config or mode is empty. */
 export type RegistryRecord = RecordContent & {
-  /** The user whose share of the registry is charged for the record. Other registries ignore this property. */
+  /** The user whose storage quota in the registry is charged for the record. Other registries ignore this property. */
   readonly owner?: string | undefined;
 };
 
@@ -135,7 +135,8 @@ export function tidyConfig(config: RegistryConfig): RegistryConfig {
 
 function decodeConfig(value: RegistryConfig): RegistryConfig {
   check(typeof value === 'object' && compatibilityLevels.includes(value.compatibilityLevel ?? 'NONE'), 'config');
-  // Each registration merges these parts. Merge them here too, so that a bad config fails now and not in every registration.
+  // Merge the config's metadata and rules now, as each registration will do. An invalid config then fails here, and not in every later
+  // registration.
   const metadata = mergeMetadata(value.defaultMetadata, value.overrideMetadata);
   checkNesting(metadata, mergeRuleSets(value.defaultRuleSet, value.overrideRuleSet));
   return tidyConfig(value);

@@ -1,4 +1,4 @@
-/** A registration finds a schema, admits a new one, or copies one from another registry. */
+/** Registers schemas. A registration returns an existing schema, adds a new schema, or imports a schema from another registry. */
 import type { Task } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import { schemaLimits } from '../model/limits.ts';
@@ -33,7 +33,8 @@ export function* register(core: Core, subject: string, request: SchemaRequest, o
   const isImport = effectiveMode(state, subject) === 'IMPORT';
   if (isImport && id !== undefined) return yield* copy(core, readRequest(state, subject, request, { isImport }), id, version);
   const wanted = readRequest(state, subject, request, options);
-  // Serializers register their schema at each start. That must also work in a read-only registry.
+  // Look for an existing version first. Serializers register their schema each time they start, and this must also work in a read-only
+  // registry.
   const existing = yield* findVersion(core, state.versionsOf(subject), wanted);
   if (existing !== undefined && (id ?? existing.schema.id) !== existing.schema.id)
     throw new RegistryError('ID_MISMATCH', `Subject '${subject}' already has this schema with the id ${existing.schema.id}, not ${id}.`);
@@ -55,7 +56,10 @@ export function* register(core: Core, subject: string, request: SchemaRequest, o
   return { records, result: { ...result, ...(warning && { warning }) } };
 }
 
-/** The result of a registration that changes nothing; undefined if the registration needs a decision. */
+/**
+ * Returns the result of a registration if the schema is already registered, so that nothing changes. Returns undefined if the registration
+ * must go through the write path.
+ */
 export function* findRegistered(
   core: Core,
   subject: string,
@@ -76,8 +80,8 @@ export function* lookUp(core: Core, subject: string, request: SchemaRequest, opt
 }
 
 /**
- * Checks the compatibility of a schema. Also compares a schema that is already an earlier version, although registering it would succeed.
- * This is the check before a rollback.
+ * Checks the compatibility of a schema. The check also runs if the schema is already an earlier version of the subject, although
+ * registering it again would always succeed. Users can thus check a rollback in advance.
  */
 export function* checkCompatibility(
   core: Core,
@@ -95,7 +99,10 @@ export function* checkCompatibility(
   return yield* findIncompatibilities(core, subject, candidate, only);
 }
 
-/** Gives a schema its canonical text. Applies the rules for new schemas, unless the subject already has it. */
+/**
+ * Parses the schema of a request, and computes its canonical text. The validation rules for new schemas apply only if the subject does not
+ * have this schema yet.
+ */
 function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVersion | undefined): Task<Candidate> {
   const { subject, content, isNormalized } = wanted;
   const newReferences = existing === undefined ? content.references : undefined;
@@ -108,7 +115,10 @@ function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVer
   return { parsed, content: { ...content, schema: checkLength(yield* parsed.canonicalText(isNormalized)) } };
 }
 
-/** A new context has no mode of its own yet. Creating a context must not bypass the mode of the registry. */
+/**
+ * Checks the registry's mode before a new context is created. The new context has no mode of its own yet, so creating it could otherwise
+ * bypass that mode.
+ */
 function checkNewContext(state: RegistryState, subject: string): void {
   const { context } = splitSubject(subject);
   if (!state.modes.has(qualifySubject(context, '')) && !listContexts(state).includes(context)) checkWritable(state, '');
@@ -119,7 +129,10 @@ function withVersionProperty(content: SchemaContent, version: number): SchemaCon
   return { ...content, metadata: mergeMetadata(content.metadata, { properties: { [versionProperty]: String(version) } }) };
 }
 
-/** Equal schemas share an id. A soft-deleted version with the same schema is replaced. */
+/**
+ * Adds a version to a subject. If an equal schema exists, its id is reused. The new version replaces a soft-deleted version with the same
+ * schema.
+ */
 function* addVersion(state: RegistryState, subject: string, version: number, content: SchemaContent): Task<Decision<Registration>> {
   const { context } = splitSubject(subject);
   const id = state.schemaWithContent(context, content)?.id ?? state.highestId(context) + 1;

@@ -14,7 +14,7 @@ import type { RegistryState } from './state.ts';
 export interface RequestedSchema {
   readonly subject: string;
   readonly request: SchemaRequest;
-  /** The text as it was sent, with the metadata and rules that it inherits. */
+  /** The schema text as the client sent it, together with any inherited metadata and rules. */
   readonly content: SchemaContent;
   readonly isNormalized: boolean;
 }
@@ -68,7 +68,10 @@ export function checkLength(schema: string): string {
   throw new RegistryError('SCHEMA_TOO_LARGE', `${limit}. Move some of its types into references.`);
 }
 
-/** Explains the error of a schema that was parsed as Avro only because its request has no type. */
+/**
+ * Adds a hint to a parse error if the text looks like Protobuf or JSON Schema. The text was parsed as Avro only because the request has no
+ * schema type.
+ */
 function suggestType(error: unknown, schema: string): unknown {
   if (!(error instanceof RegistryError && error.is('INVALID_SCHEMA'))) return error;
   const [found, protobuf] = /^(syntax|edition|message)\b|"\$schema"|"type"\s*:\s*"object"/m.exec(schema) ?? [];

@@ -5,7 +5,7 @@ export interface SchemasTopic {
   readonly id: string;
   /** Whether it has the config `schema.registry.managed=true`. */
   readonly isManaged: boolean;
-  /** `delete.retention.ms`: a reader that pauses for longer can miss a deletion. */
+  /** The topic's `delete.retention.ms`. A reader that does not read for longer than this can miss a tombstone. */
   readonly tombstoneRetentionMs: number;
 }
 
@@ -13,25 +13,25 @@ export interface StoredRecord {
   readonly offset: bigint;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  /** The write that has appended the record. Undefined for a record of another registry. */
+  /** Id of the write operation that appended the record. Undefined if another registry wrote the record. */
   readonly writeId: string | undefined;
 }
 
 /** Reads the committed records of the topic from its start. */
 export interface SchemaLogReader {
-  /** Returns the next batches; undefined if records that were already read have been lost. */
+  /** Returns the next batches. Returns undefined if the log has lost records that this reader has already read. */
   read(): Promise<readonly { readonly records: readonly StoredRecord[]; readonly nextOffset: bigint }[] | undefined>;
 }
 
-/** Access to `_schemas`. The methods throw RegistryError: UNKNOWN_LEADER if another attempt may succeed. */
+/** Access to the topic `_schemas`. The methods throw RegistryError. The error is UNKNOWN_LEADER if a retry may succeed. */
 export interface SchemaLog {
   /** Undefined if the topic does not exist. */
   topic(): SchemasTopic | undefined;
-  /** False while this broker may have missed a new topic or a new leader. */
+  /** Whether this broker has a session with the controller. Without a session, the broker may have missed a new topic or a new leader. */
   hasSession(): boolean;
-  /** Creates the topic as a managed one, unless it exists. */
+  /** Creates the topic with `schema.registry.managed=true`, unless it exists. */
   create(): Promise<void>;
-  /** Makes an existing topic a managed one. */
+  /** Sets `schema.registry.managed=true` on the existing topic. */
   manage(): Promise<void>;
   /** Asks the leader for the offset after all acknowledged records. */
   findEndOffset(): Promise<bigint>;

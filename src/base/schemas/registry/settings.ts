@@ -1,4 +1,6 @@
-/** Configs and modes. They come from the subject, then from its context, then from the context `.__GLOBAL`. */
+/**
+ * The registry's configs and modes. Each is looked up in the subject, then in the subject's context, and then in the context `.__GLOBAL`.
+ */
 import type { Steps } from '#util';
 import { RegistryError } from '../model/errors.ts';
 import { subjectOfReference } from '../model/references.ts';
@@ -13,7 +15,7 @@ import type { RegistryState } from './state.ts';
 const globalScope = ':.__GLOBAL:';
 const maxSubjectLength = 1000;
 
-/** Gives each subject one spelling: `:.:orders` is `orders`. The default context itself is the empty text. */
+/** Returns the canonical spelling of a subject: `:.:orders` becomes `orders`. The default context itself becomes the empty string. */
 export function scopeOf(subject: string | undefined): string {
   const { context, name } = splitSubject(subject ?? '');
   return qualifySubject(context, name);
@@ -52,8 +54,8 @@ function scopesOf(scope: string): string[] {
 }
 
 /**
- * The config that applies to a scope. As in Confluent's registry, a subject with its own config does not inherit the compatibility level.
- * Otherwise, a takeover would change the level of such a subject.
+ * Returns the config that applies to a subject or context. As in Confluent's registry, a subject with its own config does not inherit the
+ * compatibility level. Otherwise, taking over the topic of a Confluent registry would change the level of such a subject.
  */
 export function effectiveConfig(state: RegistryState, scope: string): RegistryConfig & { compatibilityLevel: CompatibilityLevel } {
   const configs = scopesOf(scope).map((each) => state.configs.get(each));
@@ -118,7 +120,10 @@ export function deleteConfig(state: RegistryState, scope: string): Decision<Regi
   return { records: state.configs.has(scope) ? [{ type: 'CONFIG', subject: scope, value: null }] : [], result };
 }
 
-/** Soft-deleted versions stay when an import begins, unlike in Confluent's registry, because records may still have their ids. */
+/**
+ * Sets the mode of a subject or context. Unlike Confluent's registry, this keeps soft-deleted versions when the mode IMPORT begins, because
+ * records may still contain their schema ids.
+ */
 export function setMode(state: RegistryState, scope: string, mode: Mode, { force }: RegistryOptions): Decision<void> {
   checkScope(scope);
   if (mode === 'IMPORT' && !force && effectiveMode(state, scope) !== 'IMPORT') {

@@ -6,7 +6,7 @@ import type { RegistryRecord, VersionValue } from './records.ts';
 /** Estimated memory of a schema, version or setting, without its text. */
 const entryBytes = 500;
 
-/** A schema with an id. It exists as long as a version has it, even a soft-deleted one. */
+/** A schema with an id. It exists as long as any version uses it, including a soft-deleted version. */
 export interface StoredSchema {
   readonly context: string;
   readonly id: number;
@@ -31,7 +31,7 @@ export class RegistryState {
   /** Configs by subject. The key of a context is its prefix, such as `:.staging:`. The key of the default context is empty. */
   readonly configs = new Map<string, RegistryConfig>();
   readonly modes = new Map<string, Mode>();
-  /** The contexts that have a record of their own. */
+  /** The contexts that have a CONTEXT record in `_schemas`. */
   readonly declaredContexts = new Set<string>();
   /** The versions of each subject in ascending order, including soft-deleted ones. No list is empty. */
   readonly #subjects = new Map<string, StoredVersion[]>();
@@ -47,7 +47,7 @@ export class RegistryState {
     return this.#bytes;
   }
 
-  /** Estimated memory of what a user has added. A schema counts in each of its versions. */
+  /** Estimated memory of the entries that a user has added. A schema is counted once for each version that uses it. */
   bytesOf(owner: string): number {
     return this.#bytesByOwner.get(owner) ?? 0;
   }
@@ -56,7 +56,7 @@ export class RegistryState {
     return [...this.#subjects.keys()];
   }
 
-  /** The versions in ascending order. The list is a copy, so it stays valid while the caller pauses. */
+  /** Returns the versions of a subject in ascending order. The list is a copy, so it stays valid while the caller yields to other work. */
   versionsOf(subject: string, includesDeleted = false): StoredVersion[] {
     return this.#subjects.get(subject)?.filter(({ isDeleted }) => includesDeleted || !isDeleted) ?? [];
   }
@@ -92,7 +92,7 @@ export class RegistryState {
     return this.#contexts.get(context)?.highestId ?? 0;
   }
 
-  /** The contexts whose highest id belongs to no schema any more. */
+  /** The contexts in which the schema with the highest id has been permanently deleted. */
   contextsWithDeletedId(): string[] {
     return [...this.#contexts].flatMap(([name, { highestId, schemas }]) => (schemas.has(highestId) ? [] : [name]));
   }
@@ -175,7 +175,10 @@ export class RegistryState {
     this.#bytes -= sizeOf(schema.content);
   }
 
-  /** @returns the schemas of the context */
+  /**
+   * Records that an id has been used in a context.
+   * @returns the schemas of the context
+   */
   #noteId(name: string, id: number): Map<number, StoredSchema> {
     let context = this.#contexts.get(name);
     if (context === undefined) {
@@ -214,7 +217,10 @@ function sizeOfVersion({ subject, schema, owner }: StoredVersion): number {
   return owner === undefined ? 0 : entryBytes + subject.length + sizeOf(schema.content);
 }
 
-/** Metadata, rules and references are small objects, which need about four times the memory of their JSON. */
+/**
+ * Estimates the memory of a schema's content. Metadata, rules and references consist of small objects, which need about four times the size
+ * of their JSON.
+ */
 function sizeOf({ schema, ...parts }: SchemaContent): number {
   return entryBytes + Buffer.byteLength(schema) + 4 * JSON.stringify(parts).length;
 }

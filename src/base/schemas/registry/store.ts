@@ -10,15 +10,18 @@ import { decodeRecord, encodeRecord } from './records.ts';
 import type { SchemaLog, SchemaLogReader, StoredRecord } from './schema-log.ts';
 import { RegistryState } from './state.ts';
 
-/** How long a request waits for a leader. It is longer than the detection of a broker that hangs. */
+/** How long a request waits for `_schemas` to have a leader. This is longer than the cluster needs to detect a hung broker. */
 const timeoutMs = 20_000;
 /** How long a read waits for the leader if this broker already has an answer that cannot have changed. */
 const maxWaitWithAnswerMs = 1_000;
 const maxWaitingWrites = 1000;
-/** After writing for `afterMs`, a broker pauses for longer than a backoff, so that the writes of other brokers can succeed. */
+/**
+ * After a broker has been writing for `afterMs`, it waits for `pauseMs`. This wait is longer than a retry backoff, so that the writes of
+ * other brokers can succeed.
+ */
 const fairness = { afterMs: 500, pauseMs: 2 * backoffs.failover.maxMs };
 
-/** The part of the registry that one user without rights on the cluster can fill. */
+/** The fraction of the registry's capacity that one user may fill, unless the user has permissions on the cluster resource. */
 const shareOfUser = 1 / 4;
 
 interface WriteOptions extends Pick<RegistryOptions, 'owner'> {
@@ -38,13 +41,13 @@ export interface StoreOptions {
   readonly hasExternalRegistry: boolean;
 }
 
-/** The state at an offset of one incarnation of the topic. */
+/** The registry state that results from replaying `_schemas` up to an offset. It becomes invalid if the topic is recreated. */
 class Replay {
   readonly state = new RegistryState();
   readonly topicId: string | undefined;
   readonly reader: SchemaLogReader | undefined;
   offset = 0n;
-  /** Offset of the last record, if another registry has written it. */
+  /** Offset of the last record in the topic, if that record came from another registry. */
   foreignOffset: bigint | undefined;
   /** Wall time of the last read. */
   readAt: number;
@@ -57,9 +60,9 @@ class Replay {
 }
 
 /**
- * Runs the core of the registry on the topic `_schemas`. No broker is special. On a request, a broker replays the topic and makes its
- * decision. It appends its records only if the log still ends where its replay ends. So each decision has seen all earlier decisions, and
- * no id is assigned twice. Nothing runs between requests.
+ * Runs the registry's core on the topic `_schemas`. Any broker can handle any request: it replays the topic, and decides which records to
+ * append. The append succeeds only if the log has not grown since the replay. So each decision has seen all earlier decisions, and no id is
+ * assigned twice. Nothing runs between requests.
  */
 export class RegistryStore {
   readonly #options: StoreOptions;
@@ -73,7 +76,7 @@ export class RegistryStore {
   #current: Replay | undefined;
   /** A replay from the start, which will replace {@link #current}. */
   #loading: Replay | undefined;
-  /** The running write, and the offset at which a replay has found it. */
+  /** The id of the write in progress, and the offset at which the replay has found its records in the log. */
   #write: { readonly id: string; foundAt?: bigint } | undefined;
   #writingSince: number | undefined;
 
@@ -120,14 +123,14 @@ export class RegistryStore {
       try {
         return await this.#reader.run(query, this.#requireCurrent().state);
       } catch (error) {
-        // Respond with "not found" only during a broker session, because a client takes this answer as final.
+        // Respond with "not found" only while this broker has a session with the controller, because clients treat this answer as final.
         if (error instanceof RegistryError && error.status === 404) requireSession(log);
         throw error;
       }
     });
   }
 
-  /** Appends the records of a decision, exactly once. Decides again if another write was faster. */
+  /** Appends the records of a decision, exactly once. If another write has appended first, calls `decide` again. */
   async write<Result>(decide: Query<Decision<Result>>, options: WriteOptions = {}): Promise<Result> {
     if (this.#writes.waitingCount >= maxWaitingWrites)
       throw new RegistryError('OPERATION_TIMEOUT', `${maxWaitingWrites} changes are waiting for the schema registry. Retry later.`);
@@ -143,7 +146,7 @@ export class RegistryStore {
     });
   }
 
-  /** Why this registry must not write to the topic, with the fix. Call it in a query. */
+  /** Explains why this registry must not write to the topic, and how to fix that. Call it only inside a query. */
   explainReadOnly({ takesOver = false } = {}): string | undefined {
     const { log, hasExternalRegistry } = this.#options;
     if (hasExternalRegistry)
@@ -166,13 +169,17 @@ export class RegistryStore {
     const { clock, log, random, maxBytes } = this.#options;
     const write: { readonly id: string; foundAt?: bigint } = { id: random.uuid() };
     this.#write = write;
-    /** The result of each attempt, by its offset. An attempt that has failed may still be in the log. */
+    /**
+     * The result of each append attempt, keyed by the offset of the attempt. The records of a failed attempt may still have reached the
+     * log.
+     */
     const attempts = new Map<bigint, Result>();
     const attempt = async (): Promise<Result> => {
       await this.#catchUps.run();
       if (write.foundAt !== undefined) return attempts.get(write.foundAt)!;
       const replay = this.#requireCurrent();
-      // Save the offset first, because the replay can advance while the decision pauses. The append at the old offset then fails.
+      // Save the offset before deciding, because the replay can advance while the decision yields to other work. The append at the saved
+      // offset then fails, as it should.
       const { topicId, offset } = replay;
       const { records, result } = await this.#decider.run(decide, replay.state).catch((error: unknown) => {
         if (replay.offset !== offset) throw changedMeanwhile();
@@ -198,7 +205,8 @@ export class RegistryStore {
         records.map((record) => encodeRecord(addsState(record) ? { ...record, owner } : record)),
         write.id,
       );
-      // Catch up after a deletion, so that the state and the caches of this broker reflect a deletion that it has acknowledged.
+      // After a deletion, replay the log before responding. The state and the caches of this broker then reflect every deletion that it has
+      // acknowledged.
       if (records.some(isDeletion)) await this.#catchUps.run().catch(ignoreError);
       return result;
     };
@@ -239,7 +247,8 @@ export class RegistryStore {
       (replay.offset === end || clock.now() - replay.readAt < topic!.tombstoneRetentionMs / 2);
     const replay = [this.#loading, this.#current].find(isUsable) ?? (this.#loading = new Replay(log, clock.now()));
     if (replay.topicId !== topic?.id) throw changedMeanwhile();
-    // If the log ends before the offset of the replay, it has lost records or its leader is outdated. The read finds out which.
+    // If the log ends before the replayed offset, then either the log has lost records, or the leader is stale. The following read shows
+    // which is the case.
     if (replay.offset !== end) {
       do await this.#readMore(replay);
       while (replay.offset < end);
@@ -261,7 +270,8 @@ export class RegistryStore {
     }
     if (!batches?.length) throw changedMeanwhile();
     for (const { records, nextOffset } of batches) {
-      // Pause only within the batches of other writers, because queries must not see a partial change of this registry.
+      // Yield in the middle of a batch only if another registry wrote the batch. Queries must never see half of a change that this registry
+      // made.
       for (const record of records) {
         this.#apply(replay, record);
         if (record.writeId === undefined) await clock.scheduler.pause();
@@ -279,7 +289,7 @@ export class RegistryStore {
     try {
       record = decodeRecord(String(key), value && String(value));
     } catch (error) {
-      // Do not log the message of a SyntaxError, because it quotes the record.
+      // Do not log the message of a SyntaxError, because that message quotes the content of the record.
       const fields = {
         topic: schemasTopic,
         offset: String(offset),

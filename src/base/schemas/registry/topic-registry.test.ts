@@ -46,7 +46,7 @@ describe('ids and versions', () => {
     ]);
   });
 
-  test('a GUID stands for one content, even if other references have the same hash', async () => {
+  test('two schemas get different GUIDs, even if their different references produce the same hash', async () => {
     const { registry, restart } = start();
     await registry.register('shop-money', record('cents'));
     await registry.register('money', record('refund'));
@@ -77,7 +77,7 @@ describe('ids and versions', () => {
     ]);
   });
 
-  test('a read-only registry gets no new context', async () => {
+  test('a read-only registry does not create a new context', async () => {
     const { registry } = start();
     await registry.register(':.old:a', text);
     await registry.setMode(undefined, 'READONLY');
@@ -169,7 +169,7 @@ describe('ids and versions', () => {
     expect(await idle.listSubjects({ deleted: true })).toEqual([]);
   });
 
-  test('without a leader, known schemas can still be read and registered', async () => {
+  test('while _schemas has no leader, known schemas can still be read and registered again', async () => {
     const { registry, log } = start();
     await registry.register('a', text);
     await registry.listSubjects();
@@ -180,7 +180,7 @@ describe('ids and versions', () => {
     expect(await registry.register('a', text)).toMatchObject({ id: 1 });
   });
 
-  test('an id outside the default context is found under the name of its subject', async () => {
+  test('a schema id outside the default context is found if the lookup names its subject', async () => {
     const { registry } = start();
     await registry.register(':.x:a', text);
     await registry.register(':.y:b', record('a'));
@@ -222,7 +222,7 @@ describe('compatibility', () => {
     expect(await failure(registry.register('a', record(...third)))).toMatch(isAccepted ? 'no error' : /^40901 .*Field .* Fix: /);
   });
 
-  test('a compatibility group starts a new line of versions, and later versions inherit its metadata', async () => {
+  test('a new compatibility group is not checked against earlier versions, and later versions inherit its metadata', async () => {
     const { registry } = start();
     await registry.updateConfig('a', { compatibilityGroup: 'major' });
     await registry.register('a', { ...record('a'), metadata: { properties: { major: '1' } } });

@@ -34,8 +34,8 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 
   /**
-   * Appends HIGHEST_ID records, so that the last record of the topic is from this registry. These records also prevent the reuse of ids
-   * that the other registry has deleted.
+   * Takes over the topic from another registry. Appends HIGHEST_ID records, so that the last record of the topic is from this registry.
+   * These records also prevent the reuse of ids that the other registry has deleted.
    */
   takeOver() {
     const markAsOurs = ({ state }: Core) => {
@@ -54,7 +54,8 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 
   async register(subject: string, request: SchemaRequest, options: RegistryOptions = {}) {
-    // Most registrations come from a producer that starts with a known schema. They need no leader, and do not wait for other writes.
+    // Try a read first, because most registrations come from a starting producer whose schema is already registered. Such a registration
+    // needs no leader, and does not wait for other writes.
     const known = await this.#store.read(
       (core) => findRegistered(core, resolveSubject(core.state, subject, options), request, options),
       stable,
@@ -183,7 +184,7 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 }
 
-/** A query that needs no pause. */
+/** Wraps a synchronous function as a query. */
 function atOnce<Result>(query: (core: Core) => Result): Query<Result> {
   return function* (core) {
     yield;

@@ -18,7 +18,7 @@ export interface RemoteRegistryOptions {
   readonly url: string;
   /** User and password, separated by a colon, for the addresses that contain none. */
   readonly userInfo?: string | undefined;
-  /** More headers, with names in lower case. An `authorization` header applies only without a user and a password. */
+  /** Additional HTTP headers, with names in lower case. An `authorization` header is used only if no user and password are configured. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Timeout for each address. Default: 5,000 for reads, and 30,000 for changes. */
   readonly timeoutMs?: number | undefined;
@@ -28,7 +28,7 @@ export interface RemoteRegistryOptions {
 
 type Method = NonNullable<TextRequest['method']>;
 
-/** Sends the requests of a registry's client. An address is used until it fails, and then the next one. */
+/** Sends HTTP requests to an external schema registry. Uses one address until it fails, and then switches to the next address. */
 export class RegistryConnection {
   readonly #options: RemoteRegistryOptions;
   readonly #addresses: readonly RegistryAddress[];
@@ -107,7 +107,7 @@ export class RegistryConnection {
 }
 
 interface RegistryAddress {
-  /** Without a password, and without a slash at the end. */
+  /** The address of the registry, without the password and without a trailing slash. */
   readonly base: string;
   readonly authorization: string | undefined;
 }
@@ -129,7 +129,7 @@ function decodeUserInfo(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // The password contains a % that is not encoded.
+    // Decoding has failed because the password contains an unescaped %, so use the text unchanged.
     return text;
   }
 }
@@ -139,7 +139,7 @@ function parseWithoutNulls(text: string): unknown {
 }
 
 function errorOfResponse(base: string, status: number, json: unknown): RegistryError {
-  // The routes of our brokers in /v1 have the key `detail`.
+  // Also accept the message in `detail`, which the /v1 routes of this project's brokers use.
   const { error_code: given, detail, message = detail } = (json ?? {}) as Record<string, unknown>;
   const code = Number.isInteger(given) && String(given).startsWith(String(status)) ? (given as number) : status;
   const reason = typeof message === 'string' ? truncateText(message, maxMessageLength) : undefined;

@@ -39,7 +39,7 @@ test('after an address has failed, requests go to the next one', async () => {
 test.each([
   { code: 'ECONNREFUSED', attempts: 2 },
   { code: 'ECONNRESET', attempts: 1 },
-])('after $code, a deletion is sent $attempts times in total', async ({ code, attempts }) => {
+])('after the error $code, a delete request is sent $attempts times in total', async ({ code, attempts }) => {
   const { registry, lines } = connect(() => Promise.reject(networkError(code)), { url: 'http://a,http://b' });
 
   await expect(registry.deleteVersion('s', 'latest')).rejects.toMatchObject({ errorCode: 50003 });
@@ -80,7 +80,7 @@ test('a subject name cannot redirect a request to another route', async () => {
   expect(lines).toEqual(['DELETE a/subjects/..%2Fconfig%3Fx']);
 });
 
-test('a registry that returns only the id of a new schema is asked for the version', async () => {
+test('if a registry returns only the id of a new schema, the client asks it for the version', async () => {
   const responses: Record<string, TextResponse> = {
     'POST a/subjects/s/versions': ok({ id: 1 }),
     'GET a/subjects/s/versions/latest': ok(version('s', 2)),

@@ -40,7 +40,7 @@ export class RemoteRegistry implements SchemaRegistry {
     return this.#connection.url;
   }
 
-  /** An address can end with `/contexts/.name`. */
+  /** The context that the registry's URL selects, if the URL ends with `/contexts/.name`. */
   get context(): string | undefined {
     const [, name] = /\/contexts\/([^/,]+)\/?$/.exec(this.url) ?? [];
     return name && parseContext(name.replaceAll(/%3a/gi, ':'));
@@ -48,7 +48,8 @@ export class RemoteRegistry implements SchemaRegistry {
 
   async resolveSubject(subject: string): Promise<string> {
     const { alias } = await this.getConfig(subject).catch((error: RegistryError): RegistryConfig => {
-      // Rethrow errors such as a denied request, because the hidden config may have an alias that the registry follows.
+      // Rethrow other errors, such as a denied request. The config that could not be read may contain an alias, which the registry would
+      // follow.
       if (error.status !== 404 && error.status !== 422) throw error;
       return {};
     });
@@ -188,7 +189,7 @@ export class RemoteRegistry implements SchemaRegistry {
     await this.#connection.request('DELETE', `/contexts/${segmentOf(context)}`);
   }
 
-  /** Only for the registry of one of our brokers: see `BuiltInRegistry.takeOver`. */
+  /** Works only if the remote registry is the built-in registry of a kafka-lite broker. See `BuiltInRegistry.takeOver`. */
   async takeOver(): Promise<void> {
     await this.#connection.request('POST', '/v1/registry/takeover', {});
   }
@@ -197,12 +198,15 @@ export class RemoteRegistry implements SchemaRegistry {
     return this.#connection.request('GET', path + queryOf(query));
   }
 
-  /** A registry may return shorter pages than requested, or ignore the offset. So the list ends with a page that has nothing new. */
+  /**
+   * Lists schemas page by page, until a page contains nothing new. The page size cannot signal the end, because a registry may return
+   * shorter pages than requested, or ignore the offset.
+   */
   async #listSchemasInPages({ subjectPrefix, latestOnly, deleted, aliases }: RegistryOptions): Promise<SubjectVersion[]> {
     const versions = new Map<string, SubjectVersion>();
     const readPage = (offset: number, limit: number): Promise<unknown> =>
       this.#get('/schemas', { subjectPrefix, latestOnly, deleted, aliases, offset, limit }).catch((error: RegistryError) => {
-        // Our brokers reject a page with too many bytes.
+        // Retry with a smaller page, because this project's brokers reject a request for a page with too many bytes.
         if (limit === 1 || !error.is('SCHEMA_TOO_LARGE')) throw error;
         return readPage(offset, Math.ceil(limit / 8));
       });
@@ -231,7 +235,7 @@ export class RemoteRegistry implements SchemaRegistry {
 
 type Query = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
 
-/** Omits false, which is the default of all flags. */
+/** Builds a query string. Omits flags that are false, because false is the default of all flags. */
 function queryOf(query: Query): string {
   const pairs = Object.entries(query).flatMap(([name, values]) =>
     values === undefined || values === false ? [] : [values].flat().map((value) => `${name}=${encode(String(value))}`),
@@ -243,7 +247,10 @@ function encode(text: string): string {
   return encodeURIComponent(text.toWellFormed());
 }
 
-/** URLs resolve the segments `.` and `..` even if they are encoded. Such a name would select another route. */
+/**
+ * Encodes a name as a URL path segment. The names `.` and `..` would select another route, because URL parsing resolves them even if they
+ * are encoded.
+ */
 function segmentOf(name: string): string {
   if (/^\.{0,2}$/.test(name)) throw new RegistryError('INVALID_SUBJECT', `The name "${name}" cannot be part of a URL.`);
   return encode(name);
@@ -257,7 +264,7 @@ function scopedPath(path: string, subject: string | undefined): string {
   return subject === undefined ? path : `${path}/${segmentOf(subject)}`;
 }
 
-/** Older registries reject unknown fields, so the body omits defaults. */
+/** Builds the body of a schema request. Omits fields with default values, because older registries reject unknown fields. */
 function bodyOf(request: SchemaRequest): object {
   const { schema, schemaType, references, metadata, ruleSet, id, guid, version } = request;
   return {
@@ -267,13 +274,16 @@ function bodyOf(request: SchemaRequest): object {
     metadata,
     ruleSet,
     id,
-    // Send only a custom GUID, because every registry with GUIDs computes the default GUID itself.
+    // Send the GUID only if it differs from the computed GUID. Every registry that supports GUIDs can compute the default GUID itself.
     ...(guid !== undefined && guid !== guidOf(tidyContent(request as SchemaContent)) && { guid }),
     version,
   };
 }
 
-/** Filters by prefix in the client, because older registries ignore the prefix. Registries with contexts apply it themselves. */
+/**
+ * Filters subjects by prefix in the client, because older registries ignore the prefix parameter. A prefix that names a context is not
+ * checked here, because registries with contexts do the filtering themselves.
+ */
 function hasPrefix(subject: string, prefix = ''): boolean {
   return prefix.startsWith(':') || subject.startsWith(prefix);
 }

@@ -58,7 +58,10 @@ function referenceOf(json: unknown): SchemaReference {
   return { name: textOf(objectOf(json)['name']), ...versionNameOf(json) };
 }
 
-/** Older registries return the level of a deleted config as a string, or under the key `compatibility`. */
+/**
+ * Reads a config from a response. When a config is deleted, older registries return its compatibility level as a plain string, or under the
+ * key `compatibility`.
+ */
 export function configOf(json: unknown): RegistryConfig {
   if (typeof json === 'string') return { compatibilityLevel: json as CompatibilityLevel };
   const { compatibility, ...config } = objectOf(json);

@@ -6,7 +6,7 @@ import { schemasTopic } from '#schemas/model/subjects.ts';
 import { type BucketCounts, bucketBoundsMs, durationQuantile } from '#util';
 import { Series } from './series.ts';
 
-/** The samples of this many topics take 220 KB. */
+/** Maximum number of topics with a throughput history. Their samples take 220 KB in total. */
 export const maxTopicsWithHistory = 50;
 /** Minimum interval for a rate. Shorter intervals are too noisy. */
 const minSampleMs = 1_000;
@@ -21,7 +21,7 @@ export interface BrokerCounters {
   readonly cpuSeconds: number;
   readonly memoryBytes: number;
   readonly connections: number;
-  /** Undefined before the first request. */
+  /** Latencies of Produce requests. Undefined before the first Produce request. */
   readonly produceLatencies: readonly number[] | undefined;
   readonly fetchLatencies: readonly number[] | undefined;
   /** A recreated topic gets a new Traffic object. */
@@ -38,7 +38,7 @@ interface Sample {
 
 interface TrackedTopic {
   readonly amounts: Record<keyof Amounts, Series>;
-  /** Weighted sum of the bytes in recent samples. Each sample counts 1 % less than the next one. */
+  /** How busy the topic is: the sum of its bytes in recent samples. The sum decays by 1 % with each new sample. */
   weight: number;
 }
 
@@ -46,7 +46,7 @@ interface TrackedTopic {
 export class BrokerHistory {
   readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #read: () => BrokerCounters;
-  /** Each series gets a value at each of these times, so all series end together. */
+  /** The time of each sample. Every measurement gets a value at each of these times, so the newest values of all measurements line up. */
   readonly #times = new Series('double');
   readonly #durationsMs = new Series();
   readonly #values = recordOf(measurements, () => new Series());
@@ -75,7 +75,10 @@ export class BrokerHistory {
     }
   }
 
-  /** Returns the samples that end in the last `periodMs`. The last one covers the time since the newest stored sample, so charts are live. */
+  /**
+   * Returns the samples of the last `periodMs`. Appends a partial sample for the time since the newest stored sample, so that charts are up
+   * to date.
+   */
   describe(periodMs: number): HistoryReport {
     const now = this.#clock.monotonic();
     const times = this.#times.newest().filter((time) => now - time <= periodMs);
@@ -131,7 +134,10 @@ export class BrokerHistory {
     return { time, counters, values, topics };
   }
 
-  /** A topic replaces a tracked one if it is busier. The weights shrink, so that a topic that was busy long ago is replaced. */
+  /**
+   * Adds a sample to the history of each of the busiest topics. A busier topic evicts a less busy topic from the history. Old traffic
+   * counts less with each sample, so a topic that was busy long ago is evicted too.
+   */
   #addTopics(sampled: ReadonlyMap<string, Amounts>): void {
     const weights = Array.from(new Set([...this.#topics.keys(), ...busiest(sampled)]), (topic) => {
       const amounts = sampled.get(topic);
@@ -147,7 +153,7 @@ export class BrokerHistory {
   }
 }
 
-/** Names of the topics with the most bytes, without internal ones. */
+/** Names of the topics with the most traffic in bytes, excluding internal topics. */
 function busiest(topics: ReadonlyMap<string, Amounts>): string[] {
   const names: string[] = [];
   // Sort a plain array of numbers, because that is several times faster with 10,000 topics.
@@ -163,7 +169,7 @@ function bytesOf({ bytesIn, bytesOut }: Amounts): number {
   return bytesIn + bytesOut;
 }
 
-/** NaN if there was no request. */
+/** Latency quantiles of the requests between two readings of a histogram. NaN if there was no request in between. */
 function quantilesBetween(before: readonly number[] = [], now: readonly number[] = []): { p50: number; p99: number } {
   const counts = noRequests.map((_, bucket) => (now[bucket] ?? 0) - (before[bucket] ?? 0));
   if (counts.every((count) => count === 0)) return { p50: Number.NaN, p99: Number.NaN };

@@ -26,7 +26,9 @@ export function readBrokerMetrics({ services, requestTimes, connections: { kafka
   };
 }
 
-/** Reads the counters for the history of a broker. Use CPU time and memory only in reports, because they differ between runs. */
+/**
+ * Reads the counters for the history of a broker. CPU time and memory use are not deterministic, so use these two values only in reports.
+ */
 export function readBrokerCounters(telemetry: Telemetry): BrokerCounters {
   const { cpuSeconds, memory, connections, requests } = readBrokerMetrics(telemetry);
   const latenciesOf = (name: string) => requests.find(({ api, source }) => api === name && source === 'client')?.latencies;

@@ -5,12 +5,12 @@ import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
 import { type ClientDescription, type ClientProblems, describeClient } from '../requests/client-problems.ts';
 
-/** Maximum number of series in a list of clients. */
+/** Maximum number of client metric series that a list of clients includes. */
 const maxListedMetrics = 5_000;
 
 /**
- * Lists the client connections of this broker: those with recent errors first, then the newest ones. Includes closed connections with recent
- * errors, but no connections of brokers.
+ * Lists the client connections of this broker: first the connections with recent errors, then the others, newest first. Includes closed
+ * connections with recent errors. Excludes connections from other brokers.
  */
 export async function listClients(
   { search, limit, metrics: includesMetrics = false }: ClientQuery,

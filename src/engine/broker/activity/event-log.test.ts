@@ -27,7 +27,7 @@ function moveLeader(from: number, to: number, partitions = 1): MetadataDelta {
   return { ...noChanges, topics: { ...noChanges.topics, changedPartitions } };
 }
 
-test('events are kept only from the first read until a minute after the last one', async () => {
+test('the event log stores events only from its first read until a minute after its last read', async () => {
   const { log, wait, texts } = startLog();
 
   log.addRebalance('billing', 1, 1);

@@ -15,8 +15,9 @@ export interface EventLogOptions {
 }
 
 /**
- * The latest events of this broker. Only one broker stores each event: the new leader or controller, or the coordinator of the group. The
- * active controller stores all other events. Stores nothing unless someone has read the events within the last minute.
+ * The latest cluster events that this broker has stored. Each event is stored by only one broker. A new leader or controller stores its own
+ * election, and a coordinator stores the events of its groups. The active controller stores all other events. The event log stores nothing
+ * unless someone has read it within the last minute.
  */
 export class EventLog {
   readonly #options: EventLogOptions;
@@ -58,7 +59,10 @@ export class EventLog {
     if (leaderId === nodeId) this.#add({ type: 'controller', broker: nodeId, text: `Broker ${nodeId} is the new controller.` });
   }
 
-  /** @param generation also changes if the members stay the same, for example if a topic gets more partitions */
+  /**
+   * @param generation the generation of the group. It can change while the members stay the same, for example if a topic gets more
+   * partitions
+   */
   addRebalance(groupId: string, generation: number, members: number): void {
     if (!this.#isRead()) return;
     const group = shortText(groupId);
@@ -94,7 +98,7 @@ export class EventLog {
     if (this.#events.length > maxEvents) this.#events.shift();
   }
 
-  /** Whether someone reads the events. If not, deletes them. */
+  /** Whether someone has read the events recently. If not, this method deletes the stored events. */
   #isRead(): boolean {
     if (this.#options.clock.monotonic() - this.#readAt < keptMs) return true;
     if (this.#events.length > 0) this.#events = [];

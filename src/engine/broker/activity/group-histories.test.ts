@@ -138,7 +138,7 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
   ['deleted records that were seen', 4, (index) => ({ start: index < 3 ? 0 : 100 }), ['retention']],
   ['deleted offsets that were seen to be aborted', 4, (index) => ({ firstRecord: 100, start: index < 3 ? 0 : 100 }), []],
   ['deleted offsets that nobody has seen', 2, { start: 100 }, ['(retention)']],
-])('the causes are correct for %s', (_, count, rows, expected) => {
+])('the lag diagnosis finds the correct causes for %s', (_, count, rows, expected) => {
   expect(new Coordinator().sample(count, rows)).toEqual(expected);
 });
 
@@ -155,7 +155,7 @@ const phases = fc.record({
   rebalances: fc.boolean(),
 });
 
-test('a group is behind, with a cause, whenever a record has waited beyond the threshold, and never before', () => {
+test('a group is reported as behind, with a cause, exactly when a record has waited longer than the threshold', () => {
   const stepMs = 5_000;
   const seen = { behind: 0, keepsUp: 0 };
   const lives = fc.array(fc.array(phases, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 3 });
@@ -202,7 +202,10 @@ test('a group is behind, with a cause, whenever a record has waited beyond the t
 test.each([
   { secondsPerCommit: 10, thresholdSeconds: 30 },
   { secondsPerCommit: 60, thresholdSeconds: 70 },
-])('a group that has committed every $secondsPerCommit s is behind after $thresholdSeconds s', ({ secondsPerCommit, thresholdSeconds }) => {
+])('a group that usually commits every $secondsPerCommit s counts as behind after $thresholdSeconds s', ({
+  secondsPerCommit,
+  thresholdSeconds,
+}) => {
   const coordinator = new Coordinator();
   for (let second = 1; second < 300; second++) {
     const offset = Math.min(180, second - (second % secondsPerCommit));
@@ -214,7 +217,7 @@ test.each([
   }
 });
 
-test('a partition whose consumers are in a crash loop is stuck, even between restarts, until the offset advances', () => {
+test('a partition with crash-looping consumers counts as stuck, even between restarts, until its offset advances', () => {
   const coordinator = new Coordinator();
   const restart = (owner: string | null) => {
     for (const members of [1, 0]) coordinator.rebalance(members);
@@ -226,7 +229,7 @@ test('a partition whose consumers are in a crash loop is stuck, even between res
   expect(coordinator.sample(4, (index) => ({ offset: 100 + index, end: 100 + index }))).toEqual([]);
 });
 
-test('neither a growing group nor the restarts of another member make a partition stuck', () => {
+test('a partition does not count as stuck when its group grows, or when a member that does not own it restarts', () => {
   const coordinator = new Coordinator();
   for (const members of [1, 2, 3, 4, 5, 5, 5, 5, 5]) {
     coordinator.rebalance(members);
@@ -234,7 +237,7 @@ test('neither a growing group nor the restarts of another member make a partitio
   }
 });
 
-test("a new coordinator continues from its copy of the previous coordinator's facts", () => {
+test("a new coordinator continues the lag diagnosis from its copy of the previous coordinator's group history", () => {
   const coordinator = new Coordinator();
   coordinator.sample(5, { fetches: [away] });
   const copies = coordinator.histories.groupsThatWait().map((groupId) => coordinator.histories.describe(groupId, 0)!);
@@ -265,7 +268,7 @@ test('the last commit of a leaving member is not mistaken for a commit of a non-
   expect(coordinator.sample(1, { offset: 7, owner: null })).not.toContain('no-members');
 });
 
-test('concurrent joins count as one rebalance, the leave of the last member as none, and a moved group is forgotten', () => {
+test("concurrent joins count as one rebalance, the last member's leave is not counted, and a moved group loses its history", () => {
   const coordinator = new Coordinator();
   for (const members of [1, 2, 3]) coordinator.rebalance(members);
   coordinator.sample(1, {});
@@ -276,7 +279,7 @@ test('concurrent joins count as one rebalance, the leave of the last member as n
   expect(coordinator.histories.describe('billing', 1)).toBeUndefined();
 });
 
-test('a group learns only of its own throttled members and workers', () => {
+test('the history of a group shows only the throttled clients and share workers that belong to that group', () => {
   const { histories } = new Coordinator();
   const throttled = ['reader', 'unrelated'].map((clientId) => ({ clientId, brokerId: 2, quota: 'consumer_byte_rate', limit: 1 }));
   const samples = ['billing', 'busy', 'unused'].map((groupId, index) => ({ groupId, clientIds: index ? [] : ['reader'], partitions: [] }));

@@ -12,7 +12,10 @@ export const maxGroupsWithHistory = 1_000;
 const minRebalanceGapMs = 5_000;
 const maxRebalances = 30;
 const maxRebalanceAgeMs = 15 * 60_000;
-/** A reader without membership counts as active for this long after its last commit. Flink commits at each checkpoint. */
+/**
+ * A consumer that commits without joining its group counts as active for this long after its last commit. Flink, for example, commits at
+ * each checkpoint.
+ */
 const readerTimeoutMs = 3 * 60_000;
 /** Maximum age of a history copied from another coordinator. It must cover an election and the loading of the groups. */
 const maxCopyAgeMs = 2 * 60_000;
@@ -47,12 +50,12 @@ interface Rebalances {
 }
 
 /**
- * The last hour of the groups that this broker coordinates. It is only in memory. It also holds copies of the newest facts of other
- * coordinators, so that these facts survive a failover.
+ * In-memory history of the last hour for the groups that this broker coordinates. Also holds copies of the latest per-partition lag state
+ * from other coordinators, so that this state survives a failover.
  */
 export class GroupHistories {
   readonly #clock: Pick<Clock, 'monotonic'>;
-  /** Each group gets a value at each of these times, so all series end together. */
+  /** The time of each sample. Every group gets a value at each of these times, so the newest values of all groups line up. */
   readonly #times = new Series('double');
   #groups = new IdMap<string, TrackedGroup>();
   readonly #rebalances = new BoundedMap<unknown, Rebalances>(maxGroupsWithHistory);
@@ -68,7 +71,7 @@ export class GroupHistories {
     if (known.generation === generation) return;
     const now = this.#clock.monotonic();
     if (now - (known.times.at(-1) ?? now) > maxRebalanceAgeMs) known.mostMembers = known.members;
-    // Neither a leave nor the growth of a group is a restart.
+    // Count the rebalance as a consumer restart, unless the group has shrunk or has grown beyond its largest size so far.
     if (members > 0 && members >= known.members && members <= known.mostMembers && now - known.lastRestartAt >= minRebalanceGapMs) {
       known.lastRestartAt = now;
       known.unsampled.restarts++;
@@ -80,8 +83,8 @@ export class GroupHistories {
   }
 
   /**
-   * Adds a sample of each group, and forgets all other groups.
-   * @param groupsWithWorkers ids of the share groups that have a session on a broker
+   * Adds a sample to the history of each group in `samples`, and deletes the histories of all other groups.
+   * @param groupsWithWorkers ids of the share groups that have a share session on a broker
    */
   addSamples(samples: readonly GroupSample[], throttled: readonly ThrottledConsumer[], groupsWithWorkers: readonly string[] = []): void {
     const now = this.#clock.monotonic();
@@ -104,7 +107,7 @@ export class GroupHistories {
     this.#groups = groups;
   }
 
-  /** Replaces the copies of the groups of another broker. */
+  /** Stores copies of the group histories of another broker. They replace the previous copies from that broker. */
   storeCopies(brokerId: number, histories: readonly GroupHistory[]): void {
     const groups = new IdMap<string, GroupHistory>();
     for (const history of histories) groups.set(history.groupId, history);
@@ -113,7 +116,10 @@ export class GroupHistories {
     this.#copies.set(brokerId, { at, groups });
   }
 
-  /** Ids of the groups that have waiting records. A new coordinator needs the facts of these groups. */
+  /**
+   * Ids of the groups that have records waiting to be consumed. Other brokers copy the histories of these groups, to continue the lag
+   * diagnosis after a coordinator failover.
+   */
   groupsThatWait(): string[] {
     return [...this.#groups].flatMap(([groupId, { partitions }]) => (partitions.some(({ waitingMs }) => waitingMs >= 0) ? [groupId] : []));
   }
@@ -122,7 +128,7 @@ export class GroupHistories {
     return (this.#groups.get(groupId) ?? this.#copyOf(groupId)?.history)?.partitions ?? [];
   }
 
-  /** The topics that the history of a group reveals. */
+  /** The topics whose names appear in the history of a group. */
   topicsOf(groupId: string): Set<string> {
     return new Set(this.partitionsOf(groupId).map(({ topic }) => topic));
   }
@@ -193,7 +199,8 @@ function addSample(
   group.partitions = partitions.map((sample) => nextFacts(before.get(nameOf(sample.measured)), sample, interval));
   const committed = group.partitions.filter(({ isCommitted }) => isCommitted);
   const hasAdvanced = committed.some((facts) => facts.offset > (before.get(nameOf(facts))?.offset ?? facts.offset));
-  // Require an interval without rebalances, because a member that joins and leaves between two samples also commits.
+  // Treat the commit as a non-member's commit only if there was no rebalance since the last sample. Otherwise, a member may have joined,
+  // committed and left between the two samples.
   if (hasAdvanced && !hasMembers && !group.hadMembers && interval.rebalances === 0) group.readWithoutMembersAt = now;
   if (hasMembers) group.readWithoutMembersAt = Number.NEGATIVE_INFINITY;
   group.lags.add(committed.length === 0 ? Number.NaN : committed.reduce((sum, { lags }) => sum + lags.at(-1)!, 0));

@@ -15,7 +15,7 @@ const requestTimeoutMs = 3_000;
 
 export interface HistorySamplerOptions {
   readonly telemetry: Telemetry;
-  /** Has the rights of this broker. */
+  /** Sends requests with the permissions of this broker. */
   readonly cluster: Cluster;
   readonly log: Logger;
   readonly broker: BrokerHistory;
@@ -23,7 +23,7 @@ export interface HistorySamplerOptions {
   readonly readReport: ReportReader;
 }
 
-/** The one timer that fills the history of a broker. */
+/** Periodically adds samples to the histories of a broker, with a single timer. */
 export class HistorySampler {
   readonly #options: HistorySamplerOptions;
   readonly #unreadRecords = new UnreadRecordCache();
@@ -51,7 +51,7 @@ export class HistorySampler {
     try {
       this.#options.broker.addSample();
     } catch (error) {
-      // Node.js opens a file to measure its memory. That fails while the process has no free file descriptor.
+      // Sampling can fail when the process has no free file descriptor, because Node.js opens a file to measure memory use.
       this.#options.log.debug({ err: error }, 'could not sample the throughput of the broker');
     }
   }

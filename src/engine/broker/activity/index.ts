@@ -27,7 +27,7 @@ const handleBrokerReport = handler(
   },
 );
 
-/** DescribeGroupHistory: returns the recent lag, rebalances and facts per partition of groups that this broker coordinates. */
+/** DescribeGroupHistory: returns the recent lag, the rebalances and the per-partition state of groups that this broker coordinates. */
 const handleDescribeGroupHistory = handler(
   describeGroupHistory,
   { versions: '0', access: 'per resource' },

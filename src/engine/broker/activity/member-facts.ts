@@ -1,4 +1,4 @@
-/** Facts about the members of a group that the coordinator knows for certain. */
+/** Extracts what the coordinator knows for certain about the members of a group, for the lag diagnosis. */
 import type { DescribedGroup, GroupMember } from '#client/groups/describe-groups.ts';
 import { stripLeadingSlash } from '#client/groups/non-empty-group.ts';
 import { nameOf, type TopicPartition } from '#client/metadata.ts';
@@ -9,7 +9,10 @@ import type { GroupHistory } from '#protocol/extensions/group-history.ts';
 import { idKey } from '#util';
 import type { Owner } from './partition-facts.ts';
 
-/** A diagnosis names at most this many members, subscriptions, and topics of a subscription. */
+/**
+ * Maximum number of examples in a lag diagnosis. The limit applies separately to members, to subscriptions, and to the topics of each
+ * subscription.
+ */
 const maxExamples = 4;
 
 export interface OwnedPartition extends TopicPartition {
@@ -20,7 +23,7 @@ export interface OwnedPartition extends TopicPartition {
 export function listOwners(group: DescribedGroup | undefined, image: MetadataImage): OwnedPartition[] {
   if (group === undefined || group.type === 'share') return [];
   const owned = group.members.flatMap((member) => {
-    // kafkajs assigns the topics of the leader to all members. A member ignores those to which it has not subscribed.
+    // kafkajs assigns the topics of the group leader to all members. A member ignores assigned topics to which it has not subscribed.
     const accepted = group.type === 'classic' && member.subscription !== null ? new Set(member.subscription) : undefined;
     const owner = identityOf(member);
     return (member.partitions ?? []).filter(({ topic }) => accepted?.has(topic) ?? true).map((place) => ({ ...place, owner }));
@@ -42,7 +45,7 @@ export function listAwaitedMembers(group: GroupSnapshot, members: readonly Group
   });
 }
 
-/** Lists the subscriptions of a group, unless all known ones are equal. */
+/** Lists the different subscriptions among the members of a group. Lists nothing if all known subscriptions are equal. */
 export function listDifferentSubscriptions(members: readonly GroupMember[]): GroupHistory['subscriptions'] {
   const known = members.filter(({ subscription }) => subscription !== null);
   const kinds = [...Map.groupBy(known, ({ subscription }) => idKey(subscription!.toSorted().join())).values()].slice(0, maxExamples);

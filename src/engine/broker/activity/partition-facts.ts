@@ -4,37 +4,37 @@ import { awayAfterMs, type PartitionFacts, sampleIntervalMs, slowestUsualCommitM
 const keptCommits = 3;
 const keptInputs = 12;
 const keptLags = 30;
-/** Enough samples to see the longest wait that does not make a group behind. */
+/** Number of sampled log end offsets to keep. They cover the longest commit interval that still counts as normal for a group. */
 const keptEnds = slowestUsualCommitMs / sampleIntervalMs + 2;
 
 export type Owner = Omit<NonNullable<PartitionFacts['owner']>, 'isPresent'>;
 
-/** The last fetch of a connection that has the client id and the address of the owner. */
+/** The last fetch on a connection whose client id and address match the group member that owns the partition. */
 export interface MatchingFetch {
   readonly firstOffset: bigint;
   readonly offset: bigint;
   /** The consumer has received no record at or above this offset. */
   readonly limit: bigint;
   readonly ageMs: number;
-  /** Time since the connection should have fetched any partition again. */
+  /** How long the next fetch on this connection is overdue, for any partition. */
   readonly idleMs: number;
 }
 
-/** One group in one partition at the time of a sample. */
+/** The state of one group in one partition at the time of a sample. */
 export interface PartitionSample {
-  /** Has the first unread record only if the offset is the same as in the previous sample. */
+  /** The measured lag. It includes the first unread record only if the group's offset has not changed since the previous sample. */
   readonly measured: Lag;
   readonly committedOffset: bigint | null;
   /** The number of incomplete records of a share group. */
   readonly shareLag?: bigint | undefined;
   readonly owner: Owner | undefined;
-  /** Whether the owner of the previous sample is no longer a member. */
+  /** Whether the member that owned the partition in the previous sample has left the group. */
   readonly hasOwnerLeft?: boolean;
-  /** Undefined if the group has no members, or is rebalancing. */
+  /** Whether a member subscribes to the topic. Undefined if the group has no members, or is rebalancing. */
   readonly isSubscribed: boolean | undefined;
   /** Whether a stable group has a subscriber for the partition, but no owner. */
   readonly isUnassigned?: boolean | undefined;
-  /** Undefined if the leader was not asked, or has not responded. */
+  /** The fetches that may come from the partition's owner. Undefined if the partition leader was not asked, or has not responded. */
   readonly fetches: readonly MatchingFetch[] | undefined;
 }
 
@@ -42,7 +42,7 @@ export interface PartitionSample {
 export interface Interval {
   readonly elapsedMs: number;
   readonly rebalances: number;
-  /** The rebalances in which a consumer has taken the place of an earlier one. */
+  /** Number of rebalances in which a new consumer has replaced an earlier consumer. */
   readonly restarts: number;
 }
 
@@ -51,10 +51,10 @@ export function isUnchanged(previous: PartitionFacts | undefined, committedOffse
   return previous !== undefined && (previous.isCommitted ? previous.offset === committedOffset : committedOffset === null);
 }
 
-/** Adds a sample to the facts about a group in a partition. */
+/** Returns the tracked lag state of a group in one partition, updated with a new sample. */
 export function nextFacts(previous: PartitionFacts | undefined, sample: PartitionSample, interval: Interval): PartitionFacts {
   const { topic, partition, logEndOffset } = sample.measured;
-  // The first owner decides where a group without a commit starts.
+  // For a group without a committed offset, the start offset depends on the first member that owns the partition.
   const hasFirstOwner = previous?.isCommitted === false && previous.unassignedMs >= 0 && sample.owner !== undefined;
   const same = isUnchanged(previous, sample.committedOffset) && !hasFirstOwner ? previous : undefined;
   const offset = sample.committedOffset ?? startOffsetOf(same, sample);
@@ -84,7 +84,10 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   };
 }
 
-/** Keeps the sampled log end offsets that the group has not reached, plus the last one that it has reached. */
+/**
+ * Updates the list of sampled log end offsets. Keeps the offsets that the group has not reached yet, and the newest offset that it has
+ * reached.
+ */
 function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | null, offset: bigint, { elapsedMs }: Interval) {
   const earlier = (previous?.ends ?? []).map((end) => ({ offset: end.offset, ageMs: end.ageMs + elapsedMs }));
   if (logEndOffset === null) return earlier;
@@ -98,7 +101,7 @@ function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | nul
   );
 }
 
-/** A rebalance neither increases nor resets the time for which the partition is unassigned. */
+/** How long the partition has been unassigned. A rebalance neither increases nor resets this time. */
 function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owner }: PartitionSample, { elapsedMs }: Interval): number {
   const earlierMs = same?.unassignedMs ?? -1;
   if (isUnassigned) return earlierMs < 0 ? 0 : earlierMs + elapsedMs;
@@ -106,8 +109,8 @@ function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owne
 }
 
 /**
- * Estimates the start offset of a consumer without a commit. Only its first fetch shows where it has started. Records that arrive later
- * count as unread in any case.
+ * Estimates the offset at which a consumer without a committed offset has started. Only the consumer's first fetch shows this offset. If no
+ * fetch is known, records that arrive after the first sample still count as unread.
  */
 function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured, isUnassigned }: PartitionSample): bigint {
   if (same !== undefined && same.waitingMs > 0) return same.offset;
@@ -122,7 +125,10 @@ function countUnread({ measured, shareLag }: PartitionSample, offset: bigint, is
   return Math.max(0, Number((isMeasured ? measured.lag : null) ?? shareLag ?? measured.logEndOffset - offset));
 }
 
-/** Remembers whether a record follows the offset, because that cannot be checked after retention has deleted the records. */
+/**
+ * Tracks whether the log has an unread record after the group's offset. The result is remembered, because it cannot be checked after
+ * retention has deleted the records.
+ */
 function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, lastStableOffset, logStartOffset }: Lag, offset: bigint) {
   if (same === undefined) return { emptyUpTo: offset, hasSeenRecord: false };
   const { emptyUpTo, hasSeenRecord } = same;
@@ -131,8 +137,8 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
 }
 
 /**
- * Finds the last fetch of the owner. A fetch counts only if all candidates agree, because other groups can read the partition with the same
- * client id.
+ * Finds the last fetch of the member that owns the partition. Several connections can match, because other groups can read the partition
+ * with the same client id. Returns null if the matching fetches suggest different consumer states.
  */
 function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
@@ -147,7 +153,8 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
     }));
   // Keep the previous fetch, because a new leader knows nothing of a consumer that last fetched before the election.
   if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
-  // A consumer that was removed from its group has stopped fetching.
+  // If the partition has no owner, prefer the connections that have stopped fetching. A consumer that was removed from its group no longer
+  // fetches.
   const away = candidates.filter(({ ageMs }) => ageMs >= awayAfterMs);
   const likely = owner === undefined && away.length > 0 ? away : candidates;
   const stories = new Set(likely.map((each) => (each.ageMs >= awayAfterMs ? 'away' : each.offset > offset)));
@@ -155,8 +162,8 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
 }
 
 /**
- * Finds the owner of a partition. A hung consumer still counts after its group has removed it, because it has the records and keeps its
- * connection.
+ * Finds the member that owns a partition. A hung consumer still counts as the owner after its group has removed it, because that consumer
+ * still holds the records and its connection.
  */
 function ownerOf(
   previous: PartitionFacts | undefined,
@@ -167,7 +174,8 @@ function ownerOf(
   if (owner !== undefined) return { ...owner, isPresent: true };
   if (!previous?.owner) return null;
   const holdsRecords = !!fetch && fetch.ageMs >= awayAfterMs && (fetch.hadRecords || fetch.offset > offset);
-  // librdkafka fetches until it is removed, so only a later sample shows that it has stopped.
+  // A librdkafka consumer keeps fetching until it is removed from its group. So only a sample after the removal shows that the consumer has
+  // stopped.
   const hasStoppedAtRemoval = (fetch?.ageMs ?? 0) >= previous.waitingMs - previous.ownedMs;
   return { ...previous.owner, isPresent: (previous.owner.isPresent || hasStoppedAtRemoval) && holdsRecords && !isUnassigned };
 }
@@ -185,7 +193,8 @@ function waitOf(
   // Do not count the time without a leader as waiting time, because no consumer can read the partition then.
   const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
   const isNewOwner = owner?.memberId !== same.owner?.memberId;
-  // A successor can join long before the session of a crashed owner expires. A static member even gets a new id without a rebalance.
+  // Detect a replaced owner in two ways. A new consumer can join long before the session of the crashed owner expires. A restarted static
+  // member gets a new member id without any rebalance.
   const isReplaced = isNewOwner && same.owner?.isPresent === true && (hasOwnerLeft || interval.rebalances === 0);
   // A consumer that crashes quickly can come and go between two samples.
   const restarts = Math.max(isReplaced ? 1 : 0, isNewOwner || !owner?.isPresent ? interval.restarts : 0);
@@ -204,7 +213,8 @@ function commitsOf(
   { elapsedMs }: Interval,
 ): PartitionFacts['commits'] {
   if (committedOffset === null || previous.offset < 0n) return [];
-  // In a share group, one long job holds back the start offset while all other records are processed.
+  // For a share group, do not measure progress by the start offset. One slow record holds that offset back while all other records are
+  // processed.
   const consumed = shareLag === undefined ? Number(committedOffset - previous.offset) : input! + previous.lags.at(-1)! - lag;
   if (consumed < 0 && shareLag === undefined) return [];
   // Skip the first commit of a new owner, because the time that the owner has worked is unknown.

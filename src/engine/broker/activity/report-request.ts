@@ -5,11 +5,11 @@ import type { PeerClient } from '#transport';
 import type { LocalCluster } from '../requests/local-cluster.ts';
 import type { ReportSource } from './activity.ts';
 
-/** Timeout of a report. It is short, so that a page about several brokers does not wait long for a broker that hangs. */
+/** Timeout of a report request. It is short, so that a hung broker does not delay a console page that shows several brokers. */
 const timeoutMs = 1_500;
 
 /**
- * Reads a report of any broker, with the access of this broker. The caller must authorize the user.
+ * Requests a report from any broker, with the permissions of this broker. The caller must authorize the user.
  * @throws KafkaError, NetworkError
  */
 export type ReportReader = <Name extends keyof ActivityReports>(

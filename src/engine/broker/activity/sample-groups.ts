@@ -14,14 +14,14 @@ import { listAwaitedMembers, listDifferentSubscriptions, listOwners, type OwnedP
 import { isUnchanged, type MatchingFetch, type Owner } from './partition-facts.ts';
 import type { ReportReader } from './report-request.ts';
 
-/** Limits the work of one sample, and the memory for the facts, to about 10 MB. */
+/** Maximum number of partitions in one sample. It limits the work per sample, and keeps the tracked lag state at about 10 MB. */
 const maxPartitions = 10_000;
 const readRecordsMs = 1_000;
-/** A partition without a commit is forgotten when no consumer has had it for this long. */
+/** A partition without a committed offset is no longer tracked after it has had no consumer for this long. */
 const forgetUncommittedMs = 6 * 60_000;
 
 export interface SampleSources {
-  /** Has the rights of the broker, and must not retry. */
+  /** Sends requests with the permissions of this broker. It must not retry them. */
   readonly cluster: Cluster;
   readonly nodeId: number;
   readonly image: MetadataImage;
@@ -39,8 +39,8 @@ interface Row extends TopicPartition {
 }
 
 /**
- * Collects the commits, owners, lags and fetches of the groups of a coordinator. If there are too many, groups with members come first.
- * It reads records and asks for fetches only where the committed offset has not moved.
+ * Collects the committed offsets, partition owners, lags and fetches of a coordinator's groups. If there are too many partitions, groups
+ * with members take priority. Records and fetch positions are requested only for partitions whose committed offset has not moved.
  * @throws KafkaError if the groups have just moved to another coordinator
  */
 export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources: SampleSources): Promise<GroupSample[]> {

@@ -6,7 +6,7 @@ export class Series {
   readonly #values: Float32Array | Float64Array;
   #count = 0;
 
-  /** @param precision `single` has seven digits and needs 1.4 KB. Times need `double`. */
+  /** @param precision `single` keeps seven significant digits, and the whole series takes 1.4 KB. Timestamps need `double`. */
   constructor(precision: 'single' | 'double' = 'single') {
     this.#values = precision === 'single' ? new Float32Array(maxSamples) : new Float64Array(maxSamples);
   }

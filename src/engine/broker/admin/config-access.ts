@@ -1,7 +1,10 @@
 import { toConfigResource } from '#metadata';
 import type { Resource } from '#protocol';
 
-/** The resource on which a client needs DESCRIBE_CONFIGS or ALTER_CONFIGS for a config resource. Broker configs belong to the cluster. */
+/**
+ * Maps a config resource to the ACL resource on which a client needs DESCRIBE_CONFIGS or ALTER_CONFIGS. Broker configs map to the cluster
+ * resource.
+ */
 export function configAccessResource({
   resourceType,
   resourceName,

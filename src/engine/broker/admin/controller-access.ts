@@ -53,7 +53,7 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
     const byId = split(topics, ({ name, topicId }) => {
       if (name !== null && topicId !== zeroUuid) return true; // The controller rejects a topic with both without looking it up.
       const known = name ?? image.topics.byId(topicId)?.name;
-      // This broker may not know a new topic yet. Without the topic name, it can check only the access to the cluster.
+      // This broker may not know the id of a new topic yet. Without the topic name, only the caller's access to the cluster can be checked.
       return known === undefined ? context.caller.mayAsFilter('delete', 'cluster') : mayDelete(known, context);
     });
     return {
@@ -78,8 +78,8 @@ const authorizeByApi = new Map<number, Authorize<Api>>([
 const topicDenied = { errorCode: 'TOPIC_AUTHORIZATION_FAILED', errorMessage: 'Topic authorization failed.' } as const;
 
 /**
- * Authorizes the items of a controller request, such as the topics that it creates, and calls `handle` with the allowed ones. Does nothing
- * for APIs that need access to the cluster, because the dispatcher authorizes them.
+ * Authorizes each item of a controller request, such as each topic to create, and calls `handle` with the allowed items. APIs that need
+ * access to the whole cluster are not checked here, because the dispatcher authorizes them.
  */
 export async function withAuthorizedItems<A extends Api>(
   api: A,

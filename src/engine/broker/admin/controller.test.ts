@@ -60,7 +60,7 @@ function topicToCreate(name: string, numPartitions = 2) {
 }
 
 describe('APIs of the active controller', () => {
-  test('a request that changes more than 10,000 topics or partitions is rejected, and one with 10,000 is not', async () => {
+  test('a request is rejected if it changes more than 10,000 topics or partitions, and accepted if it changes 10,000', async () => {
     const broker = await startController();
     const deletion = (count: number) => ({ topicNames: Array.from({ length: count }, (_, index) => `t${index}`), timeoutMs: 1000 });
     const partitions = Array.from({ length: 10_001 }, (_, partitionIndex) => ({ partitionIndex, replicas: [1] }));

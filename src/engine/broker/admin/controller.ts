@@ -20,8 +20,8 @@ const maxChangedItems = 10_000;
 const unlimitedApis: ReadonlySet<number> = new Set([electLeaders.key, listPartitionReassignments.key]);
 
 /**
- * The APIs to which the quota `controller_mutation_rate` applies, each with the first version that gets THROTTLING_QUOTA_EXCEEDED. Older
- * clients are only throttled.
+ * The APIs to which the quota `controller_mutation_rate` applies. Each API maps to its first version that can return
+ * THROTTLING_QUOTA_EXCEEDED. Older versions are throttled without an error.
  */
 const strictQuotaVersions: ReadonlyMap<number, number> = new Map([
   [createTopics.key, 6],
@@ -62,8 +62,8 @@ export const controllerHandlers = controllerApis.map((definition) => {
 });
 
 /**
- * Checks that a request does not change too many topics, partitions, configs or users. The controller decides on a request in a single turn
- * of the event loop, so a larger one would delay the heartbeats of the brokers.
+ * Checks that a request does not change too many topics, partitions, configs or users. The controller processes a request in a single turn
+ * of the event loop, so a very large request would delay the heartbeats of the brokers.
  * @throws KafkaError POLICY_VIOLATION
  */
 function checkItemCount(api: Api, request: object): void {

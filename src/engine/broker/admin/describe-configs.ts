@@ -13,7 +13,10 @@ type ConfigsResponse = ResponseInput<typeof describeConfigs>;
 type ResourceResponse = ConfigsResponse['results'][number];
 type ConfigRow = ResourceResponse['configs'][number];
 
-/** Maximum number of groups and client metrics subscriptions in a request. Even a name that does not exist has configs to return. */
+/**
+ * Maximum number of groups and client metrics subscriptions in a request. The limit is needed because the response lists configs even for
+ * names that do not exist.
+ */
 const maxGroups = 10_000;
 
 /** DescribeConfigs: returns the configs of topics, brokers, groups and client metrics, with the source of each value. */
@@ -53,7 +56,8 @@ function describeResource(
   dependencies: AdminDependencies,
 ): ResourceResponse {
   try {
-    // DESCRIBE is enough to read the schema context, because every reader of a topic needs it. Apache Kafka has no such config.
+    // A request for only the topic's schema context needs just DESCRIBE, because every reader of the topic needs this config. Apache Kafka
+    // has no such config.
     const isOnlyContext = requested.configurationKeys?.length === 1 && requested.configurationKeys[0] === topicContextConfig;
     caller.authorize(isOnlyContext ? 'describe' : 'describe-configs', configAccessResource(requested));
     const wanted =

@@ -13,7 +13,8 @@ export const handleDescribeLogDirs = handler(
   {
     versions: '1-5',
     access: 'describe cluster',
-    // DescribeLogDirs responses below version 3 have no top-level error code. Clients interpret an empty one as a missing authorization.
+    // DescribeLogDirs responses below version 3 have no top-level error code. Clients interpret an empty response as an authorization
+    // failure.
     failed: (_, { errorName: errorCode }, apiVersion) => ({
       throttleTimeMs: 0,
       errorCode,

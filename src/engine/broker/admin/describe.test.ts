@@ -170,7 +170,7 @@ describe('DescribeConfigs', () => {
     expect(await describeAfter(null)).toEqual([]);
   });
 
-  test('the synonyms of a client metrics subscription contain no defaults', async () => {
+  test('DescribeConfigs lists no default values among the synonyms of a client metrics subscription', async () => {
     const broker = await TestBroker.start();
     broker.commitMetadata(configRecord(16, 'app', 'metrics', '*'));
 

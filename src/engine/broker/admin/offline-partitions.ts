@@ -7,7 +7,7 @@ import type { AdminDependencies } from '../services.ts';
 type RequestedPartition = RequestOf<typeof describeReplicas>['partitions'][number];
 type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][number];
 
-/** DescribeReplicas: the records that this broker has of partitions without a leader. */
+/** DescribeReplicas: describes this broker's logs of partitions that have no leader. */
 export const handleDescribeReplicas = handler(
   describeReplicas,
   { versions: '0', access: 'describe cluster', afterCatchUp: true },
@@ -54,7 +54,7 @@ export const handleSalvageReplica = handler(
 );
 
 /**
- * Finds a partition without a leader whose replica on this broker no longer changes.
+ * Finds a partition that has no leader, and checks that this broker's replica neither leads nor follows.
  * @throws KafkaError as {@link findOfflinePartition}; NOT_LEADER_OR_FOLLOWER if this broker has no replica
  */
 function findIdleReplica(requested: RequestedPartition, { image, nodeId, partitions }: AdminDependencies) {

@@ -15,7 +15,7 @@ const requestTimeoutMs = 3000;
 const forecastLogIntervalMs = 5 * 60_000;
 const maxListedDamage = 20;
 
-/** What a broker knows about the bucket. Times are those of its own wall clock. */
+/** What a broker knows about the bucket. All times are from the wall clock of this broker. */
 interface Facts extends Partial<Pick<UploaderStatus, 'oldestPointMs' | 'latestPointMs' | 'currentAsOfMs' | 'problem' | 'needsOperator'>> {
   readonly storedBytes?: number | undefined;
   readonly damage: readonly string[];
@@ -24,7 +24,7 @@ interface Facts extends Partial<Pick<UploaderStatus, 'oldestPointMs' | 'latestPo
 
 export interface BackupSummary extends Facts {
   readonly state: BackupState;
-  /** Undefined without a known restore point. */
+  /** Age of the backup. Undefined if no restore point is known. */
   readonly ageMs: number | undefined;
   readonly maxAgeMs: number;
 }
@@ -41,15 +41,18 @@ export interface BackupMonitorOptions {
   readonly location: string | undefined;
   /** Undefined unless this broker runs the uploader. */
   readonly uploaderStatus: () => UploaderStatus | undefined;
-  /** Why this broker cannot read what the controller has uploaded, or accepts no records. The text is a sentence without its subject. */
+  /**
+   * Why this broker cannot read the controller's uploads, or why it accepts no records. The text is meant to follow the words "this
+   * broker".
+   */
   readonly ownProblem: () => string | undefined;
   readonly readBacklog: (brokerId: number) => Promise<BackupBacklog>;
 }
 
 /**
- * Decides whether the backup is current, for DescribeBackup, the health check and the metrics.
- * Each broker with a bucket polls the controller, so that it can warn about its own disk. If the broker becomes the controller, it then
- * knows the restore points even while the bucket is unreachable.
+ * Decides whether the backup is current, for DescribeBackup, the health check and the metrics. Each broker with a bucket polls the
+ * controller for the backup state, so that the broker can warn before its own disk fills up. Polling also lets a new controller know the
+ * restore points while the bucket is unreachable.
  */
 export class BackupMonitor {
   readonly #options: BackupMonitorOptions;
@@ -85,7 +88,7 @@ export class BackupMonitor {
     return withState(ageMs === undefined ? 'starting' : 'current');
   }
 
-  /** The problems of the backup. Only the uploader knows why it is stale. */
+  /** Lists the problems of the backup. Only the broker that runs the uploader knows why the backup is stale. */
   findProblems(): Problem[] {
     const { state, ageMs, problem, damageCount } = this.summarize();
     const advice = 'Run `kafka-lite-cluster backup status`.';
@@ -95,7 +98,10 @@ export class BackupMonitor {
     return problems;
   }
 
-  /** Says why the backup would stop with this broker as the controller. */
+  /**
+   * Explains this broker's own problem with the bucket, which would stop the backup if this broker became the controller. Undefined if
+   * there is no such problem.
+   */
   explainUnreadable(): string | undefined {
     const problem = this.#options.ownProblem();
     return problem && `this broker ${problem}. Check its --bucket and --bucket-key-file, and run \`kafka-lite-cluster backup status\``;
@@ -176,8 +182,8 @@ export class BackupMonitor {
   }
 
   /**
-   * Undefined if the controller is unavailable or knows no restore point. This broker then keeps the restore points that it knows, and they
-   * age.
+   * Asks the controller for the state of the backup. Returns undefined if the controller is unavailable or knows no restore point. This
+   * broker then keeps its last known restore points, whose age keeps growing.
    */
   async #askController(): Promise<Facts | undefined> {
     const { clock, cluster } = this.#options;

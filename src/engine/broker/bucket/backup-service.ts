@@ -48,14 +48,17 @@ const retentionConfigs = [
   'max.compaction.lag.ms',
 ];
 
-/** A broker that is stopped during its start may get this much time, to release the prefix that it has leased. */
+/** How long a broker that is stopped during its start may take to release its lease on the bucket prefix. */
 const startGraceMs = 1000;
 
 /** The bucket of a broker. */
 export interface BucketOptions extends BucketAccess {
-  /** The newest entry just before the start; null for an empty bucket, and undefined if it could not be read. */
+  /**
+   * The newest catalog entry in the bucket, read just before the broker started. Null for an empty bucket, and undefined if the entry could
+   * not be read.
+   */
   readonly head?: EntryHead | null | undefined;
-  /** The announcement of a successor for the prefix of that entry. */
+  /** The content of the object with which another cluster asks to take over the bucket prefix of `head`. */
   readonly announcement?: string | undefined;
   /** For tests. */
   readonly limits?: BucketLimits;
@@ -70,7 +73,10 @@ export interface BackupServiceOptions
   readonly storedLease: StoredLease | undefined;
   /** Whether the clients of this broker need TLS, a login or ACLs. */
   readonly isSecure: boolean;
-  /** Whether the metadata contains the registration of this incarnation, and therefore all earlier changes. */
+  /**
+   * Whether this broker's metadata contains the registration of its current incarnation. If so, the metadata also contains all earlier
+   * changes.
+   */
   readonly isRegistered: () => boolean;
   readonly whenRunning: () => Promise<void>;
   readonly random: Random;
@@ -91,15 +97,20 @@ export class BackupService {
   readonly monitor: BackupMonitor;
   readonly bucket: Bucket | undefined;
   readonly tieredStorage: TieredStorage & { close(): void };
-  /** Describes the records that {@link close} could not upload. */
+  /** A message about the records that {@link close} could not upload. */
   leftBehind: string | undefined;
   readonly #options: BackupServiceOptions;
-  /** `state` is undefined if this is the last running broker, which uploads without a controller. */
+  /**
+   * The running uploader and its controller state. `state` is undefined if this is the last running broker, which uploads without a
+   * controller.
+   */
   #term: { readonly state: ControllerState | undefined; readonly uploader: Uploader } | undefined;
   #lastUpload: LastUpload | undefined;
-  /** Undefined until the metadata is current, or this broker uploads. */
+  /** Keeps the owner lease. Undefined until this broker has current metadata or starts to upload. */
   #lease: LeaseKeeper | undefined;
-  /** Describes the cluster that has taken over the prefix. The text is a sentence without its subject. */
+  /**
+   * Describes the other cluster that has taken over the bucket prefix. The text is a sentence fragment, and the caller adds the subject.
+   */
   #displacement: string | undefined;
   #hasCheckedPrefix = false;
   #isClosed = false;
@@ -150,7 +161,10 @@ export class BackupService {
     return this.displacement ?? this.#lease?.refusal ?? this.monitor.explainUnreadable() ?? this.#lease?.trouble;
   }
 
-  /** Why this broker accepts no records for a partition that it leads. A stopping broker still acknowledges those that it has appended. */
+  /**
+   * Why this broker accepts no records for a partition that it leads; undefined if it accepts them. A stopping broker rejects new appends,
+   * but still acknowledges records that are already appended.
+   */
   explainReadOnly(partition: Partition, step: 'append' | 'acknowledge'): string | undefined {
     const isClosed = step === 'append' && this.#lastUpload?.closes(partition);
     return this.displacement ?? (isClosed ? `broker ${this.#options.nodeId} is stopping` : this.#lease?.refusal);
@@ -162,7 +176,7 @@ export class BackupService {
     const { state } = controller;
     if (this.bucket === undefined || this.#isClosed) return;
     if (isRegistered()) this.#checkOwnership();
-    // A restarted cluster takes its released prefix back as soon as a broker is serving.
+    // A cluster releases its bucket prefix when it stops. After a restart, take the prefix back as soon as a broker is serving.
     if (this.status?.isReleased) void this.#term!.uploader.uploadNow();
     if (this.#term !== undefined && (this.#term.state ?? state) === state) return;
     this.#term?.uploader.close();
@@ -171,7 +185,7 @@ export class BackupService {
     if (state !== undefined && raft.clusterId !== undefined && image().brokers.all().length > 0) this.#startUploader(state);
   }
 
-  /** AwaitBackup. @param timeoutMs how long to wait for a new upload; 0 for none */
+  /** Handles AwaitBackup. @param timeoutMs how long to wait for a new upload; 0 means do not wait */
   async awaitUpload(timeoutMs: number): Promise<ResponseInput<typeof awaitBackup>> {
     const uploader = timeoutMs > 0 ? this.#term?.uploader : undefined;
     if (uploader !== undefined) await waitUpTo(this.#options.clock, timeoutMs, uploader.uploadNow());
@@ -182,7 +196,10 @@ export class BackupService {
     return { errorCode, leaseMs, isStopping, isWaiting: isStopping && !this.#isClosed, isReleased, problem, needsOperator, isAtPoint };
   }
 
-  /** Finishes the upload while this broker still leads its partitions. See {@link leftBehind}. */
+  /**
+   * Runs the final upload while this broker still leads its partitions. Afterwards, {@link leftBehind} describes any records that were not
+   * uploaded.
+   */
   async close(): Promise<void> {
     const { clock, logDirectory, whenRunning } = this.#options;
     this.monitor.close();
@@ -214,8 +231,8 @@ export class BackupService {
   }
 
   /**
-   * Checks the bucket entry that was read before the start. This detects a successor before the first write, and a wrong bucket before the
-   * first read.
+   * Checks that this cluster still owns its bucket prefix, using the catalog entry that was read before the start. The check detects a
+   * takeover by another cluster before the first write. It also detects a wrong bucket before the first read.
    */
   #checkOwnership(): void {
     const { bucket, image, raft, log, onFatalError } = this.#options;
@@ -241,7 +258,7 @@ export class BackupService {
     const idleIntervalMs = () => readIdleIntervalMs(configs, image());
     const saveContested = (isContested: boolean) =>
       controller.change((current) => {
-        // Change nothing during the last upload, because that upload must contain the newest metadata.
+        // Do not change the metadata during the final upload before a stop, because that upload must contain the newest metadata.
         const stored = this.#lastUpload === undefined ? readOwnership(current.image) : undefined;
         return { records: stored === undefined ? [] : ownershipRecords(current.image, { ...stored, isContested }), response: undefined };
       });
@@ -269,7 +286,7 @@ export class BackupService {
       lease: this.#keepLease(),
       settings: () => readUploaderSettings(configs, image(), isSecure),
       retentionNow,
-      // The state of the controller includes a change that is not committed yet.
+      // Prefer the controller's image, because it also includes changes that are not committed yet.
       isTiered: ({ topicId, partition }) =>
         ((state?.image ?? image()).topics.byId(topicId)?.partitions[partition]?.tieredLogStartOffset ?? notTiered) !== notTiered,
       afterRound: (round) => tieredStarts.update(round),
@@ -288,8 +305,8 @@ function describeDisplacement(successor: string, backedUpAtMs: number | undefine
 }
 
 /**
- * The idle interval is at least the upload interval, because only an upload writes an entry. Otherwise, a successor could mistake the gap
- * between two uploads for silence.
+ * Returns the idle interval, but at least the upload interval, because only an upload writes a catalog entry. With a shorter interval, a
+ * cluster that waits to take over the prefix could mistake the gap between two uploads for a dead owner.
  */
 function readIdleIntervalMs(configs: EffectiveConfigs, image: MetadataImage): number {
   return Math.max(configs.broker(image, 'bucket.upload.interval.ms'), configs.broker(image, 'bucket.idle.interval.ms'));
@@ -303,7 +320,7 @@ function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, i
     retentionMs: configs.broker(image, 'bucket.retention.ms'),
     takeOver: configs.broker(image, 'bucket.take.over'),
     topicDefaults: retentionConfigs.flatMap((name) => {
-      // Ignore a per-broker config if there are several brokers. It may have been set only to free the disk of that broker.
+      // Ignore a per-broker config if there are several brokers. The config may have been set only to free disk space on that one broker.
       const fallbacks = configs.configFallbacks(image, topicConfigs.get(name)!);
       const { value, source } = fallbacks.find((each) => each.source !== 'dynamic-broker' || image.brokers.all().length === 1)!;
       return source === 'default' ? [] : [{ name, value: value! }];

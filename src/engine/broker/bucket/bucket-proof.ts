@@ -1,20 +1,21 @@
 import { type Bucket, BucketError, DamagedBackupError, type EntryIdentity, partitionKey, type UploadedRange } from '#bucket';
 import { type Logger, ObjectStoreError } from '#platform';
 
-/** What the uploader has told this broker. */
+/** The upload progress that the uploader has sent to this broker. */
 export interface Announcement {
   readonly entry: EntryIdentity;
   readonly uploaded: readonly UploadedRange[];
 }
 
 /**
- * Proves that this broker reads the bucket that the uploader writes, with the same key. It reads an announced entry through its own connection.
- * The id of the prefix would not be enough, because a copy of the bucket has it too.
+ * Verifies that this broker and the uploader use the same bucket and encryption key. The uploader names a catalog entry, and this broker
+ * reads that entry through its own connection. Comparing the id of the prefix would not be enough, because a copy of the bucket has the
+ * same id.
  */
 export class BucketProof {
-  /** Why the last attempt failed; undefined if the bucket was merely unreachable. */
+  /** Why the last verification of the bucket failed; undefined if the bucket was merely unreachable. */
   problem: string | undefined;
-  /** Monotonic time of the last proof. */
+  /** Monotonic time of the last successful verification of the bucket. */
   provenAt = Number.NEGATIVE_INFINITY;
   readonly #bucket: Bucket;
   readonly #log: Logger;
@@ -26,12 +27,15 @@ export class BucketProof {
     this.#log = log;
   }
 
-  /** The stable offset of a partition in the last proven announcement. */
+  /** The uploaded stable offset of a partition, according to the last progress message that this broker has verified in the bucket. */
   offsetOf(key: string): bigint {
     return this.#stableOffsets.get(key) ?? 0n;
   }
 
-  /** @returns false if the attempt has failed, or if another one is running */
+  /**
+   * Verifies a progress message of the uploader by reading its catalog entry. @returns false if the verification has failed, or if an
+   * earlier verification is still running
+   */
   async prove({ entry, uploaded }: Announcement): Promise<boolean> {
     if (this.#isReading) return false;
     this.#isReading = true;

@@ -6,7 +6,7 @@ import { ClusterSource } from './cluster-source.ts';
 test.each([
   [0n, false],
   [1n, true],
-])('a cut is no restore point if a broker has newer metadata than the controller (%d records ahead)', async (ahead, isSpoiled) => {
+])('a cut does not become a restore point if a broker has newer metadata than the controller (%d records ahead)', async (ahead, isSpoiled) => {
   const broker = await TestBroker.start();
   await broker.createTopic('orders', ordersId);
   const { clock, image, world } = broker;

@@ -23,7 +23,10 @@ import { maxHoldMs } from './cut-participant.ts';
 
 const announceTimeoutMs = 2000;
 const fetchTimeoutMs = 10_000;
-/** Cut ids of the last broker start here. It uploads in the epoch of the last controller, and its cuts must count as newer. */
+/**
+ * First cut id for the last running broker, which uploads without a controller. That broker reuses the epoch of the last controller, so its
+ * cuts need higher ids to count as newer.
+ */
 const firstCutIdWithoutController = 2 ** 30;
 const noRecords = Buffer.alloc(0);
 
@@ -48,8 +51,8 @@ export class ClusterSource implements BackupSource {
   readonly #options: ClusterSourceOptions;
   #cutId: number;
   /**
-   * The brokers that have responded to all steps of this cut. Only these are asked to hold, so that producers do not wait for a dead
-   * broker.
+   * The brokers that have responded to all steps of this cut so far. Only these brokers are asked to block their producers, so that
+   * producers do not wait for a dead broker.
    */
   #participants: number[] = [];
   #failures = new Map<number, string>();
@@ -88,7 +91,7 @@ export class ClusterSource implements BackupSource {
   async takeCut(): Promise<Cut> {
     const { clock } = this.#options;
     const leaders = await this.#sendStep(cutSteps.hold, maxHoldMs);
-    // This is the instant of the cut: all brokers are on hold.
+    // This is the instant of the cut: all participating brokers now block their producers.
     const [timeMs, image] = [clock.now(), this.image()];
     await this.#sendStep(cutSteps.release, announceTimeoutMs);
     return { timeMs, image, ...(await clock.scheduler.run(this.#combine(image, leaders))) };
@@ -115,7 +118,7 @@ export class ClusterSource implements BackupSource {
     );
   }
 
-  /** Sends a step to all participants, and drops those that fail. */
+  /** Sends one step of the cut to all participating brokers. A broker whose request fails no longer takes part in the cut. */
   async #sendStep(
     step: number,
     timeoutMs: number,

@@ -7,7 +7,7 @@ import type { ReplicaLog } from '#storage';
 import type { Steps } from '#util';
 import type { Announcement, BucketProof } from './bucket-proof.ts';
 
-/** Timeout of a hold, which blocks producers. A hold usually lasts one round trip. */
+/** Maximum time for which a broker blocks its producers during a cut. Usually, producers are blocked for one round trip. */
 export const maxHoldMs = 500;
 
 type Request = RequestOf<typeof takeBackupCut>;
@@ -30,10 +30,12 @@ export interface CutParticipantOptions {
   readonly retentionNow: () => number;
 }
 
-/** The part of each broker in a cut; see docs/internals/bucket.md. */
+/** Executes the steps of a cut on one broker. See docs/internals/bucket.md. */
 export class CutParticipant {
   readonly #options: CutParticipantOptions;
-  /** The newest request so far. A request that has timed out can still arrive after later ones. */
+  /**
+   * Identifies the newest request so far, to detect outdated requests. A request that has timed out can still arrive after newer requests.
+   */
   #last = { controllerEpoch: -1, cutId: 0, step: 0 };
   #holdTimer: Timer | undefined;
   #announcement: Announcement | undefined;
@@ -63,7 +65,7 @@ export class CutParticipant {
     return { errorCode: 'NONE', metadataOffset: image().offset, partitions, writeState: state };
   }
 
-  /** The response never waits for the bucket. */
+  /** Handles the uploader's message about its progress. The response never waits for a read from the bucket. */
   async #handleAnnouncement(announcement: Announcement, proof: BucketProof): Promise<void> {
     const { clock, log } = this.#options;
     this.#announcement = announcement;
@@ -82,7 +84,10 @@ export class CutParticipant {
     background(advanced, log, 'advance the high watermarks');
   }
 
-  /** @returns whether a new proof is needed: a tiered segment waits for it, or the last proof is old */
+  /**
+   * Stores in each log how far it is uploaded. @returns whether this broker must verify the upload in the bucket again: a tiered segment
+   * cannot be deleted until then, or the last verification is old
+   */
   *#storeUploaded(proof: BucketProof): Steps<boolean> {
     const { clock, replicaManager, idleIntervalMs } = this.#options;
     const announcement = this.#announcement!;
@@ -95,7 +100,8 @@ export class CutParticipant {
       const { endOffset = 0n, stableOffset: announced = 0n, lastEpoch = -1 } = byKey.get(key) ?? {};
       // After an unclean election, the bucket can have other records at the same offsets.
       const own = log.endOffsetForEpoch(lastEpoch);
-      // Only records of the same leader epoch prove the same history. A tiered log needs that proof, because it deletes its copy.
+      // The local log is known to match the bucket only if it has the last uploaded leader epoch. A tiered log needs this certainty,
+      // because it deletes its local records.
       const isProven = log.tiering === 'off' || own?.leaderEpoch === lastEpoch;
       const sharedEnd = minOffset(endOffset, isProven ? (own?.endOffset ?? log.logEndOffset) : (log.uploaded?.endOffset ?? 0n));
       const stableOffset = minOffset(announced, sharedEnd);

@@ -4,7 +4,7 @@
  */
 const windowMs = 15 * 60_000;
 
-/** Estimates when a disk is full, from the change of its free space. */
+/** Estimates when a disk will be full, from the change of its free space. */
 export class DiskForecast {
   readonly #samples: { readonly atMs: number; readonly freeBytes: number }[] = [];
 
@@ -15,7 +15,7 @@ export class DiskForecast {
     while (samples.length > 2 && samples[0]!.atMs < atMs - windowMs) samples.shift();
   }
 
-  /** Undefined unless the free space shrinks. */
+  /** Estimated time until the disk is full. Undefined if the free space is not shrinking. */
   get fullInMs(): number | undefined {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)];
     if (first === undefined || last === undefined) return undefined;

@@ -8,7 +8,10 @@ import type { Partition, ReplicaManager } from '#replication';
 import { pluralize } from '#text';
 
 const peerTimeoutMs = 1000;
-/** How long a broker waits for an upload that no record depends on, for a controller, or for the release of the prefix. */
+/**
+ * Maximum time that a stopping broker waits for each of these: an upload with no records at risk, a controller, or the release of the
+ * bucket prefix.
+ */
 const graceMs = 3000;
 const pollIntervalMs = 50;
 const progressIntervalMs = 2000;
@@ -27,14 +30,14 @@ export interface LastUploadOptions {
   readonly replicaManager: Pick<ReplicaManager, 'partitions'>;
   /** `bucket.shutdown.timeout.ms`. */
   readonly timeoutMs: number;
-  /** Starts an uploader in this broker that needs no quorum. */
+  /** Starts an uploader in this broker. This uploader works without a metadata quorum. */
   readonly uploadAlone: () => void;
 }
 
 /**
- * The final upload before a broker stops. The broker closes the partitions that are not writable without this broker, and waits until the
- * bucket has their records. The last running broker does this for all partitions, and the uploader then releases the prefix. See
- * docs/internals/bucket.md.
+ * The final upload before a broker stops. The broker rejects new records for the partitions that will not be writable after its stop. It
+ * then waits until the bucket has the records of these partitions. The last running broker does this for all partitions, and the uploader
+ * then releases the prefix. See docs/internals/bucket.md.
  */
 export class LastUpload {
   readonly #options: LastUploadOptions;
@@ -72,7 +75,8 @@ export class LastUpload {
     const response = await this.#uploadUntilDone().finally(() => progress.cancel());
     const records = this.#countPending();
     const reason = response === undefined ? 'the cluster has no controller' : response.problem || 'bucket.shutdown.timeout.ms has passed';
-    // A successor restores an incomplete point only if it has released the prefix.
+    // The last broker must end with a complete restore point, or with a released prefix. A successor restores an incomplete point only if
+    // that point has released the prefix.
     const lacksPoint = this.#isLast && !response?.isReleased && !response?.isAtPoint;
     if (records > 0 || lacksPoint) {
       const missing = records > 0 ? `${pluralize(records, 'record')} of this broker` : 'the newest changes';
@@ -87,8 +91,8 @@ export class LastUpload {
   }
 
   /**
-   * Waits until the other brokers have learned of the release from this controller. The next controller may already find a successor in the
-   * bucket.
+   * Waits until this controller has told the other brokers that the bucket prefix is released. The next controller may be unable to tell
+   * them, because another cluster may already have taken over the prefix.
    */
   async #waitForPeers(): Promise<void> {
     const { clock, raft, nodeId } = this.#options;
@@ -118,8 +122,8 @@ export class LastUpload {
   }
 
   /**
-   * Asks the peers whether they are stopping. Each broker starts to stop before it asks, so at least one of several stopping brokers sees
-   * that it is the last.
+   * Asks the peers whether they are stopping. Each broker marks itself as stopping before it asks. So if all brokers stop at the same time,
+   * at least one of them sees that it is the last.
    */
   #askPeers(): Promise<PeerState[]> {
     const { nodeId, image, cluster } = this.#options;
@@ -143,7 +147,10 @@ export class LastUpload {
     return Promise.all(peers.map(({ id }) => ask(id)));
   }
 
-  /** The last broker uploads by itself if the quorum is gone. A silent peer prevents that, because it may lead all partitions by now. */
+  /**
+   * Asks the controller for an upload. If the quorum is gone, the last running broker uploads by itself. It does not do so while a peer is
+   * unresponsive, because that peer may lead all partitions by now.
+   */
   async #requestUpload(timeoutMs: number, peers: readonly PeerState[]): Promise<Response | undefined> {
     const { nodeId, raft, cluster, uploadAlone } = this.#options;
     const ask = async (id: number) => {
@@ -164,7 +171,7 @@ export class LastUpload {
     return [...this.#options.replicaManager.partitions].filter((each) => (this.#isLast || each.leader !== undefined) && this.closes(each));
   }
 
-  /** The acknowledged records of the closed partitions that are not known to be in the bucket. */
+  /** Counts the acknowledged records that may not be in the bucket yet, in the partitions that reject new records because of the stop. */
   #countPending(): number {
     return this.#listClosed().reduce((sum, each) => sum + Math.max(0, Number(each.acknowledgedEndOffset - uploadedEndOf(each))), 0);
   }

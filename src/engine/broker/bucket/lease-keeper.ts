@@ -18,7 +18,7 @@ const ticksPerIdleInterval = 8;
 const minTickMs = 50;
 const maxTickMs = 1000;
 const requestTimeoutMs = 1000;
-/** A larger jump of the wall clock can mean that the machine was suspended. */
+/** If the wall clock jumps by more than this, the machine may have been suspended. */
 const maxClockJumpMs = 100;
 
 const refusals: Partial<Record<OwnerState, string>> = {
@@ -33,13 +33,21 @@ export interface LeaseKeeperOptions {
   readonly raft: Pick<Raft, 'leader'>;
   readonly cluster: () => Pick<Cluster, 'send'>;
   readonly idleIntervalMs: () => number;
-  /** Stores `Ownership.isContested`. Only the active controller calls it. @throws KafkaError */
+  /**
+   * Stores in the metadata log whether another cluster is waiting to take over the bucket (`Ownership.isContested`). Only the active
+   * controller calls this function.
+   * @throws KafkaError
+   */
   readonly saveContested: (isContested: boolean) => Promise<void>;
 }
 
 /**
- * Does the I/O for a broker's {@link OwnerLease}. Each broker looks for a successor itself, because a partition leader can acknowledge
- * records without a controller. Only the controller writes entries, so the other brokers ask the controller how long the lease lasts.
+ * Does the I/O for a broker's {@link OwnerLease}, the cluster's lease on its bucket.
+ *
+ * Every broker checks the bucket for a successor: a new cluster that is waiting to take over. Brokers cannot leave this check to the
+ * controller, because a partition leader can acknowledge records without a controller.
+ *
+ * Only the controller renews the lease, by writing entries to the bucket. So the other brokers ask the controller how long the lease lasts.
  */
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
@@ -48,17 +56,23 @@ export class LeaseKeeper {
   #known: Ownership | undefined;
   #timer: Timer | undefined;
   #loggedState: OwnerState = 'uncontested';
-  /** How far the wall clock and `Clock.elapsed` are ahead of the monotonic clock. */
+  /** Two cached clock differences: the wall clock minus the monotonic clock, and `Clock.elapsed` minus the monotonic clock. */
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
-  /** @param announcement the announcement that the broker has read just before its start, if any */
+  /**
+   * @param announcement the content of the bucket object with which another cluster announces a takeover, as read just before this broker
+   * started. Undefined if there was no such object
+   */
   constructor(options: LeaseKeeperOptions, announcement: string | undefined) {
     this.#options = options;
     this.#lease = new OwnerLease(this.#now(), options.idleIntervalMs(), announcement);
     this.#scheduleTick();
   }
 
-  /** Why this broker must not acknowledge a record right now; undefined if it may. `BackupService` reports the state `displaced` itself. */
+  /**
+   * The reason why the bucket lease forbids this broker to acknowledge records right now, or undefined. Also undefined if another cluster
+   * has already taken over the bucket, because `BackupService` reports that case.
+   */
   get refusal(): string | undefined {
     return refusals[this.#lease.state(this.#now())];
   }
@@ -76,12 +90,15 @@ export class LeaseKeeper {
     return this.#lease.isRenewalDue(this.#now());
   }
 
-  /** Extends the lease. @param endsAt a time of `Clock.elapsed` */
+  /**
+   * Extends this cluster's lease on the bucket.
+   * @param endsAt the new end of the lease, measured with `Clock.elapsed`
+   */
   renew(endsAt: number): void {
     this.#lease.renew(this.#now(), endsAt);
   }
 
-  /** Applies the stored ownership. Call this after each change of the metadata. */
+  /** Updates the lease state from the bucket ownership that is stored in the metadata log. Call this after each metadata change. */
   update(known: Ownership | undefined, isDisplaced: boolean): void {
     this.#known = known;
     const recorded = isDisplaced ? 'displaced' : known?.isContested ? 'contested' : 'uncontested';
@@ -97,8 +114,11 @@ export class LeaseKeeper {
   }
 
   /**
-   * Returns the time of `Clock.elapsed`, because a lease must also expire while the machine is suspended. That clock is too slow for each
-   * append. So this method caches its distance from the monotonic clock, until the wall clock jumps.
+   * Returns the current time according to `Clock.elapsed`. That clock keeps running while the machine is suspended, so the lease expires
+   * then too.
+   *
+   * Reading `Clock.elapsed` for each append would be too slow. So this method reads the monotonic clock, and adds the cached difference
+   * between the two clocks. It measures the difference again when the wall clock jumps.
    */
   #now(): number {
     const { clock } = this.#options.bucket;
@@ -124,7 +144,8 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // Ask for the lease even while no successor is known. Otherwise a new announcement would block producers until the response.
+    // Keep the end time of the lease up to date, even while no other cluster wants the bucket. Otherwise, when such a cluster appears, this
+    // broker would block producers until the controller has reported the end time.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -132,12 +153,13 @@ export class LeaseKeeper {
     const { bucket } = this.#options;
     const known = this.#known;
     try {
-      // Read the announcement before the newest entry. A successor writes its entry and then deletes the announcement, so one read finds
-      // it.
+      // Read the takeover announcement first, and the newest bucket entry second. A cluster that takes over writes its entry before it
+      // deletes its announcement. So in this order, at least one of the two reads detects that cluster.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // Treat a foreign entry only as a sign of a successor, and let the uploader decide whether the cluster is displaced.
-      // This broker's metadata may be stale, and an entry of a new controller then looks foreign too.
+      // If the newest entry seems to be from another cluster, assume only that a takeover is pending. The uploader decides whether this
+      // cluster has really lost the bucket. This broker cannot decide that: with stale metadata, an entry from its own cluster's new
+      // controller also looks foreign.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {
@@ -146,7 +168,10 @@ export class LeaseKeeper {
     }
   }
 
-  /** Stores in the metadata log whether a successor waits. Every broker then knows, even if it restarts during an outage of the bucket. */
+  /**
+   * Stores in the metadata log whether another cluster is waiting to take over the bucket. So every broker knows about the takeover, even a
+   * broker that restarts while the bucket is unreachable.
+   */
   async #publish(): Promise<void> {
     const { bucket, saveContested } = this.#options;
     const known = this.#known;
@@ -156,7 +181,10 @@ export class LeaseKeeper {
     if (!expectsSuccessor) await deleteAnnouncement(bucket, known.prefixId);
   }
 
-  /** Asks the controller for the rest of the lease. Counts that time from the request, because the response can be delayed. */
+  /**
+   * Asks the controller how much time is left on the bucket lease. Counts that time from when the request was sent, because the response
+   * can be delayed.
+   */
   async #askController(): Promise<void> {
     const { nodeId, raft, cluster } = this.#options;
     const { leaderId } = raft.leader;

@@ -1,14 +1,20 @@
-/** Stores a cluster's `Ownership` in the metadata log. Until a restored cluster first uploads, a file in each data directory holds it. */
+/**
+ * Stores a cluster's `Ownership` of its bucket in the metadata log. A restored cluster keeps the `Ownership` in a file in each data
+ * directory, until its first upload.
+ */
 import type { Ownership } from '#bucket';
 import { bucketOwnershipConfig, clusterConfigRecords, type MetadataImage } from '#metadata';
 import { type Disk, readTextIfExists } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
 
-/** The content of `bucket.claim`, in which `--restore-if-empty` passes its successor lease to the new broker. */
+/**
+ * The content of the file `bucket.claim`. `--restore-if-empty` takes a lease on the bucket during the restore, and uses this file to pass
+ * the lease to the new broker.
+ */
 export interface StoredLease {
   readonly token: string;
-  /** Undefined until the lease entry is written. */
+  /** Undefined until the restore has taken the lease by writing an entry to the bucket. */
   readonly ownership?: Ownership;
   /** The id of the restored cluster; undefined if the cluster starts empty. */
   readonly clusterId?: string;

@@ -6,7 +6,10 @@ import { raiseTieredStart } from '#protocol/extensions/tiering.ts';
 import type { TieredStorage } from '#replication';
 import type { ControllerChannel } from '../requests/controller-channel.ts';
 
-/** Some clients send DeleteRecords with a timeout of 0, and expect the leader to delete the records anyway. */
+/**
+ * Minimum timeout for the request to the controller. Some clients send DeleteRecords with a timeout of 0, and expect the leader to delete
+ * the records anyway.
+ */
 const minControllerTimeoutMs = 1000;
 
 type ReaderOptions = Omit<ConstructorParameters<typeof TieredReader>[0], 'bucket'>;
@@ -46,7 +49,8 @@ export interface TieredStartsOptions {
 export class TieredStarts {
   readonly #options: TieredStartsOptions;
   /**
-   * Monotonic time of the next retention check. Not every round checks, because a check can change the metadata of all tiered partitions.
+   * Monotonic time of the next retention check. The check does not run after every upload round, because it can change the metadata of all
+   * tiered partitions.
    */
   #retentionDueAt = 0;
 

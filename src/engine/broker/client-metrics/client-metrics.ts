@@ -8,7 +8,7 @@ import type { Caller } from '../requests/caller.ts';
 import { type ClientMetric, decodeMetrics } from './decode-metrics.ts';
 import { type RequestedMetrics, Subscriptions } from './subscriptions.ts';
 
-/** Maximum number of series of one client. A producer or consumer has about 100, and more for each topic. */
+/** Maximum number of metric series of one client. A producer or consumer has about 100 series, plus some for each topic. */
 const maxSeriesPerClient = 1000;
 /** Maximum number of series of all clients of this broker. They use about 10 MB. */
 const maxSeries = 20_000;
@@ -21,9 +21,9 @@ const reservedIds: ReadonlySet<string> = new Set([zeroUuid, 'AAAAAAAAAAAAAAAAAAA
 interface Client {
   readonly id: string;
   requested: RequestedMetrics;
-  /** Monotonic time of the last accepted request since the requested metrics have changed. */
+  /** Monotonic time of the client's last accepted request. It is reset when the requested metrics change. */
   lastRequestAt: number;
-  /** The request that the client may send without waiting for the interval. */
+  /** The type of request that the client may send next without waiting for the push interval. */
   expected: 'subscribe' | 'push' | undefined;
   isTerminating: boolean;
   metrics: readonly ClientMetric[];
@@ -62,7 +62,7 @@ export class ClientMetrics {
     this.maxBytes = options.maxBytes;
   }
 
-  /** Whether there is a subscription. Otherwise, clients are not told that this broker accepts metrics. */
+  /** Whether any client metrics subscription exists. Without a subscription, this broker does not advertise the telemetry APIs. */
   get isEnabled(): boolean {
     return !this.#subscriptions.isEmpty;
   }
@@ -75,7 +75,7 @@ export class ClientMetrics {
   subscribe(clientInstanceId: string, caller: Caller): RequestedMetrics & { readonly clientInstanceId: string } {
     const client = this.#clientOf(clientInstanceId === zeroUuid ? this.#random.uuid() : clientInstanceId, caller);
     this.#accept('subscribe', client);
-    // Clients send their first metrics after a random part of the interval.
+    // Allow the first push at any time, because clients send it after a random fraction of the push interval.
     client.expected = 'push';
     return { clientInstanceId: client.id, ...client.requested };
   }

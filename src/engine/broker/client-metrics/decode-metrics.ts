@@ -20,8 +20,8 @@ const maxAttributes = 8;
 const maxTextBytes = 249;
 
 /**
- * Field numbers in OpenTelemetry's metrics.proto. The decoder below uses protobufjs's reader instead of a decoder that protobufjs generates
- * from the .proto file. The generated decoder would create hundreds of thousands of objects for a malicious payload.
+ * Field numbers in OpenTelemetry's metrics.proto. This file decodes the fields by hand, with the low-level reader of protobufjs. A decoder
+ * generated from the .proto file would create hundreds of thousands of objects for a malicious payload.
  */
 const fields = {
   metricsData: { resourceMetrics: 1 },

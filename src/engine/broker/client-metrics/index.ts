@@ -22,7 +22,7 @@ const handleGetTelemetrySubscriptions = handler(
       acceptedCompressionTypes,
       pushIntervalMs: intervalMs,
       telemetryMaxBytes: clientMetrics.maxBytes,
-      // Prometheus expects counters that only grow.
+      // Ask for cumulative values, because Prometheus expects counters that only grow.
       deltaTemporality: false,
       requestedMetrics: [...metrics],
     };

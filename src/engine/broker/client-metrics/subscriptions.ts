@@ -4,7 +4,7 @@ import type { Caller } from '../requests/caller.ts';
 
 /** Maximum push interval, as in Kafka. Clients without a matching subscription ask again after this time. */
 const maxIntervalMs = 300_000;
-/** Maximum length of a client id that is matched. Longer ones are truncated. */
+/** Maximum length of a client id when it is matched against subscriptions. Longer ids are truncated. */
 const maxMatchedLength = 1000;
 
 interface Subscription {

@@ -98,7 +98,7 @@ test('a client that sends requests too early is throttled', async () => {
   expect(await again()).toBe('NONE');
 });
 
-test('a client asks again immediately when its subscription has changed', async () => {
+test('a client may request its telemetry subscription again without waiting if the subscription has changed', async () => {
   const broker = await brokerWith({ metrics: 'org.apache.kafka.producer.' });
   const { clientInstanceId, subscriptionId } = await ask(broker);
   subscribe(broker, 'all', { metrics: '*' });
@@ -110,7 +110,7 @@ test('a client asks again immediately when its subscription has changed', async 
   expect(await push(broker, { clientInstanceId, subscriptionId: changed.subscriptionId })).toBe('NONE');
 });
 
-test('a client can send its last metrics early, and nothing after that', async () => {
+test('a terminating client may push its last metrics before the interval ends, and later pushes are rejected', async () => {
   const broker = await brokerWith({ metrics: '*' });
   const { clientInstanceId, subscriptionId } = await ask(broker);
   await push(broker, { clientInstanceId, subscriptionId });

@@ -30,8 +30,8 @@ interface RegisteredCoordinator {
 }
 
 /**
- * The group and transaction coordinators of this broker. They manage the groups and transactional ids whose partition of __consumer_offsets
- * or __transaction_state this broker leads.
+ * The group and transaction coordinators of this broker. A group or transactional id is managed here if this broker leads its partition of
+ * __consumer_offsets or __transaction_state.
  */
 export class Coordinators {
   readonly #image: () => MetadataImage;

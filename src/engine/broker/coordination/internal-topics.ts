@@ -40,8 +40,8 @@ export const shareStateTopic: InternalTopic = {
 };
 
 /**
- * The min.insync.replicas of a new internal topic. Undefined for values up to 2: the topic then uses the cluster default, which rises when
- * the cluster grows.
+ * Returns the min.insync.replicas to set on a new internal topic. Returns undefined if `minIsr` is 2 or less. The topic then uses the
+ * cluster default, which rises when the cluster grows.
  */
 export function ownMinIsr(minIsr: number): number | undefined {
   return minIsr > 2 ? minIsr : undefined;

@@ -2,8 +2,8 @@ import { batchesIn } from '#protocol';
 import type { Partition } from '#replication';
 
 /**
- * Finds the end of a compaction gap: a range of offsets whose records were removed by compaction. Replicas may store different end offsets
- * for a leader epoch that ends in such a gap (see {@link EpochCache}), although their logs have not diverged.
+ * Finds the end of a compaction gap: a range of offsets whose records were removed by compaction. If a leader epoch ends in such a gap,
+ * replicas may store different end offsets for that epoch although their logs have not diverged. See {@link EpochCache}.
  * @param offset end offset of an epoch according to this log
  * @returns the offset of the first record after the gap; undefined if there is no gap at `offset`
  */

@@ -24,7 +24,7 @@ const errorsNotCountedAsFailed: ReadonlySet<ErrorName | undefined> = new Set<Err
 
 /** Reads for a consumer: up to the high watermark, or with read_committed up to the last stable offset. */
 export class ConsumerReader extends FetchReader {
-  /** The HTTP server counts the responses of its clients itself. */
+  /** No quotas apply here to HTTP clients, because the HTTP server counts their responses itself. */
   readonly quotas = this.context.caller.connection === undefined ? undefined : this.dependencies.quotas;
   readonly reservesMemory = true;
 

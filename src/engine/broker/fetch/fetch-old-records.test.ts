@@ -26,7 +26,7 @@ function startFetch(broker: TestBroker) {
   return Promise.resolve(broker.dispatch(fetch, 13, request));
 }
 
-test('evicted records are sent from memory, and as a file range once they are verified again', async () => {
+test('records evicted from the cache are sent from a buffer first, and directly from the file once they are verified', async () => {
   const broker = await startWithEvictedRecords();
 
   const first = await broker.done(startFetch(broker));
@@ -81,13 +81,13 @@ test('a fetch reads its partitions from the disk at the same time', async () => 
 test.each([
   { offsets: [3n, 0n, 0n, 0n], expected: [0, 1, 0, 0], because: 'the first partition with records gets its large batch' },
   { offsets: [0n, 0n, 0n, 0n], expected: [1, 0, 1, 1], because: 'only the first batch may exceed the limits' },
-])('a fetch whose reads overlap returns $expected batches: $because', async ({ offsets, expected }) => {
+])('a fetch that reads its partitions concurrently returns $expected batches: $because', async ({ offsets, expected }) => {
   const { fetchAll } = await startWithColdPartitions([1000, 7500, 1000, 1000]);
 
   expect(await fetchAll(offsets, { maxBytes: 8000, partitionMaxBytes: 2000 })).toEqual(expected);
 });
 
-test('a fetch holds no records of later partitions while it waits for memory, so fetches cannot wait for each other', async () => {
+test('a fetch that waits for memory holds no records of later partitions, so that fetches cannot deadlock', async () => {
   const { broker, fetchAll } = await startWithColdPartitions([100_000, 1000, 1000, 1000]);
   const { responses } = broker.memory;
   // The first batch needs room for max.message.bytes. The reads of the other partitions fit.

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { RequestedPartition } from './cached-partitions.ts';
 import { FetchPositions } from './fetch-positions.ts';
 
-test('positions are limited, and a closed connection makes room for others', () => {
+test('the number of tracked fetch positions is limited, and closing a connection frees its positions', () => {
   const positions = new FetchPositions({ monotonic: () => 0 }, 1);
   const connect = (clientId: string) => {
     let close = () => {};

@@ -17,17 +17,17 @@ interface Position {
 
 interface Consumer {
   readonly clientId: string;
-  /** When the response to the next fetch is due, if the client sends it at once. */
+  /** Latest time of the response to the client's next fetch, assuming that the client sends that fetch immediately. */
   dueAt: number;
-  /** Keyed like the partitions of a fetch session. */
+  /** The fetch position in each partition. Uses the same partition keys as a fetch session. */
   readonly positions: Map<string, Position>;
 }
 
 type Connection = Pick<ClientConnection, 'remote' | 'onClose'>;
 
 /**
- * The last fetch position of each open connection in each partition. A fetch contains no group id, so the coordinators match these
- * positions to their members.
+ * Tracks the last fetch position of each open connection in each partition. A fetch request contains no group id, so group coordinators
+ * must work out which positions belong to their members.
  */
 export class FetchPositions {
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -40,7 +40,7 @@ export class FetchPositions {
   }
 
   /**
-   * Notes the response to a fetch. It allocates only for the first fetch of a partition.
+   * Stores the fetch positions from a fetch response. Allocates memory only for the first fetch of a partition.
    * @param topicOf returns the name of a topic that was requested by its id
    */
   record(

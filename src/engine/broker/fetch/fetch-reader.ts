@@ -26,11 +26,11 @@ export interface ReadLimits {
 export interface PartitionRead extends PartitionResult {
   /** The partition has more records than the byte limits allow. */
   readonly isLimited: boolean;
-  /** The follower should soon get the high watermark or the log start offset in this result. */
+  /** Whether this result has a new high watermark or log start offset, which the follower should get soon. */
   readonly hasNewOffsets: boolean;
 }
 
-/** The sender of one fetch: a consumer or a follower. This class has the steps that their reads share. */
+/** Base class that reads partitions for one fetch request. It contains the steps that are the same for consumers and followers. */
 export abstract class FetchReader {
   /** Undefined if no client quotas apply. */
   abstract readonly quotas: ClientQuotas | undefined;
@@ -70,7 +70,7 @@ export abstract class FetchReader {
     return { fetchOffset, maxBytes, minBytes, atLeastOne, isolationLevel, acceptsFileRange };
   }
 
-  /** Response for a partition whose read has failed. @throws AssertionError if `thrown` is one */
+  /** Response for a partition whose read has failed. @throws AssertionError if `thrown` is an AssertionError */
   protected errorResponse(target: RequestedPartition, thrown: unknown, partition: Partition | undefined): FetchedPartition {
     const { log, image } = this.dependencies;
     const error = asKafkaError(thrown);

@@ -127,7 +127,7 @@ describe('Fetch requests of followers', () => {
     expect(recordTexts(only(result).records)).toEqual(['0:first', '1:second']);
   });
 
-  test("a deleted topic does not end a follower's pending fetch, because the follower learns this from the metadata log", async () => {
+  test("a follower's pending fetch keeps waiting when the topic is deleted, because the metadata log tells the follower", async () => {
     const broker = await startLeader();
     const options = { replicaState: followerState, maxWaitMs: 500 };
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, options));

@@ -191,7 +191,7 @@ describe('Incremental fetch', () => {
     ]);
   });
 
-  test('an incremental fetch makes the pending fetch of the same session return immediately', () => {
+  test('a new incremental fetch ends the wait of the previous fetch in the same session', () => {
     const world = new SessionTest();
     const first = world.startSession([0]);
     world.completeFetch(first);
@@ -357,7 +357,7 @@ describe('Limits of fetch sessions', () => {
     expect([world.sessions.size, world.watchedPartitionCount]).toEqual([2, 2]);
   });
 
-  test('the partitions of all fetch sessions together are limited', () => {
+  test('the total number of partitions in all fetch sessions is limited', () => {
     const world = new SessionTest(1000, 10);
     const [first, second] = [world.startSession([0, 1, 2, 3, 4]), world.startSession([0, 1, 2])];
 
@@ -455,7 +455,7 @@ test('topic names that are too long to exist do not fill the memory of the sessi
   expect(world.sessions.partitionCount).toBe(1);
 });
 
-test('a full fetch can pause after each partition', () => {
+test('the planning of a full fetch can yield to the event loop after each partition', () => {
   const sessions = new FetchSessions({ random: new SeededRandom(1), now: () => 0 });
   const partitions = Array.from({ length: 1_000 }, (_, partition) => partition);
 

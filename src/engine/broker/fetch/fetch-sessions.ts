@@ -57,9 +57,9 @@ const maxTopicNameLength = 249;
 
 /**
  * Incremental fetch sessions (KIP-227): a client sends its partitions once, and responses contain only changed partitions. The cache limits
- * the number of sessions and their total number of partitions. When it is full, a new session evicts the session that has been idle
- * longest, if that is at least two minutes. A new session of a follower can evict the session of a consumer earlier. If no session can be
- * evicted, the client gets no session and must send full fetches.
+ * the number of sessions and their total number of partitions. When the cache is full, a new session evicts the least recently used
+ * session, if that session has been idle for at least two minutes. A follower's new session can evict a consumer's session earlier. If no
+ * session can be evicted, the client gets no session and must send full fetches.
  */
 export class FetchSessions {
   readonly #random: Random;

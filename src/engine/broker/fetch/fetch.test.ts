@@ -71,10 +71,7 @@ describe('Fetch', () => {
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
     { blocksOthers: true, waitMs: 1_000 },
-  ])('a long poll ends after $waitMs ms (other clients wait for the memory that its request holds: $blocksOthers)', async ({
-    blocksOthers,
-    waitMs,
-  }) => {
+  ])('a long poll ends after $waitMs ms (its request memory blocks other clients: $blocksOthers)', async ({ blocksOthers, waitMs }) => {
     const broker = await startWithOrdersTopic();
     broker.client.blocksOthers = blocksOthers;
     const startedAt = broker.world.nowMs;
@@ -305,7 +302,7 @@ describe('Fetch errors', () => {
 
   test.each([
     11, 12, 15, 16, 18,
-  ])('a fetch in version %i from the wrong broker returns the current leader (since v12) and its address (since v16)', async (version) => {
+  ])('a Fetch v%i sent to the wrong broker returns the current leader (since v12) and its address (since v16)', async (version) => {
     const broker = await startWithOrdersTopic([2]);
 
     const response = await broker.send(fetch, version, buildFetchRequest(version));

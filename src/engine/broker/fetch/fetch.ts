@@ -109,19 +109,21 @@ async function readUntilDue(
   const { acls } = image();
   const rejected = reader instanceof FollowerReader ? await reader.updateProgress(plan) : [];
   for (;;) {
-    // First process the produce requests that have arrived meanwhile, so that the follower gets their records with the same response.
+    // First let the produce requests that have arrived in the meantime run, so that the follower gets their records in this response too.
     if (reader instanceof FollowerReader) await clock.nextTurn();
     const urgency = await reading.read(plan.isSuperseded ? [] : plan.targets.takeChangedPartitions());
     const now = clock.monotonic();
     if (urgency === 'soon') deadline = Math.min(deadline, now + maxHighWatermarkDelayMs);
-    // This replaces fetch.max.wait.ms, because a client with a short one would ask again and again.
+    // While records are downloaded from the bucket, wait for remote.fetch.max.wait.ms instead of fetch.max.wait.ms. Otherwise, a client
+    // with a short wait would keep repeating the fetch.
     const bucketWaitMs = reading.awaitsBucket ? dependencies.configs.broker(image(), 'remote.fetch.max.wait.ms') : undefined;
     const dueAt = bucketWaitMs === undefined ? deadline : startedAt + bucketWaitMs;
     const isOver = dueAt <= now || plan.isSuperseded || plan.targets.size === 0 || caller.connection?.closed;
     const isContended = reading.memory.isContended || mustEndLongPoll(caller.connection, now - startedAt);
     if (urgency === 'now' || reading.hasEnough || isOver || isContended || !caller.hasValidLogin) {
       if (image().acls !== acls) await reading.removeForbidden();
-      // Keep the connection open, because the client may be about to renew its session (KIP-368).
+      // If the login is no longer valid, return no records but keep the connection open. The client may be about to re-authenticate
+      // (KIP-368).
       if (!caller.hasValidLogin) reading.removeRecords();
       for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
       const throttleTimeMs = reader.quotas?.countFetched(reading.bytes, caller) ?? 0;

@@ -31,8 +31,10 @@ export class FollowerReader extends FetchReader {
   }
 
   /**
-   * Stores the fetch offsets of the follower, which can advance the high watermark. {@link read} returns the errors to the follower.
-   * @returns the partitions with an error. The next fetch must store their offsets, because the error may be gone before they are read.
+   * Stores the fetch offsets of the follower, which can advance the high watermark. Errors are not reported here: {@link read} returns them
+   * to the follower.
+   * @returns the partitions whose offset was not stored because of an error. The next fetch must store these offsets, because the error may
+   * have cleared by the time these partitions are read.
    */
   async updateProgress({ session, targets }: FetchContext): Promise<CachedPartition[]> {
     const { scheduler } = this.dependencies.clock;
@@ -126,7 +128,7 @@ export class FollowerReader extends FetchReader {
   }
 }
 
-/** Tells a follower that compaction has removed tombstones above its fetch offset. */
+/** Builds the response field that tells a follower that compaction has removed tombstones above its fetch offset. */
 function findPurgedTombstones(fetchOffset: bigint, { log }: Partition): FetchedPartition['purgedTombstones'] {
   const sequence = log.purgedTombstones.latestPurgeAbove(fetchOffset);
   return sequence === 0 ? undefined : { endOffset: log.purgedTombstones.endOffset, sequence };

@@ -41,7 +41,7 @@ async function startWithOrdersTopic(): Promise<TestBroker> {
 }
 
 describe('ListOffsets', () => {
-  test.each([0, 1, 2, -2])('a client that sends replica id %i gets the offsets of a consumer', async (replicaId) => {
+  test.each([0, 1, 2, -2])('ListOffsets treats a client that sends replica id %i as a consumer', async (replicaId) => {
     const broker = await startWithOrdersTopic();
 
     const response = await broker.send(listOffsets, 8, { ...buildListOffsetsRequest(8, latestTimestamp), replicaId }, broker.client);
@@ -73,7 +73,7 @@ describe('ListOffsets', () => {
     { afterMs: 1, offset: 1n, time: 10 },
     { afterMs: 11, offset: 2n, time: 30 },
     { afterMs: 30, offset: 2n, time: 30 },
-  ])('ListOffsets for a timestamp $afterMs ms after the start returns offset $offset, even if this is not the first record of a batch', async ({
+  ])('ListOffsets for a timestamp $afterMs ms after the start returns offset $offset, even in the middle of a batch', async ({
     afterMs,
     offset,
     time,

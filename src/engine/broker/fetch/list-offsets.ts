@@ -18,8 +18,8 @@ const earliestPendingUploadTimestamp = -6n;
 const maxCommitWaitMs = 500;
 
 /**
- * ListOffsets: returns the offset for a timestamp, or the start or end offset of a partition. Every caller gets a consumer's answer,
- * whatever its replica id: kafka-python 3.0 sends 0 instead of -1.
+ * ListOffsets: returns the offset for a timestamp, or the start or end offset of a partition. Every caller is treated as a consumer,
+ * whatever its replica id, because kafka-python 3.0 sends 0 instead of -1.
  */
 export const handleListOffsets = handler(
   listOffsets,
@@ -43,7 +43,10 @@ export const handleListOffsets = handler(
   },
 );
 
-/** Finds the offsets of partitions. Returns INVALID_REQUEST once for a partition that the request contains twice, as in Kafka. */
+/**
+ * Finds the offsets of the requested partitions. If the request contains a partition twice, that partition gets a single INVALID_REQUEST
+ * error, as in Kafka.
+ */
 function findOffsets(
   topic: string,
   requested: readonly RequestedPartition[],
@@ -141,7 +144,7 @@ async function offsetFor(timestamp: bigint, partition: Partition, committedOnly:
   }
 }
 
-/** The leader epoch of a record in the bucket is returned as unknown, so that the response needs no download. */
+/** Describes an offset for the response. If the record is in the bucket, its leader epoch is reported as unknown, to avoid a download. */
 function describeOffset(offset: bigint, { log, leaderEpoch = -1 }: Partition): OffsetAndTimestamp {
   return { timestamp: -1n, offset, leaderEpoch: offset < log.logStartOffset ? -1 : (log.epochs.epochOf(offset) ?? leaderEpoch) };
 }

@@ -29,7 +29,7 @@ export class PendingFetch {
   readonly #limits: ByteLimits;
   readonly #context: Context;
   readonly #dependencies: FetchDependencies;
-  /** The reads of the partitions after the one for which {@link read} waits. */
+  /** Read-ahead: the reads that were already started for later partitions, while {@link read} waits for the current partition. */
   readonly #earlyReads: Promise<PartitionRead>[] = [];
   /** The partitions whose records are being downloaded, or whose download has just failed. */
   #inBucket: Set<CachedPartition> | undefined;
@@ -54,7 +54,7 @@ export class PendingFetch {
     return this.#bytes >= this.#limits.minBytes && !this.awaitsBucket;
   }
 
-  /** Whether the response has no records yet, but the bucket has some. */
+  /** Whether the response has no records yet, and the requested records must come from the bucket. */
   get awaitsBucket(): boolean {
     return this.#bytes === 0 && this.#inBucket !== undefined && this.#inBucket.size > 0;
   }
@@ -74,8 +74,8 @@ export class PendingFetch {
   }
 
   /**
-   * Reads partitions until the response is full. The result is that of reading them in the order of `targets`. Reads overlap while the
-   * response has room for the maximum size of all of them.
+   * Reads partitions until the response is full. The result is the same as if the partitions were read one by one, in the order of
+   * `targets`. Several reads run concurrently if the response has room for the largest possible result of each.
    */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
     const { scheduler } = this.#dependencies.clock;
@@ -87,7 +87,8 @@ export class PendingFetch {
       const reading = this.#earlyReads.shift() ?? this.#readPartition(target, isFirst);
       this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
       let result = await reading;
-      // Only the first batch of a response may exceed the limits (KIP-74). A read that has started early did not know if it has that batch.
+      // Only the first batch of a response may exceed the limits (KIP-74). A read-ahead cannot know whether it will supply that first
+      // batch, so it may have to be repeated.
       const bytes = result.found.records?.length ?? 0;
       const lacksFirstBatch = this.#bytes === 0 && bytes === 0 && result.isLimited;
       if (!isFirst && (lacksFirstBatch || bytes > Math.max(0, this.#limits.maxBytes - this.#bytes))) {
@@ -108,13 +109,15 @@ export class PendingFetch {
     return urgency;
   }
 
-  /** @param atLeastOne whether all earlier partitions have been read, and have no records */
+  /**
+   * @param atLeastOne whether the first batch may exceed the limits. True if all earlier partitions have been read and returned no records
+   */
   #readPartition(target: CachedPartition, atLeastOne: boolean): Promise<PartitionRead> {
     const maxBytes = Math.max(0, Math.min(target.requested.maxBytes, this.#limits.maxBytes - this.#bytes));
     return this.#reader.read(target, { minBytes: this.#limits.minBytes - this.#bytes, maxBytes, atLeastOne }, this.memory);
   }
 
-  /** @param window the partition that is being read, and those after it */
+  /** Starts to read the next partitions ahead of time. @param window the partition that is being read, followed by the next partitions */
   #startEarlyReads(window: readonly CachedPartition[]): void {
     let bytes = this.#bytes;
     for (const [index, target] of window.entries()) {
@@ -124,12 +127,12 @@ export class PendingFetch {
     }
   }
 
-  /** Frees the memory of the early reads. If fetches held memory while they wait for more, they could wait for each other. */
+  /** Discards the read-ahead results, and frees their memory. Fetches could deadlock if they held memory while waiting for more. */
   async #discardEarlyReads(): Promise<void> {
     for (const reading of this.#earlyReads.splice(0)) this.#release(await reading);
   }
 
-  /** Releases the memory of a partition that is read again. @returns the size of its records */
+  /** Releases the memory of a partition's earlier result, before the partition is read again. @returns the size of the released records */
   #release(result: PartitionResult | undefined): number {
     const bytes = result?.found.records?.length ?? 0;
     if (this.#reader.reservesMemory) this.memory.release(bytes);

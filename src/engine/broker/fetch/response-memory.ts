@@ -7,12 +7,12 @@ import type { WaitingClient } from '../requests/caller.ts';
 const smallReadBytes = 64 * 1024;
 /** Maximum time that a fetch waits for memory. After that, the response has no records, and the client retries. */
 const maxWaitMs = 10_000;
-/** Interval at which a waiting fetch checks whether other clients need the memory of its records or of its request. */
+/** Interval at which a waiting fetch checks whether other clients need the memory that its records or its request occupy. */
 export const maxHoldMs = 1000;
 
 /**
- * Whether a long poll must end, because other clients wait for the memory that its request holds. The poll may last a while first, because
- * clients fetch again at once.
+ * Whether a long poll must end early, because other clients wait for the memory that its request holds. The poll first gets a minimum wait
+ * time, because its client would fetch again at once.
  */
 export function mustEndLongPoll(connection: WaitingClient['connection'], waitedMs: number): boolean {
   return waitedMs >= maxHoldMs && connection?.blocksOthers === true;
@@ -30,7 +30,7 @@ export class ResponseMemory {
   readonly #beforeWait: (() => Promise<void>) | undefined;
   #heldBytes = 0;
 
-  /** @param beforeWait called before a read waits for memory. It must release the memory of other reads */
+  /** @param beforeWait called before a read waits for memory. The callback must release the memory of the other reads of this fetch */
   constructor(account: MemoryAccount, client: WaitingClient, beforeWait?: () => Promise<void>) {
     this.#beforeWait = beforeWait;
     this.#account = account;
@@ -59,7 +59,9 @@ export class ResponseMemory {
     return this.#readWithoutMemory(limited, neededBytes, read);
   }
 
-  /** Reads a small part. If the first batch is larger, waits for the memory. */
+  /**
+   * Reads only a small amount, because the memory for responses is used up. If the first batch exceeds that amount, waits for free memory.
+   */
   async #readWithoutMemory<Options extends ReadOptions, Result extends SizedResult>(
     limited: Options,
     neededBytes: number,

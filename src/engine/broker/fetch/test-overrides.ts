@@ -4,13 +4,19 @@ import type { Caller } from '../requests/caller.ts';
 import type { RequestedPartition } from './cached-partitions.ts';
 
 const minWaitMs = 10;
-/** The default wait of most clients, so an idle test cluster has no more fetches than another cluster. */
+/**
+ * Maximum wait of a fetch in a test cluster. It equals the default of most clients, so an idle test cluster gets no more fetches than a
+ * normal cluster.
+ */
 const maxWaitMs = 500;
 
 /** See `BrokerOptions.firstOffsetOf`. */
 export type FirstOffsetOf = (topicId: string, partition: number) => bigint;
 
-/** All changes that a test cluster makes to fetches. In other clusters, the methods return what the client has requested. */
+/**
+ * The ways in which a test cluster overrides the parameters of fetches. In a normal cluster, the methods return the values that the client
+ * has requested.
+ */
 export class TestOverrides {
   readonly #clock: Clock;
   /** Undefined without `test.timing.enable`. */
@@ -30,9 +36,10 @@ export class TestOverrides {
   }
 
   /**
-   * How long a fetch waits for records. With `test.timing.enable`, an empty fetch ends early, because many clients finish it before they
-   * stop or rejoin their group. The wait is a quarter of the time for which the connection has had no records.
-   * A client that asks for more than one byte wants its records in batches, and keeps its wait. So do brokers and HTTP clients.
+   * How long a fetch waits for records. With `test.timing.enable`, an empty fetch ends early, because many clients wait for their pending
+   * fetch before they stop or rejoin their group. The wait is then a quarter of the time for which the connection has had no records. The
+   * wait is not shortened if fetch.min.bytes is above 1, because such a client wants its records in batches. It is not shortened for
+   * brokers and HTTP clients either.
    */
   waitMsOf(request: { readonly maxWaitMs: number; readonly minBytes: number }, { connection, brokerId }: Caller): number {
     if (this.#quietSince === undefined || request.minBytes > 1 || connection === undefined || brokerId !== undefined)

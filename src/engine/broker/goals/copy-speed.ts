@@ -5,8 +5,8 @@ const minMeasuredMs = 3000;
 const sampleIntervalMs = 500;
 
 /**
- * Estimates the remaining time of moves from how fast their remaining bytes decrease. This speed is below the throttle, because producers
- * add bytes.
+ * Estimates the remaining time of replica moves from how fast their remaining bytes decrease. This speed is below the throttle rate,
+ * because producers keep adding bytes.
  */
 export class CopySpeed {
   #samples: { readonly at: number; readonly remainingBytes: number }[] = [];
@@ -14,7 +14,8 @@ export class CopySpeed {
   /**
    * @param now monotonic time
    * @param fastestMs the time that the copy would take at the throttle rate
-   * @returns `remainingMs` is -1 if the bytes do not decrease; `isStuck` if they have not decreased for most of the window
+   * @returns the estimate. `remainingMs` is -1 if the remaining bytes do not decrease. `isStuck` is true if they have not decreased for
+   * most of the measurement window
    */
   estimate(now: number, remainingBytes: number, fastestMs: number): { remainingMs: number; isStuck: boolean } {
     this.#samples = this.#samples.filter(({ at }) => now - at <= windowMs);

@@ -36,7 +36,10 @@ const busyIntervalMs = 100;
 const idleIntervalMs = 1000;
 /** Interval between plans while no move can start. A new plan picks up new partitions and freed disk space. */
 const replanIntervalMs = 5000;
-/** Maximum number of plans that balance bytes. The limit is needed because, under load, the sizes change during every plan. */
+/**
+ * Maximum number of plans that try to balance disk usage. Under load, partition sizes change while each plan runs, so replanning might
+ * otherwise never end.
+ */
 const maxPlansForBytes = 3;
 /** How long the sizes of moving partitions are cached for clients that watch the progress. */
 const sizesMaxAgeMs = 500;
@@ -62,7 +65,10 @@ export class GoalService {
     return this.#runner;
   }
 
-  /** Call it after the controller service has seen the change. */
+  /**
+   * Starts or stops the goal runner after a leader change of the metadata log. Call this after the controller service has handled the same
+   * change.
+   */
   handleLeaderChange(): void {
     const { state } = this.#options.controller;
     if (state === this.#runner?.state) return;
@@ -77,8 +83,9 @@ export class GoalService {
 }
 
 /**
- * Works towards the goals in the metadata during one term of the controller. It asks the brokers for sizes, plans, and appends the steps
- * that the code in the metadata folder chooses. Its in-memory state may be lost at any time. See docs/internals/goals.md.
+ * Works towards the goals in the metadata during one term of the controller. It asks the brokers for replica sizes, makes a plan, and
+ * appends the plan's steps to the metadata log. The code in the metadata folder chooses these steps. The runner's in-memory state may be
+ * lost at any time. See docs/internals/goals.md.
  */
 class GoalRunner {
   readonly state: ControllerState;
@@ -91,7 +98,7 @@ class GoalRunner {
   #isClosed = false;
   #plan: { readonly plan: Plan; readonly at: number } | undefined;
   #plansForBytes = 0;
-  /** The inputs of the last step, if that step changed nothing. The step is skipped while they stay the same. */
+  /** The inputs of the last step, if that step changed nothing. Further steps are skipped while the inputs stay the same. */
   #settled: { readonly image: MetadataImage; readonly plan: Plan; readonly voters: string } | undefined;
   #progress: Progress | undefined;
   #started = { moves: 0, bytes: 0 };
@@ -114,7 +121,10 @@ class GoalRunner {
     this.#timer?.cancel();
   }
 
-  /** AlterClusterGoals. It plans before it stores the goals, because the first moves start at once. */
+  /**
+   * Handles AlterClusterGoals. Computes the plan for the response before it stores the goals, because the first moves start as soon as the
+   * goals are stored.
+   */
   alter(request: RequestOf<typeof alterClusterGoals>): Promise<ResponseInput<typeof alterClusterGoals>> {
     const { clock, controller, log } = this.#options;
     return this.#requests.run(async () => {
@@ -246,7 +256,8 @@ class GoalRunner {
       this.#plan = this.#settled = this.#progress = undefined;
       this.#started = { moves: 0, bytes: 0 };
     } else {
-      // Unregister a broker last: only after the voter keeper has seen it drained and has no voter change left to make.
+      // Unregister a retiring broker last. The voter keeper must first have seen that the broker has no replicas, and must have finished
+      // all voter changes.
       await this.#advance(await this.#currentPlan(), areVotersSettled ? drained : []);
     }
     return !areVotersSettled;

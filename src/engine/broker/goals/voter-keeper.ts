@@ -21,7 +21,7 @@ import { ascending } from '#text';
 const targetConfig = 'controller.quorum.target.voters';
 /** A node that has not fetched the metadata log for this long is down. */
 const downAfterMs = 2000;
-/** A spare broker replaces a voter that is down for this long. A restart takes less time. */
+/** A spare broker replaces a voter that has been down for this long. The time is longer than a normal restart. */
 const lostAfterMs = 60_000;
 /** Grace period before the controller restores the number of voters after a manual change. An operator may be in the middle of a procedure. */
 const gracePeriodMs = 30_000;
@@ -52,7 +52,7 @@ export class VoterKeeper {
   readonly #state: ControllerState;
   /** The voters after the last step. */
   #lastVoterIds: readonly number[] = [];
-  /** Delays a voter change that would undo a manual change. Ends early if the target changes. */
+  /** Delays an automatic voter change that would undo a manual change. The delay ends early if the target number of voters changes. */
   #gracePeriod: { readonly until: number; readonly delays: 'add' | 'remove'; readonly target: number } | undefined;
   #hasChangedVoters = false;
   #announcedAt: number;
@@ -71,7 +71,7 @@ export class VoterKeeper {
     return [...new Set([...voters, ...committedVoters].map(({ id }) => id))].sort(ascending);
   }
 
-  /** The voters after all retirements in an image. */
+  /** Predicts the voters once all retirements in an image are complete. */
   async preview(image: MetadataImage): Promise<number[]> {
     const wanted = chooseVoters(await this.#readLayout(image, readGoals(image).retiring));
     return wanted.length === 0 ? this.voterIds : wanted;
@@ -85,7 +85,8 @@ export class VoterKeeper {
   }
 
   /**
-   * Handles an operator's RemoveRaftVoter. Stores the removal first, so that no controller sees a missing voter without knowing the reason.
+   * Handles an operator's RemoveRaftVoter. Records the manual removal in the metadata first, so that a later controller always knows why
+   * the voter is missing.
    */
   async removeByHand(request: RemoveRaftVoterRequest): Promise<RemoveRaftVoterResponseInput> {
     const { raft } = this.#options;
@@ -98,7 +99,7 @@ export class VoterKeeper {
     return response;
   }
 
-  /** Ignores a failure, because a stored removal has no effect on a broker that is a voter. */
+  /** Deletes the record of a manual voter removal. Ignores a failure, because that record has no effect while the broker is a voter. */
   async #forgetRemoval(voterId: number): Promise<void> {
     if (readGoals(this.#state.image).removedVoters.has(voterId)) await this.#storeRemoval(voterId, undefined).catch(ignoreError);
   }
@@ -112,8 +113,8 @@ export class VoterKeeper {
   }
 
   /**
-   * Makes at most one change.
-   * @param drained the retiring brokers without replicas
+   * Makes at most one change to the voter set.
+   * @param drained the retiring brokers that have no replicas left
    * @returns true if no change is due
    */
   async step(drained: readonly number[]): Promise<boolean> {
@@ -134,7 +135,8 @@ export class VoterKeeper {
     this.isBlocked = change === undefined && layout.members.some(({ isLeaving }) => isLeaving);
     if (change === undefined) return true;
     const gracePeriod = this.#gracePeriod;
-    // Every broker that formed the cluster starts as a voter, so no operator has chosen this voter set.
+    // The initial voter set needs no grace period, because no operator has chosen it. Every broker that formed the cluster starts as a
+    // voter.
     const hasBootstrapVoters = raft.hasInitialVoters && !raft.isBootstrapping && !layout.members.some(({ isPinned }) => isPinned);
     const isUrgent =
       hasBootstrapVoters || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
@@ -151,7 +153,10 @@ export class VoterKeeper {
     return false;
   }
 
-  /** Sends BeginQuorumEpoch to fenced observers, because all voters and peers that they know may have been retired while they were down. */
+  /**
+   * Sends BeginQuorumEpoch to fenced observers, so that they can find the leader. While an observer was down, all voters and peers that it
+   * knows may have been retired.
+   */
   #announceLeader(): void {
     const { clock, raft } = this.#options;
     if (clock.monotonic() - this.#announcedAt < announceIntervalMs) return;
@@ -202,7 +207,7 @@ export class VoterKeeper {
       .filter(({ id, directoryId }) => needsSuccessor || removedVoters.get(id) !== directoryId)
       .filter(({ id, directoryId }) => !retiring.includes(id) && stateOf(id, directoryId) === 'up');
     const nodes = [...voters, ...candidates].sort((a, b) => a.id - b.id);
-    // If the quorum must shrink, a retiring broker votes as long as it has replicas.
+    // A retiring voter can be replaced early only if at least three nodes stay. Otherwise, it remains a voter as long as it has replicas.
     const hasSuccessors = nodes.filter(({ id }) => !retiring.includes(id)).length >= 3;
     const members = nodes.map(({ id, directoryId }) => ({
       id,

@@ -1,12 +1,12 @@
 /** Converts the progress of a plan to the fields of the responses. */
 import { type DiskUse, type OpenMove, originalReplicas, type Progress, partitionBytes } from '#metadata';
 
-/** The moves that are not complete. A pending move replaces the running one of its partition. */
+/** The replica moves that are not complete. If a partition has both a running and a pending move, only the pending move is returned. */
 export function openMoves({ running, pending }: Progress): OpenMove[] {
   return [...new Map([...running, ...pending].map((move) => [move.partition, move])).values()];
 }
 
-/** Describes a move with the sizes in `disks`, or with those of the plan if `disks` lacks the topic. */
+/** Describes a replica move. Takes the sizes from `disks`, or from the plan if `disks` does not contain the topic. */
 export function describeMove(move: OpenMove, disks: DiskUse) {
   const { topic, partition, to } = move;
   const from = originalReplicas(partition);

@@ -4,8 +4,9 @@ import { KafkaError } from '#protocol';
 const features = { consumer: groupVersionFeature, share: shareVersionFeature, streams: streamsVersionFeature } as const;
 
 /**
- * Checks that the cluster allows groups of this type. After a downgrade, existing groups keep their state, but reject all requests. Handlers
- * that call this function need `afterCatchUp`: the error is fatal for clients, and a restarted broker does not know the features yet.
+ * Checks that the cluster's feature levels allow groups of this type. After a feature downgrade, existing groups keep their state, but
+ * reject all requests. Handlers that call this function must set `afterCatchUp`. Otherwise, a restarted broker that does not know the
+ * features yet would return an error that is fatal for clients.
  * @throws KafkaError UNSUPPORTED_VERSION
  */
 export function checkGroupFeature(type: keyof typeof features, image: MetadataImage): void {

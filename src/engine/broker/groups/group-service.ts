@@ -22,7 +22,7 @@ export interface GroupServiceOptions {
   readonly random: Random;
   readonly configs: EffectiveConfigs;
   readonly coordinators: Coordinators;
-  /** Limits the state of the groups. No limit if undefined. */
+  /** Limits the memory that the state of the groups may use. No limit if undefined. */
   readonly memory?: StateMemory;
   image(): MetadataImage;
   /** Called when a group has a new generation. */

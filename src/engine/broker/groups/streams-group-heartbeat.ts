@@ -28,7 +28,7 @@ export const handleStreamsGroupHeartbeat = handler(
     if (result.topicsToCreate.length === 0) return result.response;
     const problem = await topicCreator.createStreamsTopics(result.topicsToCreate, context.caller);
     if (problem !== undefined) return withDetail(result, problem);
-    // Repeat the join now that the topics exist. Otherwise, the member would get its tasks only with its next heartbeat.
+    // If this was a join, run it again now that the topics exist. Otherwise, the member would get its tasks only with its next heartbeat.
     return memberEpoch === 0 ? (await run()).response : result.response;
   },
 );
@@ -47,7 +47,7 @@ function checkTopics({ subtopologies }: NonNullable<StreamsGroupHeartbeatRequest
   for (const topic of names) caller.authorize('describe', { topic });
 }
 
-/** Adds the reason why missing topics could not be created to the response. */
+/** Adds a detail to the response: the reason why the missing topics could not be created. */
 function withDetail({ response }: StreamsHeartbeatResult, problem: string): StreamsHeartbeatResult['response'] {
   const status = response.status?.map((each) =>
     each.statusCode === streamsStatusCodes.missingInternalTopics ? { ...each, statusDetail: `${each.statusDetail}; ${problem}` } : each,

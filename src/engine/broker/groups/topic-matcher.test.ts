@@ -12,7 +12,7 @@ function matcherFor(count: number, clock: Clock = createStoppedClock()): TopicMa
   return new TopicMatcher(clock, () => topics);
 }
 
-test('match returns the matching topics immediately if there are few topics', () => {
+test('TopicMatcher.match returns the matching topics immediately if there are few topics', () => {
   expect(matcherFor(10).match('.*-[12]')).toEqual(['orders-1', 'orders-2']);
 });
 

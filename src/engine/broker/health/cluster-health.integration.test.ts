@@ -34,17 +34,17 @@ test('a broker reports the problems that only another broker knows', async () =>
 test.each([
   { error: new NetworkError('ECONNREFUSED', 'refused'), kind: 'broker-down' },
   { error: new KafkaError('INVALID_REQUEST', 'an older version has no such report'), kind: 'unknown' },
-])('a broker that gives no report is $kind after $error.name', async ({ error, kind }) => {
+])('a broker whose health report fails counts as $kind if the error is $error.name', async ({ error, kind }) => {
   expect(await createHealth(() => Promise.reject(error)).read()).toMatchObject([{ kind, broker: 2 }]);
 });
 
-test('a voter that is only a controller is asked too', async () => {
+test('the health check also asks controller-only voters for a report', async () => {
   const { read } = createHealth(() => Promise.reject(new NetworkError('ECONNREFUSED', 'refused')), { voters: [{ id: 2 }, { id: 9 }] });
 
   expect(await read()).toMatchObject([{ broker: 2 }, { broker: 9 }]);
 });
 
-test('a probe does not wait for a hung broker, and the next probe uses the late report of that broker', async () => {
+test("a health probe does not wait for a hung broker, and the next probe uses that broker's late report", async () => {
   const answer = Promise.withResolvers<Problem[]>();
   const { read, readReport } = createHealth(() => answer.promise);
 
@@ -55,7 +55,7 @@ test('a probe does not wait for a hung broker, and the next probe uses the late 
   expect(readReport).toHaveBeenCalledTimes(1);
 });
 
-test("callers share a broker's report for one second, unless that broker has restarted", async () => {
+test("a broker's health report is cached for one second, unless that broker has restarted", async () => {
   const { read, readReport, brokers, time } = createHealth(async () => []);
 
   await Promise.all(Array.from({ length: 100 }, () => read()));

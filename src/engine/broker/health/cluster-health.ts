@@ -16,8 +16,8 @@ import { RecentAnswer } from './recent-answer.ts';
 const brokerIntervalMs = 1_000;
 const groupIntervalMs = 5_000;
 /**
- * Both waits end before the caller times out. The first caller is a broker that asks for a report, the second a client with a timeout of 3
- * s.
+ * How long to wait for the group check, and for the reports of other brokers. The group check must end before the broker that asked for a
+ * report times out. The wait for brokers must end before a client with a timeout of 3 s times out.
  */
 const groupWaitMs = 500;
 const brokerWaitMs = 2_000;
@@ -36,13 +36,16 @@ export interface ClusterHealthOptions {
 }
 
 /**
- * The single health check of the cluster. Combines the problems in the metadata with those that each broker knows about itself and its
- * groups. Any broker can return the whole result. It asks the other brokers only on demand.
+ * The single health check of the cluster. Combines the problems that are visible in the metadata with the problems that each broker reports
+ * about itself and its groups. Any broker can return the whole result, and asks the other brokers only on demand.
  */
 export class ClusterHealth implements HealthSource {
   readonly #options: ClusterHealthOptions;
   readonly #groups: RecentAnswer<Problem[]>;
-  /** Cached reports, keyed by broker image. A broker that restarts or is unfenced gets a new image, which invalidates its report. */
+  /**
+   * Cached reports, keyed by the broker's object in the metadata image. That object is replaced when the broker restarts or is unfenced,
+   * which invalidates the cached report.
+   */
   readonly #reports = new WeakMap<Node, RecentAnswer<readonly Problem[]>>();
 
   constructor(options: ClusterHealthOptions) {
@@ -64,7 +67,7 @@ export class ClusterHealth implements HealthSource {
     const controller = status.findController();
     const controllerId = controller.state === 'found' ? controller.id : null;
     const silent = reports.filter(({ isSilent }) => isSilent).map(({ id }) => id);
-    // The controller comes first, because only it knows why the backup has stopped.
+    // Put the controller's report first, because only the controller knows why the backup has stopped.
     const all = [{ id: cluster.nodeId, problems: own }, ...reports].sort((a, b) => +(b.id === controllerId) - +(a.id === controllerId));
     return { controllerId, problems: mergeProblems([...all.map(({ problems }) => problems), local.ofCluster(silent)]) };
   }
@@ -92,7 +95,10 @@ export class ClusterHealth implements HealthSource {
   }
 }
 
-/** DescribeHealth. Any client may see the problems, but not the names of topics, groups and paths. */
+/**
+ * DescribeHealth: returns the problems of the cluster to any client. The names of topics, groups and paths are included only if the client
+ * may describe the cluster.
+ */
 export const handleDescribeHealth = handler(
   describeHealth,
   { versions: '0', access: 'per resource' },

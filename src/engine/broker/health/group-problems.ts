@@ -6,7 +6,9 @@ import { pluralize } from '#text';
 import { escapeControlCharacters } from '#util';
 
 const requestTimeoutMs = 3_000;
-/** Limits the size of /readyz, and the series of a metric. */
+/**
+ * Maximum number of lagging groups that one broker reports. It limits the size of the /readyz response, and the number of metric series.
+ */
 const maxGroupsOfBroker = 50;
 const maxNameLength = 200;
 

@@ -64,7 +64,7 @@ test('partitions with a problem are counted, and three of them are named', () =>
   expect(health.counts()).toMatchObject({ partitionsWithoutLeader: 4, partitionsBelowMinIsr: 1, partitionsUnderReplicated: 6 });
 });
 
-test('a replica that a move is adding is not a problem, but a missing original replica is', () => {
+test('a replica that a reassignment is still adding is not reported as a problem, but a missing original replica is', () => {
   const troubleOf = (isr: number[]) => createHealth(buildImage([{ leader: 1, replicas: [1, 2, 3, 4], addingReplicas: [4], isr }])).trouble;
 
   expect(troubleOf([1, 2, 3])).toBeUndefined();
@@ -83,7 +83,7 @@ test('without a controller, the missing brokers are named, and the state of the 
   expect(health.counts()).toMatchObject({ partitionsWithoutLeader: null, partitionsBelowMinIsr: null, partitionsUnderReplicated: null });
 });
 
-test('a full disk is one problem, which its own broker describes', () => {
+test('a full disk is reported as a single problem, with the description from the affected broker', () => {
   const logDirectory = { retentionClock: {}, monitor: { state: 'full', problem: 'the disk of /data is full' } };
 
   expect(createHealth(buildImage([], { full: [1, 2] }), { logDirectory }).trouble).toBe(
@@ -91,7 +91,7 @@ test('a full disk is one problem, which its own broker describes', () => {
   );
 });
 
-test('the partitions are visited once for each image, because everyone may request /readyz', () => {
+test('the health check scans the partitions only once per metadata image, because anyone may request /readyz', () => {
   const image = buildImage(Array.from({ length: 100 }, () => ({ leader: 1, isr: [1] })));
   const minInsyncReplicasWith = vi.fn(() => 2);
   const health = createHealth(image, { configs: { minInsyncReplicasWith } });

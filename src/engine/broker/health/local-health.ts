@@ -38,7 +38,9 @@ export interface LocalHealthOptions {
 
 const kindOfDiskState = { low: 'disk-almost-full', slow: 'disk-slow', full: 'disk-unwritable', hung: 'disk-unwritable' } as const;
 
-/** The problems that a broker knows without a request: its own, and those in its metadata. */
+/**
+ * The problems that a broker can find without asking other brokers: its own problems, and the problems that are visible in its metadata.
+ */
 export class LocalHealth {
   readonly #options: LocalHealthOptions;
   readonly #countNotInSync = oncePerImage((image) => countPartitionsNotInSync(this.#options.nodeId, image));
@@ -49,7 +51,7 @@ export class LocalHealth {
     this.#options = options;
   }
 
-  /** What is wrong now, for the log. DiskMonitor logs by itself that the disk of this broker is slow or almost full. */
+  /** Describes the current problems, for the log. Omits a slow or almost full disk of this broker, because DiskMonitor logs that itself. */
   get trouble(): string | undefined {
     const own = this.ofBroker().filter(({ kind }) => kind !== 'disk-slow' && kind !== 'disk-almost-full');
     return describeTrouble(mergeProblems([own, this.ofCluster([])]));
@@ -126,7 +128,8 @@ export class LocalHealth {
       partitionsWithoutLeader: partitions?.withoutLeader.count ?? null,
       partitionsBelowMinIsr: partitions?.belowMinIsr.count ?? null,
       partitionsUnderReplicated: partitions?.underReplicated.count ?? null,
-      // A broker with a new disk has recovered when it votes and is in all its ISRs. Only then may the next disk be replaced.
+      // Report whether this broker is a voter. After a disk replacement, a broker has recovered only when it is a voter again and is in all
+      // its ISRs. Only then may the operator replace the next disk.
       votes: raft.isVoter,
       partitionsNotInSync: this.#countNotInSync(image),
     };

@@ -4,8 +4,8 @@ import { type Clock, waitUpTo } from '#platform';
 const maxAgeMs = 120_000;
 
 /**
- * Caches the answer to a slow query, because anyone may request /readyz. Callers share an answer, and choose how long they wait for a new
- * one.
+ * Caches the answer to a slow query, because anyone may request /readyz. All callers share the cached answer. Each caller chooses how long
+ * it waits for a fresh answer.
  */
 export class RecentAnswer<Answer> {
   readonly #clock: Clock;
@@ -21,7 +21,7 @@ export class RecentAnswer<Answer> {
     this.#ask = ask;
   }
 
-  /** @returns undefined without a recent answer @throws the error of `ask` */
+  /** @returns the answer; undefined if no recent answer is available within `waitMs` @throws the error of `ask` */
   async read(waitMs: number): Promise<Answer | undefined> {
     if (this.#ageMs >= this.#intervalMs) {
       this.#pending ??= this.#renew();

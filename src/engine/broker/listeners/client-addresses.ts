@@ -26,7 +26,7 @@ export class ClientAddresses {
     this.#listenerNames = options.listenerNames;
   }
 
-  /** @param local the address of this broker that the client connected to; undefined for the inter-broker address */
+  /** @param local this broker's address on the client's connection. Pass undefined to get the inter-broker address */
   of(brokerId: number, local: Address | undefined): Address | undefined {
     const endpoints = this.#image().brokers.get(brokerId)?.endpoints;
     if (endpoints === undefined || endpoints.length === 0) return undefined;

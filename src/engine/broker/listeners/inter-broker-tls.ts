@@ -14,7 +14,9 @@ interface InterBrokerTlsOptions {
   readonly log: Logger;
 }
 
-/** The certificate with which this broker connects to other brokers. A changed file is used for the next connections. */
+/**
+ * The certificate with which this broker connects to other brokers. If a certificate file changes, new connections use the changed file.
+ */
 class InterBrokerTls {
   readonly #options: InterBrokerTlsOptions;
   #current: ClientTls;
@@ -59,14 +61,17 @@ class InterBrokerTls {
   }
 }
 
-/** Settings for connections of a broker to itself. They trust only its own certificate, whatever its issuer and its host names are. */
+/**
+ * TLS settings for connections of a broker to itself. These connections trust only the broker's own certificate, regardless of its issuer
+ * and host names.
+ */
 function trustOwnCertificate(tls: ClientTls): ClientTls {
   return { ...tls, ca: new X509Certificate(tls.cert!).toString(), verifiesHost: false };
 }
 
 /**
- * Loads the certificates for connections to other brokers, and returns the choices for each address. Brokers advertise their inter-broker
- * listener, but an address in `peers` can also be a controller listener with another protocol.
+ * Loads the certificates for connections to other brokers. Returns a function that lists the TLS settings to try for an address. There can
+ * be several, because an address in `peers` can be either an inter-broker listener or a controller listener with another protocol.
  * @param advertised returns the address of this broker
  * @throws KafkaError INVALID_CONFIG
  */
@@ -82,11 +87,12 @@ export async function loadInterBrokerTls(
       : undefined;
   const [interBroker, ...controllers] = await Promise.all(brokerListenerNames(config).map(load));
   for (const tls of [interBroker, ...controllers]) certificates?.onChange(() => tls?.reload());
-  // While a cluster changes to TLS, some brokers do not use it yet.
+  // Allow a fallback to plaintext if it is configured. While a cluster migrates to TLS, some brokers do not use TLS yet.
   const fallbacks = configs.broker(emptyImage, 'security.allow.plaintext') ? [undefined] : [];
   return (to) => {
     const isTarget = ({ host, port }: Address) => host === to.host && port === to.port;
-    // After a renewal, the listener has the old certificate for a few seconds.
+    // Try two TLS settings for a connection to this broker itself. After a certificate renewal, the listener still presents the old
+    // certificate for a few seconds.
     if (interBroker !== undefined && isTarget(advertised())) return [interBroker.own, interBroker.current];
     const choices = new Set([...(config.peers.some(isTarget) ? controllers : []), interBroker, ...fallbacks]);
     return Array.from(choices, (tls) => tls?.current);

@@ -17,7 +17,7 @@ export interface ListenerCertificatesOptions {
   readonly listener: ListenerSecurity;
   readonly configs: EffectiveConfigs;
   readonly disk: Disk;
-  /** Reports changed files immediately. Without it, the listener notices them within 5 s. */
+  /** Notifies the listener immediately when certificate files change. Without this option, the listener notices a change within 5 s. */
   readonly certificates?: Pick<ClusterCertificates, 'onChange'> | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -38,8 +38,8 @@ export class ListenerCertificates implements ListenerTls {
   #warnedAt = Number.NEGATIVE_INFINITY;
 
   /**
-   * Loads the certificate of a listener. Returns undefined if the listener does not need one and none is configured. A plaintext listener
-   * with a certificate accepts TLS too, so that a running cluster can change to TLS.
+   * Loads the certificate of a listener. Returns undefined if the listener needs no certificate and has none configured. A plaintext
+   * listener with a certificate accepts TLS too, so that a running cluster can migrate to TLS.
    * @throws KafkaError INVALID_CONFIG
    */
   static async load(options: ListenerCertificatesOptions): Promise<ListenerCertificates | undefined> {
@@ -119,8 +119,9 @@ function settingReader({ configs, listener }: ListenerCertificatesOptions): Sett
 }
 
 /**
- * As in Kafka, `ssl.client.auth` applies only to SSL listeners, unless it is set for one listener. Otherwise, certificates are optional,
- * because brokers authenticate to each other with them.
+ * Whether a listener requires client certificates. As in Kafka, the broker-wide `ssl.client.auth` applies only to SSL listeners, and a
+ * per-listener value applies to any listener. By default, client certificates are optional rather than disabled, because brokers use them
+ * to authenticate to each other.
  */
 function clientAuthOf({ configs, listener }: ListenerCertificatesOptions): ClientAuth {
   const own = configs.ofListener(listener.name).own('ssl.client.auth');

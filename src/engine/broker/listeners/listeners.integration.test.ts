@@ -35,7 +35,7 @@ test('a listener applies its own sasl.server.max.receive.size', async () => {
 test.each([
   { settings: { 'listener.name.external.max.connections': '2' }, served: { EXTERNAL: 2, OTHER: 5, INTERNAL: 5 } },
   { settings: { 'max.connections': '4', 'listener.name.external.max.connections': '3' }, served: { EXTERNAL: 3, OTHER: 1, INTERNAL: 4 } },
-])('with $settings, five clients on each listener are served as $served', async ({ settings, served }) => {
+])('with the connection limits $settings, five clients connect to each listener and $served are served', async ({ settings, served }) => {
   const moreListeners = ['EXTERNAL', 'OTHER'].map((name, index) => ({ name, port: 9093 + index, hosts: [], advertised: undefined }));
   const protocols = { 'listener.security.protocol.map': 'INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,OTHER:PLAINTEXT' };
   const config = {

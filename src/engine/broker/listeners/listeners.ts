@@ -32,8 +32,8 @@ export function usedListeners(config: BrokerConfig): ListenerSecurity[] {
 }
 
 /**
- * Returns a check for listeners that must not serve clients: controller listeners without logins, in a cluster with TLS or logins. Such
- * settings are common, because Kafka's controller listeners serve no records.
+ * Returns a function that tells whether a listener must reject clients. This applies to a controller listener without authentication, if
+ * the cluster uses TLS or authentication elsewhere. Such a setup is common, because Kafka's controller listeners serve no records.
  * @param image needed because a controller-only node knows the listeners of the brokers only from their registrations
  */
 export function findListenersOnlyForBrokers(
@@ -81,7 +81,7 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
         ...readConnectionLimits(options.configs, emptyImage, name),
         maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size'),
       };
-      // As in Apache Kafka, connections on other listeners do not count against the limit of a listener that brokers use.
+      // A listener that brokers use counts only its own connections against the connection limit, as in Apache Kafka.
       const otherServers = () => (ofBrokers.includes(name) ? [] : servers.filter((other) => other.listener !== listener));
       servers.push(await KafkaServer.listen({ ...options, limits, otherServers, hosts, port, listener, tls, allowsPlaintext }));
     }

@@ -6,7 +6,7 @@ import { auditedClient } from '../requests/audited-changes.ts';
 import { type Context, handler } from '../requests/handler.ts';
 import type { LoginDependencies } from '../services.ts';
 
-/** DescribeCertificates: the state of this broker in a rotation of the CA. */
+/** DescribeCertificates: returns this broker's progress in a CA rotation. */
 export const handleDescribeCertificates = handler(
   describeCertificates,
   { versions: '0', access: 'alter cluster' },
@@ -14,8 +14,9 @@ export const handleDescribeCertificates = handler(
 );
 
 /**
- * IssueCertificate: an admin gets certificates of any CA for any broker. A broker gets only its own certificate, and only from the CA that
- * issued its current one. So a removed broker cannot get a certificate from the new CA after a rotation.
+ * IssueCertificate: issues a broker certificate. An admin can get a certificate for any broker, from any CA. A broker can get only its own
+ * certificate, and only from the CA that issued its current certificate. So after a CA rotation, a removed broker cannot get a certificate
+ * from the new CA.
  */
 export const handleIssueCertificate = handler(
   issueCertificate,
@@ -46,7 +47,10 @@ export const handleAlterCertificates = handler(
   },
 );
 
-/** @throws KafkaError unless the cluster has its own CA, and a user has sent the request directly to this broker with TLS */
+/**
+ * Returns the cluster's certificates for an admin request. @throws KafkaError if the cluster has no CA of its own, or if the request did
+ * not come from a user directly to this broker over TLS
+ */
 function certificatesForAdmin({ caller }: Context, { certificates }: LoginDependencies): ClusterCertificates {
   if (certificates === undefined)
     throw new KafkaError('INVALID_REQUEST', 'this broker does not use the certificates that --secure creates');

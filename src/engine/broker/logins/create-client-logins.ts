@@ -7,13 +7,13 @@ import type { CatchUpGate } from '../requests/catch-up-gate.ts';
 import type { ClientProblems } from '../requests/client-problems.ts';
 
 interface Services {
-  /** The logins of this broker, by listener name. */
+  /** The credentials with which this broker logs in to other brokers, by listener name. */
   readonly brokerLogins: ReadonlyMap<string, BrokerLogin>;
   readonly audit: AuditLog;
   readonly problems: ClientProblems;
   readonly brokers: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
   readonly catchUpGate: CatchUpGate;
-  /** Opens when the broker has applied its init file and the users in its variables. */
+  /** Opens when the broker has applied its init file, and has created the users that its environment variables define. */
   readonly initGate?: CatchUpGate | undefined;
   readonly image: () => MetadataImage;
 }
@@ -28,7 +28,7 @@ export function createClientLogins(
   { audit, problems, brokers, brokerLogins, catchUpGate, initGate, image }: Services,
 ): ClientLogins {
   const common = { clock, disk: settingsDisk, log, random: random.fork('logins') };
-  // A broker that has not read the users yet must not reject their passwords.
+  // Wait for the credentials, because a broker that has not loaded the users yet must not reject valid passwords.
   const credentials = async () => {
     if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
@@ -48,7 +48,7 @@ export function createClientLogins(
     failedLogin(failure) {
       audit.failedLogin(failure);
       const { user, host, mechanism, reason } = failure;
-      // A failed SASL login is not recorded here. It gets an error response, which is recorded with the client id.
+      // Do not record a failed SASL login here. Its error response is recorded elsewhere, together with the client id.
       if (mechanism === 'none') problems.addRefusal({ host }, reason.replace(/^the client /, ''));
       else if (mechanism.startsWith('HTTP'))
         problems.addRefusal({ host }, `failed to log in over HTTP${user === undefined ? '' : ` as ${user}`}: ${reason}`);

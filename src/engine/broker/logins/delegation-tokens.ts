@@ -6,15 +6,18 @@ import { isAnonymous, type Principal } from '#transport';
 import { type Context, handler } from '../requests/handler.ts';
 
 /**
- * Kafka rejects delegation token requests of clients without a login. For other clients, delegation tokens are disabled, as in Kafka without
- * `delegation.token.secret.key`.
+ * The error for a delegation token request. An unauthenticated client is told that the request is not allowed, as in Kafka. Other clients
+ * are told that delegation tokens are disabled, as in Kafka without `delegation.token.secret.key`.
  */
 function rejection({ caller }: Context) {
   const errorCode = isAnonymous(caller.principal) ? 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED' : 'DELEGATION_TOKEN_AUTH_DISABLED';
   return { throttleTimeMs: 0, errorCode } as const;
 }
 
-/** Whether the caller may create a token for this owner. Without a login, the caller gets another error. */
+/**
+ * Whether the caller may create a token for this owner. Returns true for an unauthenticated caller, which is rejected with a different
+ * error.
+ */
 function mayCreateFor(owner: Principal, { caller }: Context): boolean {
   const { type, name } = caller.principal;
   if (isAnonymous(caller.principal) || (owner.type === type && owner.name === name)) return true;

@@ -4,8 +4,8 @@ import { handler } from '../requests/handler.ts';
 import type { LoginDependencies } from '../services.ts';
 
 /**
- * SaslHandshake and SaslAuthenticate: authenticate clients on listeners with SASL, and other brokers on every listener. A client on another
- * listener gets an error, which tells it immediately that its `security.protocol` is wrong. Without a response, the client would retry
+ * SaslHandshake and SaslAuthenticate: authenticate clients on SASL listeners, and other brokers on every listener. A client on a listener
+ * without SASL gets an error, so it learns immediately that its `security.protocol` is wrong. Without a response, the client would retry
  * until its timeout.
  */
 export const saslHandlers = [
@@ -23,8 +23,9 @@ export const saslHandlers = [
       versions: '0-2',
       access: 'anyone',
       beforeFormed: true,
-      // The password was not checked: this broker has not read the users yet, or too many logins wait. Java clients treat every error code
-      // as fatal, but they connect again after a closed connection.
+      // Close the connection instead of returning an error if the password could not be checked. This happens when the broker has not
+      // loaded the users yet, or too many logins are queued. Java clients treat every error code as fatal, but they reconnect after a
+      // closed connection.
       failed: (_request, { errorName, message }) =>
         errorName === 'BROKER_NOT_AVAILABLE' || errorName === 'THROTTLING_QUOTA_EXCEEDED'
           ? 'close'

@@ -21,8 +21,8 @@ export interface AutoJoinOptions {
 }
 
 /**
- * Makes this broker a voter of the metadata quorum, with `controller.quorum.auto.join.enable` (KIP-1186). Call it when the broker is
- * registered. Retries until the broker is a voter or there are enough others.
+ * Adds this broker to the voters of the metadata quorum, for `controller.quorum.auto.join.enable` (KIP-1186). Call this after the broker
+ * has registered. Retries until this broker is a voter, or the quorum has enough other voters.
  */
 export async function joinQuorum(
   { raft, cluster }: JoiningBroker,

@@ -36,14 +36,15 @@ export function createBrokerAuthenticator(
       now: () => clock.now(),
       clusterId: () => raft.clusterId,
       brokerIds: () => [brokerId, ...[...image().brokers.all(), ...raft.voters].map(({ id }) => id)],
-      // Without a controller, no other broker counts as running, because the metadata still lists stopped brokers. One of them may be the
-      // missing voter.
+      // Without a controller, no other broker counts as running, because the metadata may still list stopped brokers as unfenced. One of
+      // these brokers may be the voter that the quorum is missing.
       isRunning: (id) => id === brokerId || (hasController() && image().brokers.get(id)?.fenced === false),
       addresses: () =>
         image()
           .brokers.all()
           .flatMap(({ id }) => interBrokerAddress(id, image()) ?? []),
-      // A broker with --insecure gives every client full access. The new broker must not copy this setting.
+      // Omit ANONYMOUS from the super users that a joining broker copies. A broker with --insecure gives every client full access, and the
+      // joining broker must not inherit that.
       settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
     });
   const { hasAuthorizer } = configs;
@@ -60,7 +61,8 @@ export function createBrokerAuthenticator(
     ignoresCertificates: (listener) => !identifiesClients(configs, listener),
     superUsers: new Set(superUsers),
     allowsAllUsers: !hasAuthorizer,
-    // Skip the address check if ANONYMOUS is a super user. A client of a listener without logins then gains nothing by posing as a broker.
+    // Skip the address check if ANONYMOUS is a super user. An unauthenticated client then already has full access, and gains nothing by
+    // posing as a broker.
     requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
     needsNoCallBack: (claimedId, { principal, remote }) =>
       !rolesOf(config.properties).isBroker &&

@@ -44,7 +44,7 @@ export class BrokerStatus {
   initObstacle: string | undefined;
   /** True while this broker has yet to create the admin of a new secure cluster. */
   awaitsAdmin = false;
-  /** Set when the broker has built its backup. */
+  /** The backup service. Set as soon as the broker has created that service. */
   backup: Pick<BackupService, 'monitor' | 'displacement' | 'trouble'> | undefined;
   readonly catchUp: CatchUp;
   readonly #options: BrokerStatusOptions;
@@ -66,9 +66,9 @@ export class BrokerStatus {
   }
 
   /**
-   * Why clients should use another broker although this broker is ready; undefined if it is not isolated. Either it hears from neither the
-   * controller nor other brokers, or a successor has taken over its bucket. It still serves reads, because it may be the last surviving
-   * broker.
+   * Why clients should use another broker although this broker is ready; undefined if this broker is not isolated. A broker is isolated if
+   * it has no contact with the controller or any other broker, or if another cluster has taken over its bucket. An isolated broker still
+   * serves reads, because it may be the last surviving broker.
    */
   explainIsolation(): string | undefined {
     const { lifecycle, raft, nodeId, isReplicating } = this.#options;
@@ -81,7 +81,7 @@ export class BrokerStatus {
   findProbeFailure(): { status: 'not-ready' | 'isolated' | 'catching-up'; why: string } | undefined {
     const { ready, why } = this.readiness();
     if (!ready) return { status: 'not-ready', why };
-    // Fail the probe, because clients do not retry a rejected login.
+    // Fail the probe until the admin user exists, because clients do not retry a rejected login.
     if (this.awaitsAdmin) return { status: 'not-ready', why: 'the admin does not exist yet' };
     const isolation = this.explainIsolation();
     if (isolation !== undefined) return { status: 'isolated', why: isolation };
@@ -90,7 +90,10 @@ export class BrokerStatus {
     return lag === undefined ? undefined : { status: 'catching-up', why: lag };
   }
 
-  /** Whether enough new brokers have met to form a cluster, and only wait a little for silent addresses. */
+  /**
+   * Whether the cluster is about to form: enough new brokers have found each other, and they only wait briefly for peers that have not
+   * responded.
+   */
   get #isAboutToFound(): boolean {
     const { raft, brokerCount } = this.#options;
     const silent = raft.isFormed ? 0 : raft.silentAddresses.length;
@@ -102,7 +105,10 @@ export class BrokerStatus {
     return configs.broker(image(), 'controller.quorum.formation.require.all') ? brokerCount : Math.floor(brokerCount / 2) + 1;
   }
 
-  /** Like {@link whenReady}, for a request. The wait for silent peers during the bootstrap does not count, because brokers may start at any time. */
+  /**
+   * Like {@link whenReady}, for a client request. Extends the timeout while a new cluster waits briefly for peers that have not responded,
+   * because brokers may start at any time.
+   */
   async whenReadyForRequest(clock: Clock, timeoutMs: number): Promise<boolean> {
     if (this.isRetired) return false;
     return (await this.whenReady(clock, timeoutMs)) || (this.#isAboutToFound && this.whenReady(clock, formationGraceMs + timeoutMs));
@@ -120,8 +126,8 @@ export class BrokerStatus {
   }
 
   /**
-   * Whether the cluster has a controller, so that the metadata of this broker is current. A broker that was paused or is not in service
-   * cannot tell, unless its requests to voters fail.
+   * Finds out whether the cluster has a controller. If it has, the metadata of this broker is current. The state is 'unknown' if this
+   * broker is not ready. It is also 'unknown' right after the process was suspended, unless requests to voters fail.
    */
   findController(): { state: 'found'; id: number } | { state: 'missing' | 'unknown'; why: string } {
     const { nodeId, raft, stallDetector } = this.#options;
@@ -134,7 +140,7 @@ export class BrokerStatus {
   /**
    * Whether the cluster has an active controller, as far as this broker knows. If the controller has crashed and too few voters are left to
    * elect a new one, Raft still reports the crashed controller. An unfenced broker therefore also checks that its session with the
-   * controller is active. The only voter needs no such check, because nobody can replace it.
+   * controller is active. A broker that is the only voter skips this check, because no other node can become the controller.
    */
   get hasController(): boolean {
     const { raft, lifecycle } = this.#options;
@@ -196,7 +202,10 @@ export class BrokerStatus {
     return { ready: false, why: this.#options.lifecycle.notRunningReason };
   }
 
-  /** Whether this broker was retired with its data directory. It then stays outside the cluster, and waits to be stopped. */
+  /**
+   * Whether this broker has been retired and still uses the same data directory. Such a broker stays outside the cluster, and waits to be
+   * stopped.
+   */
   get isRetired(): boolean {
     const { image, nodeId, raft } = this.#options;
     return isRetired(image(), nodeId, raft.directoryId);

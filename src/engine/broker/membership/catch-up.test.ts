@@ -32,11 +32,11 @@ test.each([
   { partition: { leader: -1, isr: [] }, because: 'has no leader' },
   { partition: { ...lagging, addingReplicas: [3] }, because: 'is being moved to the broker' },
   { partition: { ...lagging, replicas: [1, 2, 4] }, because: 'has no replica on the broker' },
-])('a broker does not wait for a partition that $because', ({ partition }) => {
+])("a broker's catch-up does not wait for a partition that $because", ({ partition }) => {
   expect(startBroker(partition).catchUp.explain()).toBeUndefined();
 });
 
-test('a broker stays caught up once it has been in all ISRs, even if no probe ran at that time', () => {
+test('a broker stays caught up once it has been in all ISRs, even if no readiness probe ran at that time', () => {
   const { catchUp, apply } = startBroker(lagging);
   apply(lagging);
   expect(catchUp.explain()).toBe('this broker is catching up: it is not in the ISR of 1 partition yet');
@@ -47,7 +47,7 @@ test('a broker stays caught up once it has been in all ISRs, even if no probe ra
   expect(catchUp.explain()).toBeUndefined();
 });
 
-test('an ISR from before the restart does not count', () => {
+test('ISR membership from before a restart does not make a broker count as caught up', () => {
   const { catchUp, state, apply } = startBroker(inSync);
   state.hasJoined = false;
 
@@ -56,7 +56,7 @@ test('an ISR from before the restart does not count', () => {
   expect(catchUp.explain()).toBe('this broker is catching up with the metadata log');
 });
 
-test('a voter with a new disk has not caught up until it votes again, but an observer has', () => {
+test('a voter with a new disk counts as caught up only when it is a voter again, but an observer need not wait for that', () => {
   const { catchUp, raft, apply } = startBroker(inSync);
   raft.isVoter = false;
   apply(inSync);

@@ -26,8 +26,9 @@ interface Replica {
 }
 
 /**
- * The first catch-up of a broker after its start. It is complete when the broker is in the committed ISR of every partition that it can
- * catch up on, and votes if it is a voter. It then stays complete, so that the failure of another broker cannot fail a readiness probe.
+ * Tracks the first catch-up of a broker after its start. The catch-up is complete when the broker is in the committed ISR of every
+ * partition that it can catch up on. A voter must also be able to vote. Once complete, the catch-up stays complete, so that the failure of
+ * another broker cannot fail this broker's readiness probe.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
@@ -40,7 +41,7 @@ export class CatchUp {
     this.#options = options;
   }
 
-  /** Detects the end of the catch-up, even if no probe runs at that moment. Call it for each image. */
+  /** Detects the end of the catch-up, even if no readiness probe runs at that moment. Call this for each new metadata image. */
   update(): void {
     if (this.#isComplete) return;
     const image = this.#options.image();
@@ -59,8 +60,9 @@ export class CatchUp {
   }
 
   /**
-   * Like {@link explain}, but stops waiting for a catch-up that makes no progress, for example because the disk is full. A load balancer
-   * must not lose a working broker for good because of one replica. Only calls of this method measure the progress.
+   * Like {@link explain}, but returns undefined if the catch-up is stuck, for example because the disk is full. Otherwise, one stuck
+   * replica would fail the readiness probe forever, and a load balancer would never use this working broker. Progress is measured only when
+   * this method is called.
    */
   explainUnlessStuck(): string | undefined {
     const why = this.explain();
@@ -68,8 +70,8 @@ export class CatchUp {
   }
 
   /**
-   * The replicas that have not caught up yet. With a slow disk, a replica only has to copy the committed records, because leaders keep this
-   * broker out of the ISR.
+   * The replicas that have not caught up yet. If this broker's disk is marked as slow, leaders keep the broker out of their ISRs. A replica
+   * then counts as caught up once it has copied the committed records.
    */
   #awaitedReplicas(): readonly Replica[] {
     const { nodeId, partitions } = this.#options;
@@ -93,7 +95,7 @@ export class CatchUp {
     return this.#wasStuck;
   }
 
-  /** True while the quorum adds this broker again, after its disk was replaced or its metadata log was corrupt. */
+  /** True while this broker waits to become a voter again, after its disk was replaced or its metadata log was corrupt. */
   get #awaitsVote(): boolean {
     const { raft, nodeId } = this.#options;
     return !raft.isVoter && raft.committedVoters.some(({ id }) => id === nodeId);
@@ -106,9 +108,9 @@ export class CatchUp {
 }
 
 /**
- * Whether a broker must still join the ISR of a partition. False without a leader, because the partition may need a broker that starts only
- * after this broker is ready. False for a replica that a reassignment adds, because it is throttled and the partition keeps its old
- * replicas until the copy is complete.
+ * Whether a broker must still join the ISR of a partition to count as caught up. False if the partition has no leader, because the
+ * partition may need a broker that starts only after this broker is ready. Also false for a replica that a reassignment is adding. Such a
+ * copy is throttled, and the partition keeps its old replicas until the copy is complete.
  */
 function mustCatchUp({ replicas, isr, leader, addingReplicas }: PartitionImage, brokerId: number): boolean {
   return !isr.includes(brokerId) && replicas.includes(brokerId) && leader !== -1 && !addingReplicas.includes(brokerId);

@@ -25,7 +25,7 @@ test('a broker that closes its heartbeat connection but accepts new connections 
   expect(vanished).toEqual([]);
 });
 
-test('a broker that accepts a connection while it is being killed is probed again', async () => {
+test('the controller probes a broker again if the broker still accepts a connection while it is being killed', async () => {
   const { broker, watch, vanished, hang } = await startDetector();
   const listener = await broker.done(broker.world.node('broker-2').platform.network.listen({ hosts: ['broker-2'], port: 9092 }, () => {}));
   watch.heartbeatReceived({ brokerId: 2, brokerEpoch: 2n }, hang.connection);

@@ -21,7 +21,7 @@ import { getOrInsert } from '#util';
 const probeTimeoutMs = 1000;
 /** Number of further connection attempts, over 1.5 s. The port of a killed process may still accept connections for a moment. */
 const maxRetries = 5;
-/** How long a refused connection marks a broker as dead. Clients repeat a Metadata request within this time. */
+/** How long a broker counts as dead after its address has refused a connection. Clients repeat a Metadata request within this time. */
 const refusalLifetimeMs = 5000;
 const confirmationRequest = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: '0' };
 
@@ -46,15 +46,14 @@ interface HeartbeatConnection {
  * a broker closes, the active controller connects to the broker's address. If the address refuses the connection, the broker process is
  * dead, and the controller fences the broker. If the connection attempt times out, the broker may be alive, so only the session timeout can
  * fence it.
- *
- * A broker that has registered again may have a new IP address, while its name still resolves to the old one. A refused connection then
- * proves nothing. It counts only after the broker has answered under that name.
+ * A broker that has registered again may have a new IP address, while its host name still resolves to the old address. A refused connection
+ * then proves nothing. So the controller fences such a broker only if it has reached the broker at that host name since the registration.
  */
 export class DeadBrokerDetector {
   readonly #options: DeadBrokerDetectorOptions;
   /** The broker that sent the last heartbeat on each connection. */
   readonly #lastSenders = new WeakMap<HeartbeatConnection, { brokerId: number; brokerEpoch: bigint }>();
-  /** The epochs of brokers that have not answered under their name since their registration, by broker id. */
+  /** The brokers that have not been reached at their host name since they registered. Maps the broker id to the broker epoch. */
   readonly #unconfirmed = new Map<number, bigint>();
   /** Monotonic times of the checks of {@link isKnownToBeDead}, by broker id. */
   readonly #checks = new Map<number, { startedAt: number; refusedAt: number }>();
@@ -63,7 +62,10 @@ export class DeadBrokerDetector {
     this.#options = options;
   }
 
-  /** Follows the metadata log on every broker, because each may become the controller. Do not pass the changes from before its start. */
+  /**
+   * Tracks broker registrations in the metadata log. Runs on every broker, because any broker may become the controller. Do not pass
+   * changes from before this broker started.
+   */
   brokersChanged({ brokers }: Pick<MetadataDelta, 'brokers'>): void {
     for (const { id, before, after } of brokers) {
       if (after === undefined) {
@@ -161,7 +163,7 @@ export class DeadBrokerDetector {
 
   /**
    * Whether to fence a broker: only if this broker is the controller, and the other broker is still unfenced and has not registered again.
-   * The other broker must also have answered under its name since its registration.
+   * The other broker must also have been reached at its host name since its registration.
    */
   #shouldFence(brokerId: number, brokerEpoch: bigint): boolean {
     if (!this.#options.controller.isActive || this.#unconfirmed.has(brokerId)) return false;

@@ -10,8 +10,8 @@ export interface DiskReportOptions {
 
 /**
  * Reports a full or hung disk to the controller in heartbeats, so that other brokers become the leaders of this broker's partitions. A
- * broker with a full disk reports its log directory as cordoned (KIP-1066), but stays unfenced and serves reads. A broker whose disk hangs
- * or has no free space at all cannot apply metadata, so it asks the controller to fence it.
+ * broker with a full disk reports its log directory as cordoned (KIP-1066), but stays unfenced and serves reads. If the disk hangs or has
+ * no free space at all, the broker cannot apply metadata. The broker then asks the controller to fence it.
  */
 export class DiskReport {
   readonly #options: DiskReportOptions;
@@ -26,7 +26,10 @@ export class DiskReport {
     return monitor.rejectsRecords ? [directoryId] : [];
   }
 
-  /** Returns the field `typicalSyncMs` of a heartbeat. Probes a disk that is marked as slow, so that an idle broker can return. */
+  /**
+   * Returns the field `typicalSyncMs` of a heartbeat. If the disk is marked as slow and is idle, also starts a test write. Otherwise, an
+   * idle broker could never show that its disk has recovered.
+   */
   measureSyncMs(): number {
     const { monitor, image, nodeId } = this.#options;
     if (image().brokers.get(nodeId)?.hasSlowDisk) monitor.probeIfIdle();

@@ -28,13 +28,13 @@ export interface LifecycleOptions {
   readonly features: readonly { name: string; minSupportedVersion: number; maxSupportedVersion: number }[];
   /** Broker epoch of the previous incarnation if it shut down cleanly; -1 after a crash (KIP-966). */
   readonly previousBrokerEpoch: bigint;
-  /** Broker epoch that the data directory has stored last, even before a crash; -1 if it is unknown. */
+  /** The last broker epoch stored in the data directory, even if the broker crashed afterwards; -1 if it is unknown. */
   readonly storedBrokerEpoch: bigint;
-  /** The incarnations since that epoch was stored. */
+  /** Ids of the incarnations that have started since `storedBrokerEpoch` was stored. */
   readonly laterIncarnationIds: readonly string[];
   /** The replicas that may have lost acknowledged records. */
   readonly lostPartitions: BrokerRegistrationRequest['lostPartitions'];
-  /** The logs of the partitions that need an unclean recovery. */
+  /** Returns the log positions of this broker's replicas, for the partitions that need an unclean recovery. */
   readonly logPositions: () => readonly ReportedLog[];
   readonly damageChanges: () => BrokerHeartbeatRequest['damageChanges'];
   readonly heartbeatIntervalMs: number;
@@ -110,7 +110,7 @@ export class BrokerLifecycle {
     return this.isRunning && this.#options.clock.monotonic() < this.#sessionEndMs;
   }
 
-  /** Whether the session expired at least one session timeout ago. Electing a new controller takes less time than that. */
+  /** Whether this broker's session expired at least one session timeout ago. A normal controller election would have finished by then. */
   get hasLostController(): boolean {
     return this.#options.clock.monotonic() >= this.#sessionEndMs + this.#options.sessionTimeoutMs;
   }

@@ -16,7 +16,10 @@ import { StallDetector } from './stall-detector.ts';
 import { Startup } from './startup/startup.ts';
 
 const shutdownTimeoutMs = 3000;
-/** Timeout of the handover. Together with the controlled shutdown, it stays below the 10 s after which Docker kills a container. */
+/**
+ * Timeout for handing over partition leadership. This timeout plus the timeout of the controlled shutdown stays below 10 s, after which
+ * Docker kills a container.
+ */
 const handoverTimeoutMs = 5000;
 const catchUpPollMs = 20;
 
@@ -57,8 +60,8 @@ export class Membership {
       image,
     });
     logDirectory.monitor.onChange(() => {
-      // If the controller's disk is full, it cannot append the metadata records that elect partition leaders, so it resigns.
-      // If the controller's disk hangs, it does not need to resign, because the other voters can still commit these records.
+      // Resign as controller if the disk is full, because the controller then cannot append the metadata records that elect partition
+      // leaders. A hung disk needs no resignation, because the other voters can still commit these records.
       if (logDirectory.monitor.state === 'full') this.#resignController();
       this.lifecycle.sendHeartbeatNow();
     });
@@ -165,7 +168,10 @@ export class Membership {
     return this.#hasCaughtUp;
   }
 
-  /** Polls until this node has caught up, because the metadata log of a new cluster has only control records, which cause no event. */
+  /**
+   * Polls until this node has caught up with the metadata log. Waiting for an event would not work: the log of a new cluster has only
+   * control records, which cause no event.
+   */
   #pollUntilCaughtUp(): void {
     const { platform, parts } = this.#options;
     this.#hasCaughtUp = parts.raft.hasCaughtUp;

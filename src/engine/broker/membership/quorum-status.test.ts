@@ -67,7 +67,7 @@ test.each([
   expect(text.split('. ')[1] ?? '').toBe(advice);
 });
 
-test('a voter counts as down if it is fenced, silent or waits for its vote, but not just because it is not a broker', () => {
+test('a voter counts as down if it is fenced, unresponsive or waiting to rejoin the quorum, not for being controller-only', () => {
   const image = { brokers: new Map([[1, { fenced: true }]]) } as unknown as MetadataImage;
   const committedVoters = [voter(1), voter(2), voter(3, { awaited: true }), voter(4)];
 

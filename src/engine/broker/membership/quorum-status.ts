@@ -11,7 +11,10 @@ export function countPartitionsNotInSync(nodeId: number, image: MetadataImage): 
   return partitionsNotInSync;
 }
 
-/** Finds the registered brokers that are not voters yet, because their disk was replaced or the quorum was recovered without them. */
+/**
+ * Finds the registered brokers that are waiting to become voters again. Either their disk was replaced, or the quorum was recovered without
+ * them.
+ */
 export function findAwaitedVoters(voters: readonly Voter[], image: MetadataImage): number[] {
   return voters
     .filter(({ awaited, directoryId, id }) => {
@@ -39,8 +42,8 @@ export function explainLostMajority({ lostVoters, voters }: Pick<Raft, 'lostVote
 }
 
 /**
- * Returns advice for the operator if, after lost disks, a majority needs voters that do not respond. The broker cannot know whether those
- * voters will return.
+ * Returns advice for the operator if some voters have lost their disks, and a majority is impossible without other voters that do not
+ * respond. The broker cannot know whether the unresponsive voters will return.
  */
 export function adviseOnSilentVoters(raft: Pick<Raft, 'lostVoters' | 'voters' | 'unreachablePeers'>): string {
   const { lostVoters, voters, unreachablePeers } = raft;

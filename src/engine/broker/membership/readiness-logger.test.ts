@@ -30,7 +30,7 @@ test('a broker that is not ready logs the reason and the unreachable brokers onc
   expect(lines).toHaveLength(2);
 });
 
-test('a broker does not log why it is not ready while `up` prints that', async () => {
+test('a broker does not log why it is not ready while the `up` command prints the reason', async () => {
   const { world, lines, broker } = startLogger();
   broker.isStartReported = true;
   await world.run({ forMs: 50_000 });

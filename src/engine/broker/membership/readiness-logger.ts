@@ -54,7 +54,7 @@ export class ReadinessLogger {
     log.warn({ unreachablePeers: Object.fromEntries(unreachablePeers()) }, `this broker is not ready: ${why}`);
   }
 
-  /** Logs cluster problems that still exist at the second check. Temporary problems, such as the restart of a broker, are not logged. */
+  /** Logs cluster problems that last for two consecutive checks. Temporary problems, such as the restart of a broker, are not logged. */
   #checkCluster(): void {
     const { clock, log } = this.#options;
     const trouble = this.#options.trouble();

@@ -67,18 +67,18 @@ test.each<Situation & { when: string; expected: object[] }>([
   { when: 'there is no spare replica, and one is behind', minInsync: 3, partition: { isr: [1, 2] }, expected: [partitionWaits] },
   { when: 'it is the only voter', voters: [1], expected: [{ reason: expect.stringContaining('only 1 voter'), isPermanent: true }] },
   { when: 'the other of two voters is down', voters: [1, 2], silent: [2], minInsync: 1, expected: [quorumWaits] },
-])('a broker finds $expected.length reasons not to stop when $when', async ({ expected, ...situation }) => {
+])('the safe-to-stop check finds $expected.length obstacles when $when', async ({ expected, ...situation }) => {
   expect(await startBroker(situation).check.findObstacles()).toMatchObject(expected);
 });
 
-test('a broker must not stop without a controller', async () => {
+test('the safe-to-stop check fails if there is no controller', async () => {
   const { check, cluster } = startBroker();
   cluster.send.mockRejectedValueOnce(new KafkaError('NOT_CONTROLLER'));
 
   expect(await check.findObstacles()).toMatchObject([{ reason: expect.stringContaining('no controller'), isPermanent: false }]);
 });
 
-test('a broker with stale metadata first applies what the controller has committed', async () => {
+test("a broker with stale metadata applies the controller's committed metadata before it checks whether it can stop", async () => {
   const { check, cluster, raft, imageWith } = startBroker();
   let reads = 0;
   Object.defineProperty(raft, 'deliveredOffset', {

@@ -7,9 +7,9 @@ import { majorityOf, type Raft } from '#raft';
 import { formatBrokerIds, pluralize } from '#text';
 import { oncePerImage } from '../once-per-image.ts';
 
-/** Maximum time to ask the controller and to apply the metadata that it has committed. */
+/** Maximum time for the check to query the controller, and to wait until this broker has applied the controller's committed metadata. */
 const checkTimeoutMs = 2000;
-/** Minimum time between two checks. Everyone may request them, and each one sends a request to the controller. */
+/** Minimum time between two checks. Anyone may request a check, and each check sends a request to the controller. */
 const checkIntervalMs = 100;
 const metadataPollMs = 10;
 
@@ -19,7 +19,7 @@ export interface StopObstacle {
   readonly reason: string;
   /** The names of the first few affected partitions. */
   readonly partitions: readonly string[];
-  /** True if the obstacle also exists while all brokers are up and have caught up, so that waiting does not help. */
+  /** True if waiting does not help, because the obstacle would remain even with all brokers up and caught up. */
   readonly isPermanent: boolean;
 }
 
@@ -28,14 +28,20 @@ export interface SafeToStopOptions {
   readonly cluster: Cluster & { readonly metadata: MetadataImage };
   readonly raft: Pick<Raft, 'deliveredOffset'>;
   readonly configs: Pick<EffectiveConfigs, 'minInsyncReplicasWith'>;
-  /** A node counts as down if it has not fetched the end of the metadata log for this time. The controller may fence it much later. */
+  /**
+   * A node counts as down if it has not fetched up to the end of the metadata log for this long. The controller may fence the node much
+   * later.
+   */
   readonly maxSilenceMs: number;
 }
 
 /** Checks whether this broker can stop without blocking writes or metadata changes. */
 export class SafeToStop {
   readonly #options: SafeToStopOptions;
-  /** The check that has not started yet. New callers share it, so that no caller gets a result that is older than its call. */
+  /**
+   * The next check, which has not started yet. New callers share this check instead of the running one, so that no result is older than the
+   * call.
+   */
   #next: Promise<readonly StopObstacle[]> | undefined;
   #previous: Promise<unknown> = Promise.resolve();
   readonly #findPartitionObstacles = oncePerImage((image, available: readonly number[]) =>
@@ -87,7 +93,7 @@ function obstacle(reason: string, { isPermanent = false } = {}): StopObstacle {
 /** Finds the voters that can commit metadata, and the brokers that can acknowledge records. */
 function findAvailableNodes(quorum: Quorum, image: MetadataImage, maxSilenceMs: number): { voters: number[]; brokers: number[] } {
   const nodes = [...quorum.currentVoters, ...quorum.observers];
-  // The controller's own timestamp is the newest, and gives the current time on its clock.
+  // Use the newest timestamp as the current time on the controller's clock. The newest timestamp is the controller's own.
   const now = Math.max(...nodes.map(({ lastCaughtUpTimestamp }) => Number(lastCaughtUpTimestamp)));
   const isUp = ({ replicaId, lastCaughtUpTimestamp }: Quorum['observers'][number]) => {
     const broker = image.brokers.get(replicaId);
@@ -115,8 +121,8 @@ function findVoterObstacles(nodeId: number, voters: readonly number[], available
 }
 
 /**
- * Checks that the partitions of a broker keep min.insync.replicas without it. A partition also counts while the broker is outside its ISR,
- * because a stop would prolong the outage.
+ * Checks that each partition of a broker still has min.insync.replicas after the broker stops. Also checks the partitions in which the
+ * broker is not in the ISR, because a stop would prolong their outage.
  */
 function findPartitionObstacles(
   nodeId: number,
@@ -139,7 +145,8 @@ function findPartitionObstacles(
       const inSync = each.isr.reduce((count, id) => count + Number(remaining.has(id)), 0);
       if (inSync >= minimum) continue;
       const others = isAdded ? replicationFactor : replicationFactor - 1;
-      // A replica with a slow disk joins the ISR only after this broker has stopped. Writes pause until then.
+      // Count the replicas that are outside the ISR and have a slow disk. Such a replica joins the ISR only after this broker has stopped,
+      // and writes pause until it has joined.
       const spares = slow.filter((id) => each.replicas.includes(id) && !each.isr.includes(id)).length;
       if (each.isr.length >= minimum && inSync + spares >= minimum) withSlowSpare.add(name, each.partition);
       else (inSync < others ? waiting : permanent).add(name, each.partition);

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '#platform';
 
-/** Number of checks within the minimum duration of a stall. With several checks, a slightly late timer does not count as a stall. */
+/** Number of checks per `minStallMs`. With several checks in that time, a slightly late timer does not count as a stall. */
 const checksPerStallDuration = 3;
 
 /**
@@ -34,8 +34,8 @@ export class StallDetector {
   }
 
   /**
-   * Ignores an earlier stall. Call this before sending a registration. The response proves that the controller considers this broker alive,
-   * because the controller responds only after it has committed the registration.
+   * Forgets an earlier stall. Call this before sending a registration. The registration response cannot be outdated by that stall: the
+   * controller responds only after it has committed the registration, so it considers this broker alive.
    */
   forgetStall(): void {
     this.#lastCheckMs = this.#clock.monotonic();

@@ -65,7 +65,7 @@ describe.each(codecs)('a large %s batch', (codec) => {
     expect((await validate(converted, { ...largeTopic, compressionType: 'uncompressed' })).equals(plain)).toBe(true);
   });
 
-  test('is validated in 3 MiB of memory, even if a record is larger than the account', async () => {
+  test('is validated in 3 MiB of memory, even if one of its records is larger than the memory budget', async () => {
     const account = new WatchedAccount(8 * MiB);
 
     expect(await validate(largeBatch, largeTopic, account)).toBe(largeBatch);
@@ -121,7 +121,7 @@ test.each([
   expect(await validate(batch, largeTopic, new WatchedAccount(32 * MiB))).toBe(batch);
 });
 
-test('the highest zstd level does not need the memory of its own window and tables', async () => {
+test('recompression at the highest zstd level does not allocate the large window and tables of that level', async () => {
   const batch = build('lz4', [{ value: randomBytes(300_000) }]);
   const before = process.resourceUsage().maxRSS;
 
@@ -152,7 +152,7 @@ test('a batch with invalid data after its first zstd frame is rejected with UNKN
   await expect(validate(withData('zstd', data))).rejects.toMatchObject({ errorName: 'UNKNOWN_SERVER_ERROR' });
 });
 
-test('batches that together need more memory than the account are all validated, within the account', async () => {
+test('batches that together need more memory than the budget are all validated without exceeding the budget', async () => {
   const batch = withData('zstd', withWindow(contentOf(largeRecord), 22), largeRecord);
   const account = new WatchedAccount(12 * MiB);
 

@@ -41,8 +41,8 @@ export class BatchValidator {
 
   /**
    * Validates the records that a Produce request has for one partition. Does not change `records`.
-   * @param observer sees the records in the same pass, possibly more than once
-   * @returns the batch to append, or the steps that prepare it if it is large or compressed
+   * @param observer is shown the records during the validation, possibly more than once
+   * @returns the batch to append. For a large or compressed batch, returns the steps that prepare the batch
    * @throws KafkaError the errors of the rules; UNKNOWN_SERVER_ERROR if the records cannot be decompressed, as in Kafka
    */
   validate(

@@ -32,7 +32,7 @@ async function recordTextsOf(broker: TestBroker): Promise<string[]> {
 }
 
 describe('Produce', () => {
-  test('pipelined requests are appended in order if the validation of the first one pauses', async () => {
+  test('pipelined Produce requests are appended in order, even if the validation of the first request yields', async () => {
     const broker = await startWithOrdersTopic();
     const large = buildBatch(Array(400).fill('x'.repeat(100_000)), { compression: 'zstd' });
 
@@ -59,7 +59,7 @@ describe('Produce', () => {
       expect(await recordTextsOf(broker)).toEqual(['0:0', '1:1']);
     });
 
-    test('may have any sequence after another record, because its state may have expired (I6)', async () => {
+    test("may have any sequence if the partition has had records, because the producer's state may have expired (I6)", async () => {
       const broker = await startWithOrdersTopic();
       await write(broker, 0, 8n);
 
@@ -70,7 +70,9 @@ describe('Produce', () => {
       ]);
     });
 
-    test.each([1, 2])('may have any sequence in a recreated topic, whose earlier replica was on broker %i (I6)', async (leader) => {
+    test.each([
+      1, 2,
+    ])('may have any sequence in a recreated topic, if the deleted topic had its replica on broker %i (I6)', async (leader) => {
       const broker = await startWithOrdersTopic([leader]);
       broker.commitMetadata(removeTopicRecord(ordersId));
       await broker.createTopic('orders', recreatedOrdersId);
@@ -137,7 +139,7 @@ describe('Produce', () => {
     if (durable) expect(broker.leader().log.flushedOffset).toBe(1n);
   });
 
-  test('Produce for thousands of partitions responds for each, and appends before later requests of the connection', async () => {
+  test('a Produce request for thousands of partitions gets a result for each partition, and is appended before later requests', async () => {
     const broker = await startWithOrdersTopic();
     const many = Array.from({ length: 2000 }, (_, index) => ({ index, records: index === 0 ? buildBatch(['a']) : null }));
     const request = { acks: -1, timeoutMs: 30_000, topicData: [{ name: 'orders', partitionData: many }] };
@@ -250,7 +252,9 @@ describe('Produce errors', () => {
     expect(log.logEndOffset).toBe(0n);
   });
 
-  test.each([3, 600])('Produce with %i batches of 900 invalid records lists at most 1,000 of these records', async (batches) => {
+  test.each([
+    3, 600,
+  ])('the response to a Produce request with %i batches of 900 invalid records lists at most 1,000 invalid records', async (batches) => {
     const broker = await startWithOrdersTopic();
     const texts = Array.from({ length: 900 }, () => 'a');
     const records = buildBatch(texts, { timestamp: Date.UTC(2030, 0, 1) });

@@ -45,8 +45,8 @@ type PartitionResponse = { -readonly [Name in keyof PartitionInput]: PartitionIn
 
 /**
  * Produce: appends record batches. The handler appends all batches before it waits for an fsync or for followers, so that pipelined
- * requests keep their order. Only the first batch of a transaction in a partition is appended later, when the transaction coordinator has
- * verified the partition. Later batches of the transaction wait for it.
+ * requests keep their order. The exception is the first batch of a transaction in a partition. That batch is appended only after the
+ * transaction coordinator has verified the partition, and later batches of the transaction wait for it.
  */
 export const handleProduce = handler(
   produce,
@@ -96,7 +96,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   readonly #dependencies: ProduceDependencies;
   readonly #responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[];
   readonly #appends: Append[] = [];
-  /** The number of batches that are not committed yet, and the response that waits for them. */
+  /** The number of batches that are not committed yet. The response waits for these batches. */
   #uncommitted = 0;
   #waiting: PromiseWithResolvers<Response> | undefined;
   #hasFailure = false;
@@ -120,7 +120,7 @@ class Appends implements BatchSource, SchemaCheckSource {
 
   run(): Response | Promise<Response> {
     const { caller } = this.#context;
-    // Most requests have one small batch, and need neither a generator nor the scheduler.
+    // Fast path: most requests have one small batch, and need neither a generator nor the scheduler.
     const only = this.#appends.length === 1 && caller.connection?.pausedWork === undefined ? this.#appends[0] : undefined;
     const steps = only === undefined ? this.#startAll() : this.#start(only);
     if (steps === undefined) return this.#respondWhenCommitted();
@@ -240,7 +240,10 @@ class Appends implements BatchSource, SchemaCheckSource {
     this.#waitFor(append, report(partition.append(batch, acks, timeoutMs), response));
   }
 
-  /** Puts an error into the response. The base offset stays, as in Kafka, because an appended batch may still be committed later. */
+  /**
+   * Puts an error into the response. Keeps the base offset in the response, as Kafka does, because an appended batch may still be committed
+   * later.
+   */
   #fail(append: Append, error: unknown): void {
     const { partition, response } = append;
     if (error instanceof AssertionError) throw error;
@@ -272,7 +275,10 @@ class Appends implements BatchSource, SchemaCheckSource {
     return 'close';
   }
 
-  /** Names the current leader of each partition that this broker does not lead (KIP-951). Returns the addresses of these leaders. */
+  /**
+   * Adds the current leader to the response for each partition that this broker does not lead (KIP-951). Returns the addresses of these
+   * leaders.
+   */
   #addLeaderHints() {
     const { apiVersion } = this.#context;
     const leaderIds: number[] = [];
@@ -300,7 +306,8 @@ function report({ info, committed }: AppendResult, response: PartitionResponse):
 }
 
 /**
- * Checks the login and the ACLs after a batch has waited. A client can pipeline batches that wait for seconds.
+ * Checks the login and the ACLs again after a batch has waited. Pipelined batches can wait for seconds, and the client may lose its access
+ * in that time.
  * @throws KafkaError TOPIC_AUTHORIZATION_FAILED, or as {@link checkLogin}
  */
 export function authorizeAgain(topic: string, context: Context): void {
@@ -309,16 +316,16 @@ export function authorizeAgain(topic: string, context: Context): void {
 }
 
 /**
- * @throws KafkaError NOT_ENOUGH_REPLICAS if the login has ended. All producers retry after this error, so a session that is renewed late
- * (KIP-368) loses no records
+ * @throws KafkaError NOT_ENOUGH_REPLICAS if the login is no longer valid. All producers retry after this error, so a producer that
+ * re-authenticates late (KIP-368) loses no records
  */
 function checkLogin({ caller }: Context): void {
   if (!caller.hasValidLogin) throw new KafkaError('NOT_ENOUGH_REPLICAS', 'the login ended before the batch was appended; log in again');
 }
 
 /**
- * Checks the condition of a compare-and-append, in the same turn of the event loop as the append. A retry of an already appended batch
- * succeeds, although the log has grown.
+ * Checks that the log ends at the offset that a conditional append expects. Runs in the same turn of the event loop as the append. A retry
+ * of an already appended batch succeeds, although the log has grown.
  * @throws KafkaError OFFSET_OUT_OF_RANGE if the log does not end at the expected offset
  */
 function checkCondition(partition: Partition, batch: RecordBatch): void {
@@ -379,6 +386,6 @@ function convertVerificationError(error: KafkaError, apiVersion: number): KafkaE
     default:
       return error;
   }
-  // Producers of all versions retry after NOT_ENOUGH_REPLICAS, without refreshing their metadata.
+  // Return NOT_ENOUGH_REPLICAS, because producers of all versions retry after this error without refreshing their metadata.
   return new KafkaError('NOT_ENOUGH_REPLICAS', `could not verify that the partition was added to the transaction; retry: ${message}`);
 }

@@ -63,7 +63,7 @@ test('RestoreRecords commits batches with their offsets and timestamps, and a re
   expect([...batch!.records()]).toMatchObject([{ offset: 7n, timestamp: 1000n }]);
 });
 
-test('producers, markers and retention wait until the restore is done', async () => {
+test('a partition that is being restored rejects produced batches and markers, and skips retention until the restore ends', async () => {
   const { broker, set, restore, write } = await startRestore();
   await set('retention.ms', '1');
   await restore([batchAt(0n)]);
@@ -83,7 +83,7 @@ test('producers, markers and retention wait until the restore is done', async ()
   expect(await restore([batchAt(2n)])).toMatchObject({ errorCode: 'REPLICA_NOT_AVAILABLE' });
 });
 
-test("restored producer ids do not fence this cluster's producers or coordinators, or make their batches count as duplicates", async () => {
+test("restored producer ids neither fence this cluster's producers or coordinators, nor make new batches look like duplicates", async () => {
   const { broker, set, restore, write } = await startRestore();
   const other = { ...producer, producerId: 8n };
   const marker = { ...other, type: 'COMMIT', timestamp: 1 } as const;

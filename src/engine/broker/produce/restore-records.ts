@@ -11,7 +11,10 @@ import { authorizeAgain, type ProduceDependencies } from './produce.ts';
 type Request = RequestOf<typeof restoreRecords>;
 type Outcome = Pick<ResponseInput<typeof restoreRecords>, 'errorCode' | 'errorMessage'>;
 
-/** RestoreRecords: appends batches from a backup, if the log ends at their first offset. So a retry cannot append them twice. */
+/**
+ * RestoreRecords: appends batches from a backup. The log must end exactly at the first offset of these batches, so a retry cannot append
+ * them twice.
+ */
 export const handleRestoreRecords = handler(
   restoreRecords,
   { versions: '0', access: 'alter cluster', afterCatchUp: true },

@@ -1,6 +1,6 @@
 /**
- * The rules for batches from a backup. Unlike produced batches, they may be markers, may have lost records to compaction, and may have any
- * timestamps. The sender is not trusted.
+ * Validation rules for batches from a backup. Unlike produced batches, restored batches may be transaction markers, may have gaps from
+ * compaction, and may have any timestamps. The sender is not trusted.
  */
 
 import { batchesIn, KafkaError, type MemoryLease, type RecordBatch, readEndTransactionMarker } from '#protocol';
@@ -9,7 +9,10 @@ import { checkBatchSize, type LogConfig } from '#storage';
 import type { Steps } from '#util';
 import { checkStoredRecords, type RuleContext } from './rules.ts';
 
-/** Set in the producer ids of restored transactions. Controllers allocate ids from 0 upwards, so no producer ever gets such an id. */
+/**
+ * This bit is set in the producer ids of restored transactions. Controllers allocate ids from 0 upwards, so no real producer ever gets an
+ * id with this bit.
+ */
 const restoredProducerBit = 1n << 62n;
 const maxOffset = 2n ** 62n;
 const maxMarkerBytes = 256;
@@ -33,9 +36,9 @@ export function splitRestoredBatches(records: Buffer, config: LogConfig): Record
 }
 
 /**
- * Checks a batch, and changes its header in place. Removes the producer id, because a producer of this cluster may have the same id, and
- * would be fenced or have its batches dropped as duplicates. Transactions need a producer id, so their ids move to a range that no producer
- * or coordinator uses.
+ * Checks a restored batch, and changes its header in place. Removes the producer id, because a producer of this cluster may have the same
+ * id. That producer would be fenced, or its batches would be dropped as duplicates. A transactional batch needs a producer id, so its id is
+ * moved to a range that no producer or coordinator uses.
  * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE
  */
 export function* prepareRestoredBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<void> {
@@ -51,8 +54,8 @@ export function* prepareRestoredBatch(batch: RecordBatch, memory: MemoryLease, c
 }
 
 /**
- * Whether a batch is a small, uncompressed transaction marker. The limits matter because logs and consumers decode control records without
- * a memory limit. The batch may be empty, because Kafka's log cleaner can remove the record of a marker.
+ * Whether a batch is a small, uncompressed transaction marker. Large or compressed markers are unsafe, because logs and consumers decode
+ * control records without a memory limit. The batch may be empty, because Kafka's log cleaner can remove the record of a marker.
  */
 function isMarker(batch: RecordBatch): boolean {
   if (!batch.isTransactional || batch.compression !== 'none' || batch.recordCount > 1 || batch.sizeInBytes > maxMarkerBytes) return false;

@@ -48,7 +48,7 @@ describe.each(codecs)('a produced batch with compression %s', (codec) => {
     expect(() => validate(batchOf(records, { codec, count }))).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
   });
 
-  test('is rejected with INVALID_RECORD if it has one record, declared as 2^31-1', () => {
+  test('is rejected with INVALID_RECORD if it has one record, but its header declares 2^31-1 records', () => {
     const batch = batchOf(recordAt(0), { codec, count: 0x7fffffff });
 
     expect(() => validate(batch)).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
@@ -108,7 +108,7 @@ test.each([
   expect(() => validate(batch, config)).toThrow(expect.objectContaining({ errorName: error }));
 });
 
-test('a batch that violates several rules is rejected with the error of the first one', () => {
+test('a batch that violates several rules is rejected with the error of the first violated rule', () => {
   const batch = buildRecordBatch({ records: [{ value: 'a', timestamp: now }], compression: 'zstd' });
   const withOffset = buildRecordBatch({ records: [{ value: 'a', timestamp: now }], compression: 'zstd', baseOffset: 5n });
   const config = { maxMessageBytes: 60, maxDecompressedMessageBytes: 1, cleanupPolicy: ['compact' as const] };

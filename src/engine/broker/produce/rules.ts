@@ -1,6 +1,6 @@
 /**
- * The rules for the record batches of producers. They run in list order, and the first violation decides the error code, as in Kafka. The
- * log does the checks that depend on its state: producer epoch, sequence number and segment.bytes.
+ * Validation rules for produced record batches. The rules run in list order, and the first violation decides the error code, as in Kafka.
+ * Checks that depend on the state of the log are done by the log itself: producer epoch, sequence number and segment.bytes.
  */
 
 import {
@@ -21,11 +21,11 @@ import {
 import { checkBatchSize, type LogConfig } from '#storage';
 import type { Steps } from '#util';
 
-/** To limit the CPU time, a batch may decompress to this factor times `max.message.bytes`, plus 1 MiB. */
+/** A decompressed batch may be at most this many times `max.message.bytes`, plus 1 MiB. The limit bounds the CPU time. */
 const maxDecompressionRatio = 100;
 /**
- * Every topic accepts this decompressed size, because producers do not know the topic's `max.message.bytes`. It equals the whole buffer of
- * a Java producer.
+ * Every topic accepts batches up to this decompressed size, because producers do not know the topic's `max.message.bytes`. The value equals
+ * the default `buffer.memory` of the Java producer.
  */
 const minDecompressedBytes = 32 * 1024 * 1024;
 
@@ -45,7 +45,7 @@ export interface RuleContext {
 /** Checks a batch before its records are decompressed. @throws KafkaError */
 type HeaderRule = (batch: RecordBatch, context: RuleContext) => void;
 
-/** Checks the summary of a batch's records, which are well-formed. @throws KafkaError */
+/** A rule that checks the summary of a batch's records. It runs after the records were found to be well-formed. @throws KafkaError */
 type SummaryRule = (batch: RecordBatch, summary: RecordSummary, context: RuleContext) => void;
 
 interface Violation {
@@ -57,8 +57,8 @@ interface Violation {
 type RecordCheck = (record: Pick<RecordReader, 'timestamp' | 'hasKey'>) => Violation | undefined;
 
 /**
- * Returns a check to run on each record of a batch. Returns undefined if the topic's configuration or the summary shows that all records
- * pass, which saves a second pass.
+ * Returns a check to run on each record of a batch. Returns undefined if the topic's configuration or the batch summary already shows that
+ * all records are valid. This avoids a second pass over the records.
  */
 type RecordRule = (summary: RecordSummary, context: RuleContext) => RecordCheck | undefined;
 
@@ -86,7 +86,10 @@ export function* checkRecords(batch: RecordBatch, memory: MemoryLease, context: 
   return summary;
 }
 
-/** Like {@link checkRecords}, but synchronous and without reserving memory. @returns undefined if the batch needs steps or memory */
+/**
+ * Like {@link checkRecords}, but synchronous and without reserving memory. @returns undefined if the batch cannot be checked in one step,
+ * or needs reserved memory
+ */
 export function checkRecordsAtOnce(batch: RecordBatch, context: RuleContext): RecordSummary | undefined {
   if (batch.compression !== 'none' || context.observer !== undefined) return undefined;
   const summary = summarizeAtOnce(batch.buffer, recordBatchHeaderSize, batch);
@@ -130,7 +133,7 @@ function* checkEachRecord(reader: RecordReader, checks: readonly RecordCheck[]):
   }
   reader.content.close();
   if (recordErrors.length === 0) return;
-  // As in Kafka, an invalid timestamp decides the error code.
+  // If any record has an invalid timestamp, the whole batch fails with INVALID_TIMESTAMP, as in Kafka.
   const hasInvalidTimestamp = recordErrors.some(({ errorName }) => errorName === 'INVALID_TIMESTAMP');
   throw new InvalidRecordsError(hasInvalidTimestamp ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD', recordErrors);
 }
@@ -167,7 +170,8 @@ function limitDecompressedRecordSize({ compression }: RecordBatch, { maxRecordBy
       'INVALID_RECORD',
       `a record has ${maxRecordBytes} uncompressed bytes, but max.decompressed.message.bytes allows only ${maxDecompressedMessageBytes}`,
     );
-  // Limit a record to half of the memory, because the cleaner holds each record in memory and needs the other half for its codecs.
+  // Limit a record to half of the memory for a batch. The log cleaner holds each record in memory, and needs the other half for compression
+  // and decompression.
   const maxBytes = Math.floor(context.maxMemoryBytes / 2);
   if (maxRecordBytes > maxBytes && cleanupPolicy.includes('compact'))
     throw new KafkaError(

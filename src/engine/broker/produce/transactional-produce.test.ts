@@ -120,7 +120,7 @@ describe('Transactional produce', () => {
     expect(await send({ sequence: 1 })).toMatchObject({ errorCode: 'NONE', baseOffset: 2n });
   });
 
-  test('a late batch that is too old to be a duplicate does not disturb the next transaction (T5)', async () => {
+  test('a delayed batch that is too old to be recognized as a duplicate does not affect the next transaction (T5)', async () => {
     for (let sequence = 0; sequence < 12; sequence++) await send({ sequence });
     await mark();
 

@@ -77,7 +77,7 @@ test('a client without a quota is not throttled, and neither is a broker', async
   expect([...otherBroker.mutedMs, ...broker.client.mutedMs]).toEqual([]);
 });
 
-test('a consumer above its quota gets an empty response, and the records after its window has passed', async () => {
+test('a consumer above its quota gets an empty response, and gets the records after the quota window has passed', async () => {
   const broker = await startWithQuota('consumer_byte_rate', 1000);
   await broker.appendCommitted(buildBatch(['a'.repeat(8000)]), buildBatch(['b'.repeat(8000)]));
 
@@ -93,7 +93,7 @@ test('a consumer above its quota gets an empty response, and the records after i
   expect(recordTexts(third.responses[0]!.partitions[0]!.records)).toEqual([`1:${'b'.repeat(8000)}`]);
 });
 
-test('a consumer that marks its fetches as probes is throttled too', async () => {
+test('a consumer cannot bypass its quota by setting isProbe in its fetches', async () => {
   const broker = await startWithQuota('consumer_byte_rate', 1000);
   await broker.appendCommitted(buildBatch(['a'.repeat(8000)]));
   const probe = { ...fetchRequest(), isProbe: true };
@@ -129,7 +129,7 @@ test('a throttled full fetch creates no fetch session', async () => {
   expect(broker.features.fetchSessions.size).toBe(0);
 });
 
-test('a batch that exceeds the quota of the whole window reaches the consumer, and the next fetch is throttled', async () => {
+test('a consumer receives a batch that is larger than its quota for a whole window, and its next fetch is throttled', async () => {
   const broker = await startWithQuota('consumer_byte_rate', 100);
   await broker.appendCommitted(buildBatch(['a'.repeat(50_000)]), buildBatch(['b']));
 
@@ -179,7 +179,7 @@ describe('The quota controller_mutation_rate', () => {
     return broker;
   }
 
-  test('a client that has used up its quota gets an error until the quota is available again', async () => {
+  test('a client that has used up its controller mutation quota gets THROTTLING_QUOTA_EXCEEDED until the quota refills', async () => {
     const broker = await startController();
 
     const first = await broker.send(createTopics, 7, createTopicsRequest);
@@ -192,7 +192,7 @@ describe('The quota controller_mutation_rate', () => {
     expect(third.topics).toEqual([]);
   });
 
-  test('an older client is throttled after its request', async () => {
+  test('an older client that exceeds its controller mutation quota gets no error, and is throttled after its request', async () => {
     const broker = await startController();
 
     const response = await broker.send(createTopics, 5, createTopicsRequest);
@@ -213,7 +213,7 @@ test('topics that a Metadata request creates count towards controller_mutation_r
   expect(created).toEqual(['topic-0', 'topic-1']);
 });
 
-test('the records of an HTTP client do not count again on the partition leader', async () => {
+test('records forwarded for an HTTP client do not count against its quota a second time on the partition leader', async () => {
   const broker = await startWithQuota('producer_byte_rate', 1000);
   const client = { principal: anonymous, clientId: 'http', brokerId: undefined, remote: undefined };
   const frame = Buffer.concat(encodeRequest(produce, 9, { correlationId: 1, clientId: 'http' }, produceRequest(1, 20_000))).subarray(4);
@@ -239,7 +239,7 @@ test('a broker that has not authenticated yet is not throttled', async () => {
   expect(broker.client.mutedMs).toHaveLength(before);
 });
 
-test('a broker that forwards a request mutes the client for the throttle time of the controller', async () => {
+test('a broker that forwards a request mutes the client for the throttle time that the controller returns', async () => {
   const broker = await TestBroker.start({ controller: { isActive: false } });
   broker.commitMetadata(quotaRecord('controller_mutation_rate', 1));
   broker.onForward = async () => Buffer.concat(encodeResponse(createTopics, 7, 1, { throttleTimeMs: 1234, topics: [] })).subarray(4);

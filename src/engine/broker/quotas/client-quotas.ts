@@ -20,12 +20,15 @@ export interface QuotaClient {
 }
 
 /**
- * Requests that brokers also send before they have authenticated. Until then they are ANONYMOUS, like clients, and must not be muted because
- * of a client's quota.
+ * The APIs that brokers also call before they have authenticated. Until its login, a broker is ANONYMOUS like a client, and a client's
+ * quota must not mute the broker.
  */
 const requestsBeforeLogin: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 
-/** Maximum length of a client id in memory. Longer ones are truncated, because clients choose them and the broker keeps thousands. */
+/**
+ * Maximum length of a stored client id. Longer ids are truncated, because clients choose their own ids and the broker keeps thousands of
+ * ids in memory.
+ */
 const maxClientIdLength = 250;
 
 /** Traffic that a byte quota counts: bytes in produce requests, or in fetch responses. */
@@ -101,8 +104,9 @@ export class ClientQuotas {
   }
 
   /**
-   * Counts the bytes of a fetch response, if the client may have them. Otherwise, the client must get an empty response.
-   * @returns the throttle time in milliseconds; 0 if the client may have the records
+   * Counts the bytes of a fetch response if they fit into the client's quota. If they do not fit, the caller must send an empty response
+   * instead.
+   * @returns the throttle time in milliseconds; 0 if the client may receive the records
    */
   countFetched(bytes: number, client: QuotaClient): number {
     if (!this.isActive) return 0;
@@ -133,7 +137,7 @@ export class ClientQuotas {
     return throttleTimeMs;
   }
 
-  /** How long a client must pause until it is within its quotas, for HTTP clients. */
+  /** How long an HTTP client must wait until it is within its quotas again. */
   throttleMs(direction: ByteDirection | undefined, client: QuotaClient): number {
     const now = this.#clock.monotonic();
     const requestTime = this.#find(this.#requestTime, client, now);
@@ -169,7 +173,7 @@ export class ClientQuotas {
     return use === undefined ? undefined : new ControllerMutations(use, isStrict, this.#clock);
   }
 
-  /** As in Kafka, a client is throttled for at most one sample because of its request time. */
+  /** The throttle time for the request time quota. As in Kafka, it is at most the length of one quota sample. */
   #requestThrottleMs({ meter, limit }: QuotaUse<WindowedRate>, now: number): number {
     return Math.min(this.#sampleMs, meter.throttleMs(limit, now));
   }
@@ -180,7 +184,7 @@ export class ClientQuotas {
   }
 }
 
-/** Copies the start of a long client id, so that the rest is not kept in memory. */
+/** Truncates a long client id. The result is a copy, because a substring would keep the whole id in memory. */
 function shortenClientId(clientId: string): string {
   return clientId.length <= maxClientIdLength ? clientId : Buffer.from(clientId.slice(0, maxClientIdLength)).toString();
 }

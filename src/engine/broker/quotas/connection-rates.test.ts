@@ -59,7 +59,7 @@ test('the broker-wide limit does not apply to the inter-broker listener if clien
   expect(connect(20, { listener: 'OUTSIDE' }).filter((delay) => delay !== undefined)).toHaveLength(10);
 });
 
-test('connections above the quota of their IP address are closed after a delay, and do not count', async () => {
+test('connections above the quota of their IP address are closed after a delay, and do not count towards the rate', async () => {
   const { world, connect } = start({}, [
     [null, 1],
     ['10.0.0.8', 2],

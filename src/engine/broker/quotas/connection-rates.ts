@@ -17,7 +17,7 @@ interface ConnectionRatesOptions {
   readonly clock: Clock;
   readonly configs: EffectiveConfigs;
   readonly createRate: () => WindowedRate;
-  /** Length of a sample. As in Kafka, a connection is delayed for at most this time because of its own rate. */
+  /** Length of a quota sample. As in Kafka, a connection that exceeds the rate is delayed for at most this time. */
   readonly sampleMs: number;
   /** The quota `connection_creation_rate`, by IP address. */
   readonly quota: Quota<WindowedRate>;
@@ -26,13 +26,13 @@ interface ConnectionRatesOptions {
 /** New connections of one listener, or of all listeners together. */
 interface AcceptQueue {
   readonly rate: WindowedRate;
-  /** When the last connection in the queue is accepted. */
+  /** The time at which the last connection in the queue will be accepted. */
   acceptedUntil: number;
 }
 
 /**
- * Limits the rate of new connections (KIP-612). Above `max.connection.creation.rate`, connections are accepted later. Above the quota of
- * their IP address, they are closed after a delay, so that clients do not reconnect immediately.
+ * Limits the rate of new connections (KIP-612). Connections above `max.connection.creation.rate` are accepted after a delay. Connections
+ * above the quota of their IP address are closed after a delay, so that clients do not reconnect immediately.
  */
 export class ConnectionRates {
   readonly #options: ConnectionRatesOptions;
@@ -63,8 +63,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Whether this is the inter-broker listener, and clients have other listeners. If so, the broker-wide limit does not delay its
-   * connections, as in Kafka.
+   * Whether this is the inter-broker listener and clients have other listeners. If both are true, the broker-wide limit does not delay
+   * connections to this listener, as in Kafka.
    */
   #isForBrokers(listener: string): boolean {
     const { configs } = this.#options;

@@ -5,8 +5,8 @@ import type { TokenBucket } from '#util';
 import type { QuotaUse } from './quota.ts';
 
 /**
- * The quota for the partitions that one request creates or deletes (KIP-599). Clients that know the error THROTTLING_QUOTA_EXCEEDED get it
- * once the quota is used up. For older clients, the request succeeds, and they are throttled afterwards.
+ * The quota for the partitions that one request creates or deletes (KIP-599). Once the quota is used up, clients that support
+ * THROTTLING_QUOTA_EXCEEDED get this error. The request of an older client succeeds, and the client is throttled afterwards.
  */
 export class ControllerMutations implements PartitionQuota {
   readonly #use: QuotaUse<TokenBucket>;
@@ -54,7 +54,10 @@ export class ControllerMutations implements PartitionQuota {
     }
   }
 
-  /** Counts and returns the throttle time that is left. The request may have waited for other brokers in the meantime. */
+  /**
+   * Returns the remaining throttle time, and adds it to the metrics. Part of the throttle time may already have passed while the request
+   * waited for other brokers.
+   */
   finish(): number {
     const now = this.#clock.monotonic();
     return this.#use.countThrottling(Math.max(0, Math.ceil(this.#throttledUntil - now)), now);

@@ -6,7 +6,7 @@ import { createQuotasImage } from './testing.ts';
 
 const name = 'connection_creation_rate';
 
-test('the quota of a host name applies to its addresses that have no quota of their own, until it is removed', async () => {
+test("until it is removed, the quota of a host name applies to each of the host's IP addresses without its own quota", async () => {
   const resolve = vi.fn(async () => ['10.0.0.1', '10.0.0.2']);
   const warn = vi.fn();
   const quotas = new HostQuotas({ network: { resolve }, log: { ...silentLogger, warn } });

@@ -8,13 +8,13 @@ export interface HostQuotasOptions {
 }
 
 /**
- * The quotas of the cluster, in which the quota of a host name also applies to the host's IP addresses. As in Kafka, each broker resolves
- * a name once.
+ * A view of the cluster's quotas in which the quota of a host name also applies to the host's IP addresses. As in Kafka, each broker
+ * resolves a name once.
  */
 export class HostQuotas implements ClientQuotasImage {
   readonly #options: HostQuotasOptions;
   readonly #addressesByHost = new Map<string, readonly string[]>();
-  /** One lookup at a time, because lookups use the same threads as the disk. */
+  /** Runs one DNS lookup at a time, because lookups share a thread pool with disk I/O. */
   readonly #lookups = new SingleFlight(() => this.#resolveNewHosts());
   #quotas: ClientQuotasImage = emptyImage.clientQuotas;
 

@@ -1,6 +1,6 @@
 import type { ClientQuotasImage, QuotaEntity } from '#metadata';
 
-/** Maximum number of clients whose quota is cached. Clients choose their client ids, so they could otherwise use up the memory. */
+/** Maximum number of clients whose quota is cached. Without a limit, clients could fill the memory by using many different client ids. */
 const maxCachedClients = 10_000;
 
 /** The quota of a client. All clients with the same `user` and `clientId` share it. */

@@ -3,7 +3,7 @@ import { type ClientLimit, QuotaLimits } from './quota-limits.ts';
 
 /** Unused entries are dropped after an hour, as in Kafka. */
 const maxIdleMs = 3_600_000;
-/** Maximum number of entries. Clients choose their client ids, so they could otherwise use up the memory of the broker. */
+/** Maximum number of entries. Without a limit, clients could fill the broker's memory by using many different client ids. */
 const maxEntries = 10_000;
 
 /** How much of its quota a client has used. Clients that share a quota share this object. */

@@ -4,7 +4,7 @@ import { TokenBucket } from '#util';
 import { WindowedRate } from './windowed-rate.ts';
 
 describe('The rate of a client', () => {
-  test('a client that was idle may use the quota of 10 s at once', () => {
+  test('a client that was idle may use 10 s worth of its quota in one burst', () => {
     const rate = new WindowedRate(11, 1000);
 
     rate.record(10_000, 500);
@@ -24,7 +24,7 @@ describe('The rate of a client', () => {
     expect(throttleMs).toBe(12_000);
   });
 
-  test('a value that is not recorded counts only for the throttle time', () => {
+  test('an extra value passed to throttleMs affects the throttle time, but not the measured rate', () => {
     const rate = new WindowedRate(11, 1000);
 
     expect(rate.throttleMs(1000, 0, 11_000)).toBe(1000);
@@ -81,7 +81,7 @@ describe('The token bucket for controller mutations', () => {
     expect(bucket.throttleMs(5, 2000)).toBe(0);
   });
 
-  test('returned tokens never exceed the size of the bucket', () => {
+  test('tokens that are put back never fill the bucket above its capacity', () => {
     const bucket = new TokenBucket(11);
     bucket.take(10, 5, 0);
 

@@ -5,11 +5,10 @@ interface Sample {
 }
 
 /**
- * Rate over the last samples, as Kafka computes it for quotas. With the default configs, a rate is the mean over 11 samples of 1 s. A client
- * that was idle may therefore use the quota of up to 10 s at once.
- *
- * A `TokenBucket` would allow the same mean rate, but clients see the throttle times. They must equal Kafka's, and follow its configs
- * `quota.window.num` and `quota.window.size.seconds`.
+ * Rate over the last samples, as Kafka computes it for quotas. With the default configs, a rate is the mean over 11 samples of 1 s. A
+ * client that was idle may therefore use up to 10 s worth of its quota in one burst.
+ * A `TokenBucket` would allow the same mean rate, but would give different throttle times. Clients see the throttle times, so these must
+ * match Kafka's and follow the configs `quota.window.num` and `quota.window.size.seconds`.
  */
 export class WindowedRate {
   readonly #sampleCount: number;
@@ -73,7 +72,7 @@ export class WindowedRate {
   #windowMs(now: number): number {
     const elapsedMs = now - (this.#samples[0]?.startedAt ?? now);
     const missing = Math.max(0, this.#sampleCount - 1 - Math.floor(elapsedMs / this.#sampleMs));
-    // With quota.window.num=1 there are no earlier samples, so that the window could be empty.
+    // Return at least 1 ms. With quota.window.num=1 there are no earlier samples, so the window could have a length of 0.
     return Math.max(1, elapsedMs + missing * this.#sampleMs);
   }
 

@@ -28,7 +28,10 @@ const handleGiveUpRange = handler(
 
 export const damagedRangeHandlers = [handleReadIntactBatches, handleGiveUpRange];
 
-/** Creates the sources from which a repair reads: the other brokers, through ReadIntactBatches, and the bucket. */
+/**
+ * Creates the sources of intact batches for the repair of a damaged range. The sources are the other brokers (through ReadIntactBatches)
+ * and the bucket.
+ */
 export function createCopySources(nodeId: number, cluster: () => Cluster, bucketOf: () => Bucket | undefined): CopySources {
   let reader: RangeReader | undefined;
   return {

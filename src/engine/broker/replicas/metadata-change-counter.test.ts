@@ -48,7 +48,7 @@ describe('ISR change metrics', () => {
     { event: 'stops', after: {}, follower: { inControlledShutdown: true }, expected: [] },
     { event: 'is moved away', after: { replicas: [1, 2] }, follower: {}, expected: [] },
     { event: 'leaves with a change of the leader', after: { leader: 2 }, follower: {}, expected: [] },
-  ])('a follower that $event results in these ISR shrinks due to lag: $expected', ({ after, follower, expected }) => {
+  ])('the count of ISR shrinks due to lag, after a follower $event, is $expected', ({ after, follower, expected }) => {
     const { lagShrinks } = countChanges(1, false, { leader: 1, isr: [1, 2, 3] }, { leader: 1, isr: [1, 2], ...after }, follower);
 
     expect([...lagShrinks]).toEqual(expected);

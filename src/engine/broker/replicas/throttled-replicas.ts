@@ -7,8 +7,8 @@ type ThrottledPartitions = ReadonlySet<number> | 'all';
 /**
  * Finds the partitions whose replication is throttled on this broker, as leader or as follower. `kafka-reassign-partitions --throttle`
  * writes the list of throttled replicas to the topic configs `leader.replication.throttled.replicas` and
- * `follower.replication.throttled.replicas`. While the cluster has goals, a follower also throttles every replica that it is adding. This
- * needs no topic configs, so no throttle stays behind.
+ * `follower.replication.throttled.replicas`. While the cluster works towards goals, a follower also throttles every replica that a
+ * reassignment is adding to it. That throttle uses no topic configs, so nothing must be cleaned up afterwards.
  */
 export class ThrottledReplicas {
   readonly #configs: EffectiveConfigs;

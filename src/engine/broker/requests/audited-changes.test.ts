@@ -52,7 +52,10 @@ test.each([
   { errorCode: 'NON_EMPTY_GROUP', lines: ['delete group a', 'rejected delete group b: NON_EMPTY_GROUP'] },
   { errorCode: 'REQUEST_TIMED_OUT', lines: ['delete group a,delete group b (unconfirmed: REQUEST_TIMED_OUT)'] },
   { errorCode: 'GROUP_AUTHORIZATION_FAILED', lines: ['delete group a'] },
-])('a change with the result $errorCode is logged as $lines, in whatever order the response has it', ({ errorCode, lines }) => {
+])('a change with the result $errorCode is logged as $lines, regardless of the order of results in the response', ({
+  errorCode,
+  lines,
+}) => {
   const results = [
     { groupId: 'b', errorCode },
     { groupId: 'a', errorCode: 'NONE' },
@@ -61,7 +64,7 @@ test.each([
   expect(linesOf(deleteGroups, { groupsNames: ['a', 'b'] }, { results })).toEqual(lines);
 });
 
-test('a rejected duplicate does not hide a change, and the value of a config is not logged', () => {
+test('the audit log shows a change even if the request also has a rejected duplicate, and omits config values', () => {
   const resource = { resourceType: 2, resourceName: 'orders', configs: [{ name: 'retention.ms', configOperation: 0, value: 'secret' }] };
   const responses = ['INVALID_REQUEST', 'NONE', 'INVALID_REQUEST'].map((errorCode) => ({ ...resource, errorCode }));
 
@@ -100,7 +103,7 @@ test('a request with thousands of rejected changes gets one short line', () => {
   expect(lines).toEqual([expect.stringMatching(/^.{1,300},59990 more changes: GROUP_ID_NOT_FOUND$/)]);
 });
 
-test('the audit of many partitions can pause after each requested partition and each result', () => {
+test('auditing a request with many partitions can yield after each requested partition and after each result', () => {
   const partitions = Array.from({ length: 1_000 }, (_, partitionIndex) => ({ partitionIndex, offset: 0n, errorCode: 'NONE' }));
   const topics = [{ name: 'orders', partitions }];
   let stepCount = 0;

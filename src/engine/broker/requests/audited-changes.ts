@@ -8,7 +8,7 @@ import { type Changes, changesByApi } from './change-descriptions.ts';
 
 /** Maximum number of rejected changes that the audit line of a request lists. Further changes are only counted. */
 const maxRejectedChanges = 10;
-/** Maximum number of changes that the audit log writes at once, because it cannot pause while it writes. */
+/** Maximum number of changes that the audit log writes at once. A write cannot yield to the event loop, so it must be short. */
 const maxUnwrittenChanges = 1_000;
 
 /** Errors after which a change may still take effect, for example after a failover. */
@@ -29,7 +29,8 @@ export function isAudited({ key }: Api): boolean {
 }
 
 /**
- * Logs the changes of a request. The broker that runs the handler calls this, so it does not matter how the request arrived.
+ * Writes the changes of a request to the audit log. Called on the broker that runs the handler, so direct, forwarded and HTTP requests are
+ * all audited alike.
  * @param response 'close' or null if the request failed without a response
  */
 export function* auditResponse<A extends Api>(
@@ -45,13 +46,17 @@ export function* auditResponse<A extends Api>(
   try {
     yield* auditChanges(api, changesByApi.get(api.key)!(request, response, current, caller), caller, audit);
   } catch (error) {
-    // The changes may have taken effect, so despite this bug the client still gets its response, and the audit log gets a line.
+    // An error here is a bug in the audit code. The changes may have taken effect, so the client still gets its response, and the audit log
+    // still gets a line.
     log.warn({ api: api.name, error: String(error) }, 'could not describe a change for the audit log');
     audit.change(auditedClient(caller), api.name, ['unknown changes']);
   }
 }
 
-/** Logs which changes took effect, which may have, and which were rejected. Omits denied changes, because the authorizer logs those. */
+/**
+ * Logs the changes that took effect, the changes with an unknown outcome, and the rejected changes. Omits changes that ACLs denied, because
+ * the authorizer logs those.
+ */
 export function* auditChanges(api: Api, changes: Changes, caller: Caller, audit: AuditLog): Steps<void> {
   const accepted: string[] = [];
   const rejected: string[] = [];

@@ -48,7 +48,7 @@ function clientOf(name: string): FakeClient {
   return client;
 }
 
-test('a client that depends on ACLs waits until the broker has caught up with the metadata log, and a super user does not', async () => {
+test('a client that needs ACLs waits until the broker has caught up with the metadata log, but a super user does not wait', async () => {
   const broker = await TestBroker.start({ properties });
   const gate = new CatchUpGate(broker.clock);
   const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { catchUpGate: gate });

@@ -40,17 +40,17 @@ export class Caller {
     return brokerIdOf(this.principal);
   }
 
-  /** Whether the login of the caller is still valid. A handler that has waited must not return records otherwise. */
+  /** Whether the login of the caller is still valid. A handler that has waited must check this before it returns records. */
   get hasValidLogin(): boolean {
     return this.connection === undefined ? this.#login?.whyInvalid() === undefined : hasValidLogin(this.connection);
   }
 
-  /** Whether the caller is authorized for an operation on a resource. The audit log contains denials. */
+  /** Whether the caller is authorized for an operation on a resource. A denial is written to the audit log. */
   may(operation: AclOperation, resource: Resource): boolean {
     return this.#authorizer.may(this.principal, this.remote?.host ?? '', operation, resource);
   }
 
-  /** Like {@link may}, for results that only filter a list or a bit field. The audit log does not contain these denials. */
+  /** Like {@link may}, but a denial is not written to the audit log. Use it when the result only filters a list or a bit field. */
   mayAsFilter(operation: AclOperation, resource: Resource): boolean {
     return this.#authorizer.may(this.principal, this.remote?.host ?? '', operation, resource, asFilter);
   }
@@ -68,7 +68,7 @@ export class Caller {
   authorize(operation: AclOperation, resource: Resource): void {
     if (this.may(operation, resource)) return;
     const { type, name } = this.principal;
-    // Do not name the resource, because the client may have sent only its id.
+    // Do not name the resource in the error, because the client may have sent only the resource's id and must not learn its name.
     const needed = `${operation.toUpperCase().replaceAll('-', '_')} on ${describeType(resource)}`;
     throw new KafkaError(authorizationErrorFor(resource), `${type}:${name} is not authorized: the request needs ${needed}`);
   }
@@ -99,7 +99,7 @@ function authorizationErrorFor(resource: Resource): ErrorName {
   return 'transactionalId' in resource ? 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED' : 'DELEGATION_TOKEN_AUTHORIZATION_FAILED';
 }
 
-/** A client whose request waits. It has no connection if the request was forwarded, or came over HTTP. */
+/** A client whose request is waiting. `connection` is undefined if the request was forwarded, or came over HTTP. */
 export interface WaitingClient {
   readonly clock: Clock;
   readonly connection: ClientConnection | undefined;

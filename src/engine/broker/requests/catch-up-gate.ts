@@ -8,10 +8,10 @@ import { brokerIdOf, type ClientConnection } from '#transport';
 const maxCatchUpWaitMs = 3_000;
 
 interface CatchUpGateOptions {
-  /** True while requests may pass although nobody has opened the gate. */
+  /** Returns true while requests may pass even though the gate is not open. */
   readonly isBypassed?: () => boolean;
   readonly log?: Logger;
-  /** What the broker waits for, for the log. */
+  /** What the broker is waiting for. Used in log messages. */
   readonly awaited?: 'metadata log' | 'init file';
 }
 

@@ -44,7 +44,7 @@ import type { Caller } from './caller.ts';
 
 /** Maximum length of a name. A longer name is truncated, and its hash is appended. */
 const maxNameLength = 1_000;
-/** Maximum length of a name that a change repeats for each partition or config. A topic name has at most 249 characters. */
+/** Maximum length of a name that the audit text repeats for each partition or config. A topic name has at most 249 characters. */
 const maxRepeatedNameLength = 250;
 /** Operations in IncrementalAlterConfigs requests, by their code. */
 const configOperations = ['set', 'delete', 'append to', 'subtract from'];
@@ -57,7 +57,7 @@ interface Outcome {
 /** A change that a client has requested. */
 interface Change {
   readonly outcome: Outcome;
-  /** Returns the text for the audit log. It has no values of configs and credentials, because these can be secret. */
+  /** Returns the text for the audit log. The text omits config values and credentials, because these can be secret. */
   readonly describe: () => string;
 }
 
@@ -71,7 +71,10 @@ const permissionOf = namesOfCodes(aclPermissionCodes);
 const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
 const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
 
-/** The APIs that change the cluster, by API key. A test checks that every other API is known to need no audit line. */
+/**
+ * For each API that changes the cluster, a function that lists the changes of a request. Keyed by API key. A test checks that every other
+ * API is known to need no audit line.
+ */
 export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(createAcls, ({ creations }, response) =>
     creations.map((acl, index) => ({
@@ -92,7 +95,8 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   ),
   entry(alterUserScramCredentials, ({ deletions, upsertions }, response, image) => {
     const outcomeOf = outcomes(response, response.results, ({ user }) => user);
-    // Changing one mechanism of a shared password removes the other one.
+    // Log which mechanisms the user still has. If both SCRAM mechanisms share a password, changing one mechanism removes the other
+    // mechanism.
     const remaining = (name: string) => [...(image.scramCredentials.of(name)?.keys() ?? [])].join(' and ') || 'none';
     const changes = (verb: string, users: readonly { name: string; mechanism: number }[]) =>
       users.map(({ name, mechanism }) => ({
@@ -132,7 +136,7 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
       describe: () => `grow topic ${cut(name)} to ${count} partitions`,
     }));
   }),
-  // Only the response has the name of a topic that the request identifies by its id.
+  // Take the topic names from the response, because the request may identify topics only by id.
   entry(deleteTopics, (_, { responses = [] }) =>
     responses.map((row) => ({ outcome: row, describe: () => `delete topic ${cut(row.name ?? row.topicId ?? '')}` })),
   ),
@@ -205,7 +209,8 @@ export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
       describe: () => `delete the offsets of share group ${group} for ${cut(topicName)}`,
     }));
   }),
-  // Brokers end every transaction with this request. Admins use it to abort a hanging one.
+  // Audit WriteTxnMarkers only if it comes from an admin, who uses it to abort a hanging transaction. Brokers send this request to end
+  // every transaction.
   entry(writeTxnMarkers, function* ({ markers }, response, _image, caller) {
     if (caller.brokerId !== undefined) return;
     for (const [index, { producerId, transactionResult, topics }] of markers.entries())
@@ -267,14 +272,20 @@ function hasFailed({ errorCode = 'NONE' }: Outcome): boolean {
   return errorCode !== 'NONE';
 }
 
-/** Returns a function that finds the outcome of an item by its key. An item without a row has the outcome of the whole response. */
+/**
+ * Returns a function that finds the outcome of a requested item by its key. If the response has no entry for the item, the top-level
+ * outcome of the response applies.
+ */
 function outcomes<Row extends Outcome>(response: object, rows: readonly Row[] | undefined, keyOf: (row: Row) => string) {
   const byKey = new Map<string, Outcome>();
   for (const row of rows ?? []) addOutcome(byKey, cut(keyOf(row)), row);
   return (key: string): Outcome => byKey.get(cut(key)) ?? response;
 }
 
-/** If a key has several rows, a success counts, so that a client cannot hide a change behind an invalid duplicate. */
+/**
+ * Stores the outcome of an item. If the response has several entries for the same key, a success takes precedence. Otherwise, a client
+ * could hide a change by also sending an invalid duplicate.
+ */
 function addOutcome(byKey: Map<string, Outcome>, key: string, row: Outcome): void {
   if (!byKey.has(key) || !hasFailed(row)) byKey.set(key, row);
 }
@@ -352,7 +363,7 @@ function describeAcl(acl: {
   return `${permissionOf(acl.permissionType)} ${cut(acl.principal)} from ${cut(acl.host)}: ${operationOf(acl.operation)} on ${resource}`;
 }
 
-/** The change of an InitProducerId request that has found an ongoing transaction. Other such requests are not audited. */
+/** Describes the abort of an ongoing transaction by InitProducerId, for the audit log. Other InitProducerId requests are not audited. */
 export function abortByFencing(transactionalId: string): Changes {
   return [{ outcome: {}, describe: () => `abort the transaction of ${cut(transactionalId)} and fence its producer` }];
 }

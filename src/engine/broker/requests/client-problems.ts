@@ -11,8 +11,8 @@ const maxRefusals = 200;
 /** Maximum age of a reported problem. */
 const maxAgeMs = 15 * 60_000;
 /**
- * APIs whose GROUP_ID_NOT_FOUND is not reported, because admin clients try them to find the type of a group. If the group does not exist,
- * the client's final DescribeGroups request fails too.
+ * APIs whose GROUP_ID_NOT_FOUND errors are not reported, because admin clients try these APIs to find out the type of a group. A group that
+ * really does not exist is still reported, because the client's final DescribeGroups request fails too.
  */
 const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
 
@@ -45,13 +45,13 @@ export class ClientProblems {
   readonly #refusals = new BoundedMap<string, Refusal>(maxRefusals);
   readonly #onProblem: ((text: string) => void) | undefined;
 
-  /** @param onProblem called with a message for each error and refusal */
+  /** @param onProblem called with a message for each error and each refused connection */
   constructor(clock: Clock, onProblem?: (text: string) => void) {
     this.#onProblem = onProblem;
     this.#clock = clock;
   }
 
-  /** Adds the errors in a response. */
+  /** Records the errors that a response to a client contains. */
   addErrors(connection: ClientConnection, api: string, errors: readonly ResponseError[], group: string | undefined): void {
     const key = connection.requests;
     const problems = apisOfOneGroupType.has(api) ? errors.filter(({ error }) => error !== 'GROUP_ID_NOT_FOUND') : errors;

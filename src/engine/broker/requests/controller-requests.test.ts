@@ -4,7 +4,7 @@ import { anonymous } from '#transport';
 import type { Caller } from './caller.ts';
 import { forwardToController } from './controller-requests.ts';
 
-test('a forwarded request for which the controller has no response fails like a closed connection, not like a bug', async () => {
+test('a forwarded request that gets no response from the controller fails with a network error, not an internal error', async () => {
   const channel = { send: async () => ({ errorCode: 'NONE', responseData: null }) };
 
   const forwarded = forwardToController(channel as never, Buffer.alloc(0), 'ElectLeaders', { principal: anonymous } as Caller);

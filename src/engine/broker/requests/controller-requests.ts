@@ -138,11 +138,13 @@ function decodeIpAddress(bytes: Buffer): string {
 }
 
 function unwrapResponse({ errorCode, responseData }: EnvelopeResponse): Buffer {
-  // The request is valid, because this broker has decoded or encoded it. So the other broker does not support its API or version.
+  // Report INVALID_REQUEST as an unsupported version. This broker has already decoded or encoded the request, so the request is valid, and
+  // the other broker must lack support for its API or version.
   if (errorCode === 'INVALID_REQUEST')
     throw new KafkaError('UNSUPPORTED_VERSION', 'the broker that handles this request runs an older version; upgrade all brokers first');
   if (errorCode !== 'NONE') throw new KafkaError(errorCode);
-  // The handler would have closed a connection, for example because this version of its response cannot contain the error.
+  // No response means that the handler wanted to close the client's connection, for example because this response version cannot contain
+  // the error.
   if (responseData === null) throw new NetworkError('ECONNABORTED', 'the Envelope response contains no response for the client');
   return responseData;
 }

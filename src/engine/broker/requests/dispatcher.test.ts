@@ -47,7 +47,7 @@ describe('Request frames', () => {
     { frame: Buffer.from('03e7000000000001ffff', 'hex'), because: 'no API has the key 999' },
     { frame: Buffer.from('000300010000000100047465', 'hex'), because: 'its client id is truncated' },
     { frame: Buffer.from('0003000100000001ffff7fffffff', 'hex'), because: 'its topic count is 2 billion' },
-  ])('a request frame closes the connection and is logged when $because', async ({ frame }) => {
+  ])('the broker closes the connection and logs the request frame when $because', async ({ frame }) => {
     const broker = await TestBroker.start();
 
     expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
@@ -190,7 +190,7 @@ describe('Requests that only brokers may send', () => {
     { sender: undefined, accepted: false },
     { sender: 3, accepted: false },
     { sender: 2, accepted: true },
-  ])('a heartbeat of broker 2 from a connection of broker $sender is accepted: $accepted', async ({ sender, accepted }) => {
+  ])('a heartbeat that names broker 2, sent on a connection of broker $sender, is accepted: $accepted', async ({ sender, accepted }) => {
     let handled = 0;
     const handle = async () => {
       handled++;
@@ -393,7 +393,7 @@ describe('Envelope', () => {
   test.each([
     { replicaId: 2, expected: 'NONE' },
     { replicaId: 3, expected: 'CLUSTER_AUTHORIZATION_FAILED' },
-  ])('a Fetch of follower $replicaId in an Envelope of broker 2 gets $expected', async ({ replicaId, expected }) => {
+  ])('a Fetch with replica id $replicaId, forwarded in an Envelope by broker 2, gets $expected', async ({ replicaId, expected }) => {
     const broker = await TestBroker.start();
     const frame = encodeRequestFrame(fetch, 12, { replicaId, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] });
     const principal = encodeMessage(defaultPrincipalData, 0, { type: 'Broker', name: String(replicaId), tokenAuthenticated: false });
@@ -512,7 +512,7 @@ test('a long response of any API is encoded in several ticks', async () => {
   expect(response.topics).toHaveLength(1_000);
 });
 
-test('a request has no effect until the connection has reserved the memory for its decoded form', async () => {
+test('a request is not handled until the connection has reserved memory for the decoded request', async () => {
   const broker = await TestBroker.start();
   const asked: number[] = [];
   const client = Object.assign(new FakeClient(), { reserveDecoded: (bytes: number) => asked.push(bytes) > 1 });

@@ -34,7 +34,7 @@ import { createPipeline, type StageDependencies } from './stages.ts';
 /** Maximum number of list elements in a request whose handler has `cannotPause`. A handler needs up to 4 µs per element. */
 const maxElementsWithoutPause = 30_000;
 
-/** A request that decodes to less than this has about 30 list elements. */
+/** A request counts as small if its decoded size is below this value, which corresponds to about 30 list elements. */
 const smallRequestBytes = 8 * 1024;
 
 /** The per-API data of the dispatcher, computed once. */
@@ -43,14 +43,17 @@ interface Route {
   readonly serve: Serve;
   readonly hasLargeResponses: boolean;
   /**
-   * Limits on the decoded size of a request. The limits for brokers do not depend on the memory, because a broker cannot split its
-   * requests.
+   * Limits on the decoded size of a request. The limits for requests from brokers do not shrink with the available memory, because a broker
+   * cannot split its requests.
    */
   readonly limits: { readonly ofClients: InputLimits; readonly ofBrokers: InputLimits };
 }
 
 interface ConnectionState {
-  /** Reused for all requests until the login or the client id changes. It caches no authorization results. */
+  /**
+   * The caller object, reused for all requests of the connection until the login or the client id changes. It caches no authorization
+   * results.
+   */
   caller: Caller;
   /** A request that is already decoded, but starts in a later tick. */
   deferred: { readonly frame: Buffer; readonly request: Request } | undefined;
@@ -102,7 +105,8 @@ export class Dispatcher {
     const { clientLogins } = this.#options;
     const intercepted = connection.restricted ? clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
-    // The client of a restricted connection may renew its session. Other logins, such as certificates, cannot be renewed.
+    // Close the connection if its login has ended, unless the connection is restricted and its client may still re-authenticate. Other
+    // logins, such as certificates, cannot be renewed.
     if (!connection.restricted && !hasValidLogin(connection)) {
       connection.explainClose('login ended', `must log in again. ${connection.login!.whyInvalid()}`);
       return 'close';
@@ -135,7 +139,7 @@ export class Dispatcher {
     const response = await this.#largeResponses.run(handler.api, request.context.caller, async () =>
       this.#respond(request, header, await serve(request)),
     );
-    // Only clients that are connected to this broker get file ranges.
+    // A forwarded response consists only of buffers. File ranges are used only for clients that are connected directly to this broker.
     return response === null || response === 'close' ? null : Buffer.concat(response as readonly Uint8Array[]).subarray(4);
   }
 
@@ -264,7 +268,10 @@ export class Dispatcher {
     }
   }
 
-  /** A value that does not fit into its field is a bug in this broker, and the client gets UNKNOWN_SERVER_ERROR. */
+  /**
+   * Handles a response that cannot be encoded, because a value does not fit into its field. That is a bug in this broker, so the client
+   * gets UNKNOWN_SERVER_ERROR.
+   */
   #encodeFailure(request: Request, { apiVersion, correlationId }: RequestHeader, error: unknown): RawResponse {
     const { api } = request.handler;
     this.#options.log.error(
@@ -275,7 +282,7 @@ export class Dispatcher {
     return failed === 'close' ? failed : encodeResponse(api, apiVersion, correlationId, failed);
   }
 
-  /** Adds the errors in a response to the list of clients. Called only for responses with errors. */
+  /** Records the errors of a response, so that the list of clients can show them. Called only for responses with errors. */
   #rememberErrors({ handler, body, context: { caller } }: Request, response: object): void {
     if (caller.connection === undefined || caller.brokerId !== undefined) return;
     const { clientProblems, image } = this.#options;

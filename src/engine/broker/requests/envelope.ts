@@ -13,8 +13,8 @@ export const handleEnvelope = handler(
   async (request, { caller }, dispatcher: () => Dispatcher): Promise<ResponseInput<typeof envelope>> => {
     try {
       const client = readClientFromEnvelope(request);
-      // If the Envelope names a broker, use the principal of the sender instead. All brokers have the same access, but each may use only
-      // its own id, for example in a follower's Fetch request.
+      // If the Envelope names a broker as the client, use the principal of the broker that sent the Envelope instead. All brokers have the
+      // same permissions, but each broker may use only its own id, for example in a follower's Fetch request.
       const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
       return {
         responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),

@@ -30,17 +30,20 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
   /** With location 'controller', returns whether this broker must handle the request itself. By default, it forwards all requests. */
   readonly isLocal?: (request: RequestOf<A>) => boolean;
   /**
-   * Whether the handler processes a whole request in one step, for example as one decision of a coordinator. Its requests have a lower
-   * limit on list elements.
+   * Whether the handler processes a whole request without yielding, for example as one decision of a coordinator. Requests for such a
+   * handler have a lower limit on list elements.
    */
   readonly cannotPause?: boolean;
-  /** Whether a response has no more list elements than its request. The response to a small request is then encoded without steps. */
+  /**
+   * Whether a response never has more list elements than its request. If so, the response to a small request is encoded at once, without
+   * yielding.
+   */
   readonly mirrorsRequest?: boolean;
   /** Whether the handler responds even before the cluster is formed. */
   readonly beforeFormed?: boolean;
   /**
-   * Whether requests wait until this broker has caught up with the metadata log. Needed if the response could otherwise report an existing
-   * topic as unknown or an enabled feature as disabled, or if it is a list that could lack items.
+   * Whether requests wait until this broker has caught up with the metadata log. Set this if stale metadata could cause a wrong response:
+   * an existing topic reported as unknown, an enabled feature reported as disabled, or an incomplete list.
    */
   readonly afterCatchUp?: boolean;
   /**

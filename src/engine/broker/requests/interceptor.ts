@@ -10,7 +10,7 @@ export interface InterceptedRequest<A extends Api = Api> {
   readonly clientId: string | null;
   readonly request: RequestOf<A>;
   readonly connection: ClientConnection;
-  /** Handles the request, on this broker or on the controller. @param changed a request to handle instead */
+  /** Handles the request, on this broker or on the controller. @param changed a modified request to handle instead of the original */
   serve(changed?: RequestOf<A>): Outcome;
   /** Creates the API's error response for a failed request. */
   failed(request: RequestOf<A>, error: KafkaError): HandlerResult<A>;

@@ -23,7 +23,7 @@ test('for a hundred requests with large responses, only two responses are in mem
   expect(mostHeld).toBe(2);
 });
 
-test('requests that wait for something other than the scheduler do not block later ones', async () => {
+test('requests that wait for an external event, and not for the scheduler, do not block later requests', async () => {
   const responses = new LargeResponses([metadata], scheduler);
 
   for (let count = 0; count < 10; count++) void responses.run(metadata, newClient(), waitForever);
@@ -31,7 +31,7 @@ test('requests that wait for something other than the scheduler do not block lat
   expect(await responses.run(metadata, newClient(), () => 'topics')).toBe('topics');
 });
 
-test('a request is dropped if its client disconnects before its turn', async () => {
+test('a queued request is dropped if its client disconnects before the request starts', async () => {
   const responses = new LargeResponses([metadata], scheduler);
   const connection = { closed: false };
   for (let count = 0; count < 2; count++) void responses.run(metadata, newClient(), waitForever);

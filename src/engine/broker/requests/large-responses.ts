@@ -6,8 +6,8 @@ import type { Caller } from './caller.ts';
 const describingApis = /^(Metadata|OffsetFetch|List(?!Offsets))|Describe/;
 
 /**
- * Builds only a few large responses of each API at a time. The memory budget cannot limit them, because their size is known only after they
- * are built.
+ * Builds only a few large responses of each API at a time. The memory budget cannot limit these responses, because their size is known only
+ * after they are built.
  */
 export class LargeResponses {
   readonly #limits: ReadonlyMap<Api, PausedWorkLimit>;
@@ -20,7 +20,10 @@ export class LargeResponses {
     return this.#limits.has(api);
   }
 
-  /** Calls `respond`, which handles a request and encodes its response. Returns 'close' if the client disconnects before its turn. */
+  /**
+   * Calls `respond`, which handles a request and encodes its response. The call may be queued. Returns 'close' if the client disconnects
+   * while it is queued.
+   */
   run<Result>(api: Api, caller: Caller, respond: () => Result | Promise<Result>): Result | 'close' | Promise<Result | 'close'> {
     const limit = this.#limits.get(api);
     if (limit === undefined || caller.brokerId !== undefined) return respond();

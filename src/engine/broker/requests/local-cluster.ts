@@ -50,7 +50,7 @@ export class LocalCluster implements Cluster {
     this.#caller = new Caller(client ?? { clientId: `broker-${nodeId}`, principal: brokerPrincipal(nodeId) }, dispatcher.authorizer);
   }
 
-  /** Returns the cluster that sends requests with the rights of this client, as long as its login is valid. */
+  /** Returns a view of the cluster that sends requests with the permissions of this client, as long as the client's login is valid. */
   as(client: CallerIdentity): LocalCluster {
     return new LocalCluster(this.#options, client);
   }
@@ -67,7 +67,8 @@ export class LocalCluster implements Cluster {
   async refresh(names: readonly string[] | null): Promise<void> {
     checkLogin(this.#login);
     const isUsable = (topic: string) => this.metadata.topics.byName(topic) !== undefined && this.#caller.mayAsFilter('describe', { topic });
-    // The Metadata handler waits for topics that are being created. It also rejects callers without access, whether the topic exists or not.
+    // Send a Metadata request for the remaining topics. Its handler waits for topics that are being created. The handler also rejects
+    // callers without access, whether the topic exists or not.
     const others = names?.filter((name) => !isUsable(name)) ?? [];
     if (others.length > 0) await requestMetadata(this, others);
   }
@@ -75,8 +76,8 @@ export class LocalCluster implements Cluster {
   async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
     checkLogin(this.#login);
     const response = await this.#send(to, api, request, options);
-    // Check the login again only for fetches. Other responses are returned even if it has ended, so that the client learns the outcome of
-    // its changes.
+    // After the response, check the login again only for fetches. Other responses are returned even if the login has ended, so that the
+    // client learns the outcome of its changes.
     if (api.key === fetch.key || api.key === shareFetch.key) checkLogin(this.#login);
     return response;
   }
@@ -91,7 +92,7 @@ export class LocalCluster implements Cluster {
       throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot send ${api.name} to broker ${to}: the broker is not registered`);
     const peer = { id: to, address };
     const { timeoutMs, channel = api.name } = options;
-    // The other broker needs the client's principal only for its authorizer and its audit log. Otherwise, the request needs no Envelope.
+    // Use an Envelope only if the other broker needs the client's principal, for its authorizer or for its audit log.
     const needsPrincipal = dispatcher.authorizer !== openAuthorizer || !isAnonymous(this.#caller.principal) || isAudited(api);
     if (this.#caller.brokerId === undefined && needsPrincipal)
       return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, {
@@ -109,7 +110,7 @@ export class LocalCluster implements Cluster {
       const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller);
       const { scheduler } = dispatcher.clock;
       const complete = withDefaults(api.response, response) as ResponseOf<A>;
-      // Yield to the event loop, because the caller probably needs even longer to process a long response.
+      // Yield to the event loop before returning, because the caller will probably need a long time to process a long response.
       await scheduler.pause();
       return complete;
     } catch (error) {

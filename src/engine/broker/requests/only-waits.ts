@@ -1,9 +1,9 @@
 import type { Context } from './handler.ts';
 
 /**
- * Runs the part of a handler that reads a request's list, and then releases the memory of the request. The client chooses how long the
- * handler waits afterwards, so the request must not hold memory that other clients need.
- * @param list the field with the long list, whose items may refer to the frame. It is empty afterwards
+ * Runs the part of a handler that reads a list in the request, and then releases the memory of the request. The handler may wait afterwards
+ * for as long as the client chooses. During that wait, the request must not hold memory that other clients need.
+ * @param list the name of the field with the long list, whose items may refer to the request frame. The list is emptied afterwards
  */
 export function readBeforeWaiting<List extends string, Result>(
   request: { readonly [Name in List]: readonly unknown[] },

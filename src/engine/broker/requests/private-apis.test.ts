@@ -13,7 +13,7 @@ test.each([
   { version: 0, request: {}, expected: [] },
   { version: 4, request: software, expected: [] },
   { version: 4, request: { ...software, includePrivateApis: true }, expected: [...privateApis.keys()] },
-])('ApiVersions v$version lists the private APIs only on request: $expected', async ({ version, request, expected }) => {
+])('ApiVersions v$version lists the private APIs only if the request asks for them: $expected', async ({ version, request, expected }) => {
   const broker = await TestBroker.start();
 
   const { apiKeys } = await broker.send(apiVersions, version, request);

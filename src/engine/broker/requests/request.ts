@@ -3,12 +3,15 @@ import type { Context, Handler, HandlerResult } from './handler.ts';
 
 /** A request on its way through the stages of the dispatcher. */
 export interface Request {
-  /** A Kafka connection of the client, an Envelope of another broker (KIP-590), or this process, such as its HTTP API. */
+  /**
+   * Where the request came from: a client's Kafka connection, an Envelope from another broker (KIP-590), or this process, such as its HTTP
+   * API.
+   */
   readonly origin: 'connection' | 'envelope' | 'local';
   readonly handler: Handler;
   readonly body: RequestOf<Api>;
   readonly context: Context;
-  /** The request as it arrived, without its length prefix. Only set if it may be forwarded, and `body` has not changed. */
+  /** The request as it arrived, without its length prefix. Set only if the request may be forwarded and `body` has not been changed. */
   readonly frame: Buffer | undefined;
   /** Size of the encoded body, for quotas. */
   readonly bodyBytes: number;
@@ -16,7 +19,7 @@ export interface Request {
   readonly meter: InputMeter | undefined;
 }
 
-/** A promise only if a stage or the handler had to wait. */
+/** The result of a request. It is a promise only if a stage or the handler had to wait. */
 export type Outcome = HandlerResult<Api> | Promise<HandlerResult<Api>>;
 
 export type Serve = (request: Request) => Outcome;

@@ -5,7 +5,10 @@ export function followerIdOf(replicaId: number): number | undefined {
   return replicaId >= 0 ? replicaId : undefined;
 }
 
-/** Sender of a request that has no field for the broker id. Returns the id of the authenticated broker, or -1, which matches no caller. */
+/**
+ * The `sender` function for APIs whose requests have no broker id field. Returns the id of the authenticated broker. For any other caller
+ * it returns -1, so that the request is rejected.
+ */
 export function anyBroker(_request: unknown, { caller }: Context): number {
   return caller.brokerId ?? -1;
 }

@@ -21,7 +21,10 @@ export interface StageDependencies {
   readonly catchUpGate: CatchUpGate;
   /** Closed until the broker has applied its init file. Undefined if there is no init file. */
   readonly initGate?: CatchUpGate | undefined;
-  /** Whether clients can read only the quorum state on a listener. Default: false for all listeners. */
+  /**
+   * Whether a listener is reserved for brokers. On such a listener, clients can only read the quorum state. Default: false for all
+   * listeners.
+   */
   readonly isOnlyForBrokers?: (listenerName: string) => boolean;
   /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
   isFormed(): boolean;
@@ -35,8 +38,9 @@ export interface StageDependencies {
 }
 
 /**
- * One stage of the dispatcher. It responds itself, or passes the request to `next` and may change the outcome. It calls `next` synchronously
- * unless it must wait, so that the requests of a connection start in order. A stage that does not apply to an API returns `next` itself.
+ * One stage of the dispatcher's pipeline. A stage either responds itself, or passes the request to `next` and may change the outcome. A
+ * stage calls `next` synchronously unless it must wait, so that the requests of a connection start in order. If a stage does not apply to
+ * an API, this function returns `next` unchanged.
  */
 type Stage = (next: Serve, dependencies: StageDependencies, handler: Handler) => Serve;
 
@@ -94,14 +98,17 @@ function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed }: Stage
   return (request) => (mustWait(request) ? serveLater(request) : next(request));
 }
 
-/** Closes a connection that was opened before this broker joined a cluster, if its client expects another cluster (KIP-1242). */
+/**
+ * Closes a connection if its client expects another cluster (KIP-1242). This check is for connections that were opened before this broker
+ * joined a cluster.
+ */
 function rejectOtherClusters(next: Serve): Serve {
   return (request) => (request.origin === 'connection' && request.context.caller.connection?.isMisrouted?.() ? 'close' : next(request));
 }
 
 /**
- * Holds back clients until the init file is applied, so that they cannot see or auto-create a part of it. After a timeout, it closes the
- * connection. Other brokers pass, because they apply the same file.
+ * Delays client requests until the init file is applied, so that clients cannot see a half-applied file or auto-create its topics. Closes
+ * the connection after a timeout. Requests from other brokers are not delayed, because those brokers apply the same file.
  */
 function awaitInit(next: Serve, { initGate }: StageDependencies): Serve {
   if (initGate === undefined) return next;
@@ -125,7 +132,7 @@ function injectFaults(next: Serve, { intercept }: StageDependencies): Serve {
       clientId: caller.clientId,
       request: request.body,
       connection: caller.connection!,
-      // The handler gets a copy, because it may empty the lists of a request that the test keeps.
+      // Give the handler a copy of the request, because the handler may empty the request's lists while the test still holds the original.
       serve: (body) =>
         next({ ...request, body: { ...((body ?? request.body) as object) }, frame: body === undefined ? request.frame : undefined }),
       failed: (body, error) => errorResponseTo({ ...request, body }, error),
@@ -142,7 +149,8 @@ function enforceQuotas(next: Serve, { quotas, clock }: StageDependencies): Serve
     const { api } = request.handler;
     const { caller } = request.context;
     if (request.origin === 'local' || !quotas.appliesTo(api, caller)) return next(request);
-    // The bytes in an Envelope belong to an HTTP client. The broker that received them has counted them.
+    // Do not count a Produce request in an Envelope. It comes from an HTTP client, and the broker that received it has already counted its
+    // bytes.
     const bytesMs =
       api.name === 'Produce' && request.origin === 'connection' ? quotas.countBytes('produced', request.bodyBytes, caller) : 0;
     // Mute the connection now, so that the requests that the client has already sent wait too.
@@ -215,7 +223,7 @@ function authorize(next: Serve, _dependencies: StageDependencies, handler: Handl
     context.caller.authorizeApi(handler.access);
     const sender = handler.sender?.(body, context);
     if (sender === undefined || sender === context.caller.brokerId) return next(request);
-    // Check the ACLs before rejecting, so that the audit log records the denial if they deny the request too.
+    // Check the ACLs before rejecting the request. If the ACLs also deny the request, the audit log then records that denial.
     context.caller.authorize('cluster-action', 'cluster');
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a broker of this cluster may send this request');
   };
@@ -229,7 +237,8 @@ function respondWithError(request: Request, thrown: unknown, { log, onFatalError
     return 'close';
   }
   const error = thrown instanceof NetworkError ? toTimeoutError(thrown) : asKafkaError(thrown);
-  // Do not log a request that is too large for the log of a coordinator. It gets this error as in Kafka, and is not a bug in the broker.
+  // Do not log the error if the request was too large for the log of a coordinator. Such a request gets UNKNOWN_SERVER_ERROR as in Kafka,
+  // and the error does not indicate a bug.
   if (error.errorName === 'UNKNOWN_SERVER_ERROR' && !isTooLargeError(error.cause))
     log.error({ api, error: String(thrown), stack: (thrown as Error)?.stack }, 'unexpected error in a request handler');
   return errorResponseTo(request, error);

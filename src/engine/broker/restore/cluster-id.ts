@@ -1,6 +1,6 @@
 /**
  * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. So the id encodes
- * every input that could differ between two runs, and a fingerprint of the result.
+ * every input that could differ between two restore runs, and a fingerprint of the restored metadata.
  */
 import { createHash } from 'node:crypto';
 import { type Random, SeededRandom } from '#platform';
@@ -10,10 +10,10 @@ const seedBytes = 6;
 const sequenceBytes = 5;
 const fingerprintBytes = 5;
 
-/** The input of a restore that its options do not determine. */
+/** The inputs of a restore that do not come from its options, and could therefore differ between two runs. */
 export interface ClusterOrigin {
   readonly seed: Buffer;
-  /** The newest entry of the bucket when the restore began. */
+  /** Sequence number of the newest catalog entry in the bucket when the restore began. */
   readonly headSequence: number;
 }
 
@@ -37,7 +37,7 @@ export function clusterIdOf({ seed, headSequence }: ClusterOrigin, pointSequence
   return Buffer.concat([seed, sequence, hash.digest().subarray(0, fingerprintBytes)]).toString('base64url');
 }
 
-/** @throws RestoreError if no restore from this bucket can have created the id */
+/** Decodes the restore inputs from a cluster id. @throws RestoreError if the id cannot come from a restore of this bucket */
 export function originOf(clusterId: string, currentHead: number): ClusterOrigin {
   const bytes = Buffer.from(clusterId, 'base64url');
   const headSequence = bytes.length === seedBytes + sequenceBytes + fingerprintBytes ? bytes.readUIntBE(seedBytes, sequenceBytes) : 0;

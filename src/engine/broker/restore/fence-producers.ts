@@ -3,8 +3,8 @@ import { partitionForKey, transactionRecordCodec } from '#coordinators';
 import type { LogRestore } from './restore-log.ts';
 
 /**
- * Creates the records of `__transaction_state` that give each transactional id a new producer id. That fences the producers of the lost
- * cluster, which would otherwise commit a transaction whose first records are lost.
+ * Creates the records of `__transaction_state` that give each transactional id a new producer id. The new ids fence the producers of the
+ * lost cluster. Otherwise, such a producer could commit a transaction whose first records are lost.
  * @returns the records by partition
  */
 export function fenceProducers(

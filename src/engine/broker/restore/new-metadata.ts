@@ -29,7 +29,7 @@ import { pluralize } from '#text';
 import type { Steps } from '#util';
 import { RestoreError } from './restore-error.ts';
 
-/** The epoch of all brokers. Their first registration gets a higher one. */
+/** The broker epoch that all restored brokers start with. Each broker gets a higher epoch when it first registers. */
 export const initialBrokerEpoch = 1n;
 
 /**
@@ -37,8 +37,8 @@ export const initialBrokerEpoch = 1n;
  */
 const skippedLeaderEpochs = 1000;
 /**
- * Number of producer ids to skip, because producers of the lost cluster may have ids from after the restore point. The new ids start in a
- * random block, because the lost cluster may itself be a restore of the same point.
+ * Number of producer ids to skip, because producers of the lost cluster may have ids from after the restore point. The new ids also start
+ * in a random block. The lost cluster may itself have been restored from the same point, and would have skipped the same number of ids.
  */
 const skippedProducerIds = 1_000_000_000n;
 const producerIdBlocks = { count: 1_000_000, size: 1_000_000n };
@@ -51,7 +51,7 @@ export interface ClusterShape {
   readonly count: number;
   /** The id of the first broker. The others get the next ids. Default: 1. */
   readonly firstId?: number | undefined;
-  /** Applies to all topics except the internal ones. Default: each topic's own replication factor, at most `count`. */
+  /** The replication factor for all topics except the internal ones. Default: each topic's own replication factor, at most `count`. */
   readonly replicationFactor?: number | undefined;
   readonly excludedTopics?: readonly string[] | undefined;
   /** The configs with which the new brokers start, if they are known. */
@@ -62,7 +62,7 @@ export interface NewMetadata {
   readonly image: MetadataImage;
   /** The first of the producer ids that are reserved for the transactional ids. */
   readonly firstProducerId: bigint;
-  /** Describes the topics whose replication or configs differ from what the user may expect. */
+  /** Notes for the user about topics whose replication or configs may be unexpected. */
   readonly notes: readonly string[];
 }
 
@@ -77,7 +77,7 @@ interface RestoreInput {
   readonly offsetsRetentionMinutes: number;
 }
 
-/** The result depends only on the arguments. @throws RestoreError */
+/** Creates the metadata of the new cluster. The result depends only on the arguments. @throws RestoreError */
 export function* createMetadata(
   old: MetadataImage,
   shape: ClusterShape,
@@ -104,8 +104,8 @@ export function* createMetadata(
     ...brokers.map(brokerRecord),
     { name: 'ProducerIdsRecord', value: { brokerId: -1, brokerEpoch: -1n, nextProducerId } },
     ...clusterConfigRecords(old, 'bucket.take.over', takeOver),
-    // Store the retention as a cluster config, because the old cluster may have set it only as a flag. With a shorter retention, the new
-    // cluster would delete restore points.
+    // Store bucket.retention.ms as a cluster config, because the old cluster may have set it only as a command-line flag. With a shorter
+    // retention, the new cluster would delete restore points.
     ...(retentionMs > configs.broker(old, 'bucket.retention.ms')
       ? clusterConfigRecords(old, 'bucket.retention.ms', String(retentionMs))
       : []),
@@ -148,8 +148,8 @@ function topicDefaultRecords(topic: string, defaults: readonly [string, string][
 }
 
 /**
- * Creates the registration of a new broker. Without it, the controller would treat the first start as one after an unclean shutdown, and
- * add replicas to the broker.
+ * Creates the registration of a new broker. Without a registration, the controller would assume an unclean shutdown at the broker's first
+ * start, and would add replicas to the broker.
  */
 function newBroker(id: number, random: Random): BrokerImage {
   return {

@@ -53,7 +53,7 @@ test('restored brokers never report the placeholder address of the voters as unr
     expect(brokers.flatMap(({ raft }) => [...raft.unreachablePeers.keys()])).not.toContain('localhost:0');
   }));
 
-test('a restored cluster has the topics, users and configs of the old one, but nothing of its brokers', () =>
+test('a restored cluster has the topics, users and configs of the old cluster, but no metadata of the old brokers', () =>
   withOrders(3, async (old) => {
     const { client, world } = old;
     const throttle = { 'leader.replication.throttled.replicas': '0:3' };
@@ -89,7 +89,10 @@ test('a restored cluster has the topics, users and configs of the old one, but n
 test.each([
   { replicationFactor: undefined, expected: 1 },
   { replicationFactor: 3, expected: 3 },
-])('one broker restored as three with the replication factor $replicationFactor keeps its groups', ({ replicationFactor, expected }) =>
+])('a single-broker cluster keeps its groups when restored as three brokers with replication factor $replicationFactor', ({
+  replicationFactor,
+  expected,
+}) =>
   withOrders(1, async (old) => {
     await commitAsNonMember(old.client, 'billing', [{ topic: 'orders', partition: 1, offset: 1n }]);
 
@@ -131,7 +134,7 @@ test('logs keep their offsets after compaction and deletion', () => {
   });
 });
 
-test('the offsets of a gap at the end of a log are not used again', () =>
+test('a restored log does not reuse the offsets of a gap at its end', () =>
   withOrders(1, async (old) => {
     const read = vi.spyOn(RestorePoint.prototype, 'read').mockImplementation(async function* () {});
 
@@ -205,7 +208,7 @@ test('a share group gets exactly the records that it has not acknowledged', () =
     expect((await claim(restored)).values).toEqual(['locked', 'waiting', 'new']);
   }));
 
-test('an excluded topic leaves no committed offsets that a later topic with the same name would inherit', () =>
+test('a restore drops the committed offsets of an excluded topic, so a later topic with the same name cannot inherit them', () =>
   withOrders(1, async (old) => {
     await commitAsNonMember(old.client, 'billing', [{ topic: 'orders', partition: 0, offset: 1n }]);
 
@@ -215,7 +218,7 @@ test('an excluded topic leaves no committed offsets that a later topic with the 
     expect(await committedOffsets(restored.client, 'billing')).toEqual([]);
   }));
 
-test('a restored cluster continues the backup, and can be restored again before and after that', () =>
+test('a restored cluster can itself be restored, both before and after it has continued the backup', () =>
   withOrders(1, async (old) => {
     const first = await replace(old, 1);
     await first.produce('orders', ['before the takeover']);
@@ -247,7 +250,7 @@ test('brokers that are restored one by one form a cluster, but only with the sam
     for (const partition of [0, 1, 2]) expect((await restored.read('orders', partition)).values).toEqual([`0:order ${partition}`]);
   }));
 
-test('after an interrupted restore no broker starts, and a rerun uses the same point and skips finished partitions', () =>
+test('an interrupted restore blocks broker starts, and a rerun uses the same restore point and skips finished partitions', () =>
   withOrders(1, async (old) => {
     await createTopic(old.client, { name: 'large' });
     for (const value of 'ab') await old.produce('large', [value.repeat(300_000)]);
@@ -299,7 +302,7 @@ test('after a power failure at any time during a restore, no broker starts until
     expect(crashes).toBeGreaterThan(5);
   }));
 
-test('a restore writes nothing into a directory with files, or onto a disk that is too small', () =>
+test('a restore writes nothing if the directory is not empty or the disk is too small', () =>
   withOrders(1, async (old) => {
     await createTopic(old.client, { name: 'large' });
     await old.produce('large', ['a'.repeat(300_000)]);

@@ -27,9 +27,9 @@ const mib = 1024 * 1024;
  */
 const parallelPartitions = { large: 4, small: 32 };
 const smallPartitionBytes = mib;
-/** The tail cache is small, because nothing reads the logs during a restore. */
+/** Size of the cache for the latest record batches. It is small, because nothing reads the logs during a restore. */
 const tailCacheBytes = 8 * mib;
-/** Interval between checkpoints. After a crash, the next run downloads the partitions finished since the last checkpoint again. */
+/** Interval between checkpoints. If a restore crashes, the next run repeats the partitions that were finished after the last checkpoint. */
 const checkpointIntervalMs = 2000;
 
 export interface RestoreOptions extends ClusterShape {
@@ -38,9 +38,12 @@ export interface RestoreOptions extends ClusterShape {
   readonly source: RestoreSource;
   /** Default: the latest point. */
   readonly choice?: PointChoice | undefined;
-  /** The directories to write: of all brokers, or of those on this server. */
+  /** The data directories to write: either those of all brokers, or only those of the brokers on this server. */
   readonly targets: readonly RestoreTarget[];
-  /** The id from the restore of another broker of the same cluster. The point and the other options must be the same too. */
+  /**
+   * The cluster id that was printed when another broker of the same cluster was restored. The restore point and the other options must
+   * match that restore too.
+   */
   readonly clusterId?: string | undefined;
   /** Interrupts the restore. The next call with the same options continues it. */
   readonly signal?: AbortSignal | undefined;
@@ -61,15 +64,15 @@ export interface RestorePlan {
   readonly notes: readonly string[];
 }
 
-/** All that a restore writes. It is the same on all servers. */
+/** Everything that a restore writes. The content is the same on all servers. */
 interface Content extends Omit<RestorePlan, 'bytes'> {
   readonly records: readonly Buffer[];
   readonly transactionRecords: ReadonlyMap<number, LogRestore['added']>;
 }
 
 /**
- * Writes the data directories of a new cluster that has the content of a restore point, and was shut down cleanly. Its brokers can start at
- * any addresses. No broker starts in a directory before all directories are complete.
+ * Writes the data directories of a new cluster with the content of a restore point. The directories look as if the cluster was shut down
+ * cleanly. The brokers can start at any addresses. No broker can start until all directories are complete.
  * @throws RestoreError, BucketError, DamagedPointError, ObjectStoreError, DiskError, LogDirectoryError, KafkaError KAFKA_STORAGE_ERROR; the
  * reason of the signal
  */
@@ -104,7 +107,7 @@ export async function restoreDirectories(options: RestoreOptions): Promise<Resto
   return plan;
 }
 
-/** Prefers the point and the cluster id of an interrupted restore. */
+/** Chooses what to restore. If an earlier restore was interrupted, prefers its restore point and its cluster id. */
 async function chooseContent(options: RestoreOptions, marker: RestoreMarker | undefined, choice: string): Promise<Content> {
   const { source } = options;
   const earlier =
@@ -156,7 +159,8 @@ async function writeDirectories(content: Content, partitions: readonly RestoredP
   try {
     for (const { id, disk, path } of targets) {
       const configFor = (topic: string) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(image, topic));
-      // Allow the disk reserve: the free space is already checked, and a slow fsync must not make the disk count as hung.
+      // Let the restore write into the reserved disk space. The free space was already checked, and a slow fsync must not make the disk
+      // count as hung.
       directories.set(
         id,
         await LogDirectory.open({ platform: { ...platform, disk }, path, configFor, tailCacheBytes, usesReserve: () => true }),
@@ -173,7 +177,7 @@ async function writeDirectories(content: Content, partitions: readonly RestoredP
     checkpoints.cancel();
     await platform.clock.scheduler.forEach(directories.values(), (directory) => directory.close({ brokerEpoch: initialBrokerEpoch }));
   }
-  // Check for the clean shutdown marker, because a directory whose disk is full closes without an error.
+  // Check for the clean shutdown marker, because closing a log directory reports no error if the disk is full.
   const unclean = targets.find(({ disk, path }) => readCleanShutdownMarker(disk, path) === undefined);
   if (unclean !== undefined) throw new RestoreError(`could not save ${unclean.path}. Free some space on its disk, and restore again`);
 }

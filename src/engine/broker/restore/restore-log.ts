@@ -3,7 +3,7 @@ import type { RestoredPartition, RestorePoint } from '#bucket';
 import { buildEmptyBatch, buildRecordBatch, minOffset, RecordBatch } from '#protocol';
 import { OffsetGapError, type PartitionLog } from '#storage';
 
-/** The offset delta of a batch is an int32. */
+/** Maximum number of offsets that one empty batch covers, because the offset delta of a batch is an int32. */
 const maxEmptyOffsets = 2n ** 30n;
 
 export interface LogRestore {
@@ -15,12 +15,15 @@ export interface LogRestore {
   onDownload(bytes: number): void;
 }
 
-/** Whether an earlier run has completed the log. {@link restoreLogs} sets the high watermark only after the fsync. */
+/**
+ * Whether an earlier restore run has completed this log. The high watermark shows this, because {@link restoreLogs} sets it only after the
+ * fsync.
+ */
 export function isRestored(log: PartitionLog, { startOffset, endOffset }: RestoredPartition): boolean {
   return log.logStartOffset === startOffset && log.highWatermark >= endOffset && log.highWatermark === log.logEndOffset;
 }
 
-/** Downloads a partition once, and replaces the content of all logs with it. */
+/** Downloads a partition once, and writes it to the log of each replica. Replaces the previous content of these logs. */
 export async function restoreLogs(
   logs: readonly PartitionLog[],
   { point, partition, added, signal, onDownload }: LogRestore,
@@ -38,7 +41,7 @@ export async function restoreLogs(
   await eachLog(async (log) => {
     if (isEmpty) await startAt(log, startOffset);
     const leaderEpoch = log.lastEpoch ?? 0;
-    // Compaction may have removed the last records. Their offsets must not be used again.
+    // Advance the log to the original end offset. Compaction may have removed the last records, and their offsets must not be used again.
     while (log.logEndOffset < endOffset) {
       const baseOffset = log.logEndOffset;
       await append(
@@ -65,7 +68,7 @@ async function append(log: PartitionLog, records: Buffer): Promise<void> {
   try {
     log.appendAsFollower(records);
   } catch (error) {
-    // A topic that is no longer compacted still has its gaps.
+    // Allow gaps in the offsets. A topic that was compacted in the past still has gaps, even if it is no longer compacted.
     if (!(error instanceof OffsetGapError)) throw error;
     await log.compaction.allowOffsetGaps();
     log.appendAsFollower(records);

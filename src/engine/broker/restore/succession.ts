@@ -24,8 +24,8 @@ import { type RestoreTarget, readMarker } from './targets.ts';
 
 const pollIntervalMs = 500;
 /**
- * An election makes cuts incomplete for a moment. If there is no complete cut for longer than this, only the operator can choose which cut
- * to restore.
+ * How long cuts may stay incomplete before an automatic restore is refused. An election makes cuts incomplete only for a moment. After a
+ * longer time without a complete cut, the operator must choose which cut to restore.
  */
 const maxIncompleteMs = 60_000;
 const fullBucket =
@@ -39,27 +39,28 @@ export interface SuccessionOptions {
   /** `bucket.idle.interval.ms` of the new brokers. */
   readonly idleIntervalMs: number;
   readonly signal: AbortSignal;
-  /** Called for each attempt that must wait. */
+  /** Called with the reason each time the takeover must wait. */
   onWait(reason: string): void;
-  /** Throws if the backup is unsuitable. Called before the successor waits or takes the lease. */
+  /** Throws if the backup is unsuitable. Called before this broker waits for the current owner or takes the successor lease. */
   check(catalog: Catalog): void;
   /** Calls `restoreDirectories` with these options. */
   restore(options: Required<Pick<RestoreOptions, 'source' | 'choice' | 'signal' | 'onPlan'>>): Promise<unknown>;
 }
 
-/** A temporary obstacle. The successor waits, and then starts again. */
+/** A temporary obstacle to the takeover of a bucket prefix. The broker waits, and then retries the takeover. */
 class TryAgainError extends Error {}
 
 /**
- * Takes over a prefix, and restores its newest records. Announces a successor, and waits until the owner releases the prefix or stays
- * silent. Then holds a successor lease during the restore. Brokers that start in the target directories continue the backup at once.
+ * Takes over a bucket prefix, and restores its newest records. First writes a takeover request to the bucket, and waits until the current
+ * owner releases the prefix or stops writing. Then holds a successor lease during the restore. Brokers that start in the target directories
+ * continue the backup at once.
  * @returns false if there was no backup to restore
  * @throws RestoreError, BucketError, ObjectStoreError, the errors of `restore`, the reason of the signal
  */
 export async function succeedOwner(options: SuccessionOptions): Promise<boolean> {
   const { bucket, targets, signal, onWait } = options;
   const { clock, random } = bucket;
-  // Reuse the token of an interrupted restore, so that this attempt need not wait for its own lease.
+  // Reuse the lease token of an interrupted restore. Otherwise, this attempt would have to wait until the lease of that restore expires.
   const token = targets.map(({ disk, path }) => readStoredLease(disk, path)?.token).find(Boolean) ?? random.uuid();
   const wait = new SuccessorWait();
   for (let catalog: Catalog | undefined; ; await sleep(clock, pollIntervalMs, signal)) {
@@ -70,7 +71,7 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
       const obstacle = findDamage(catalog) ?? (await waitForOwner(bucket, catalog, token, wait));
       if (obstacle === undefined) {
         const hasRestored = await leaseAndRestore(RestoreSource.of(bucket, catalog), token, options);
-        // Ignore a failure, because an unchanged announcement expires.
+        // Delete the takeover request. Ignore a failure, because a request that is no longer rewritten expires.
         if (catalog.head !== undefined) await deleteAnnouncement(bucket, catalog.head.prefixId).catch(ignoreError);
         return hasRestored;
       }
@@ -85,12 +86,18 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
   }
 }
 
-/** Describes a missing or damaged entry that blocks the restore. Skipping the entry could lose records, and a takeover makes that final. */
+/**
+ * Describes a missing or damaged catalog entry that blocks the restore. Skipping the entry could lose records, and the takeover of the
+ * prefix would make that loss permanent.
+ */
 function findDamage(catalog: Catalog): string | undefined {
   return catalog.unknownSequence > 0 && !isComplete(catalog) ? `${catalog.damage.at(-1)}. ${damageAdvice}` : undefined;
 }
 
-/** Writes the announcement if that is due. @returns why the prefix is not free yet @throws ObjectStoreError */
+/**
+ * Checks whether the bucket prefix is free, and rewrites the takeover request when that is due. @returns why the prefix is not free yet;
+ * undefined if it is free @throws ObjectStoreError
+ */
 async function waitForOwner(bucket: Bucket, catalog: Catalog, token: string, wait: SuccessorWait): Promise<string | undefined> {
   const { clock } = bucket;
   const { head } = catalog;
@@ -104,7 +111,10 @@ async function waitForOwner(bucket: Bucket, catalog: Catalog, token: string, wai
   return `the bucket belongs to ${describeWriter(head)}. This broker takes over when that has stopped, or in ${formatDuration(waitMs / 1000)} if it stays silent`;
 }
 
-/** Whether the latest restore point is newer than all unknown entries, and lacks nothing. */
+/**
+ * Whether the latest restore point is usable despite damage in the catalog. The point must be newer than all missing or damaged entries,
+ * and its logs must have no holes.
+ */
 function isComplete(catalog: Catalog): boolean {
   const isNewer = (catalog.head?.latestPoint.sequence ?? 0) > catalog.unknownSequence && catalog.savedSequence > 0;
   return isNewer && catalog.openLogs().every((log) => findHole(log, log) === undefined);

@@ -1,4 +1,4 @@
-/** The data directories of a restore, before and after their logs are written. */
+/** Checks and marks the data directories into which a restore writes logs. */
 
 import { type Disk, ifExists, readTextIfExists } from '#platform';
 import { checkFormatAndLock, findFullVolume, ownFiles, readMetaProperties } from '#storage';
@@ -14,7 +14,7 @@ export interface RestoreTarget {
 
 /** The marker file with the information needed to continue an interrupted restore. */
 export interface RestoreMarker {
-  /** The options that have selected the point, as JSON. */
+  /** The options that selected the restore point, as JSON. */
   readonly choice: string;
   readonly sequence: number;
   readonly clusterId: string;
@@ -26,7 +26,7 @@ export function readMarker({ disk, path }: RestoreTarget): RestoreMarker | undef
   return text === undefined ? undefined : (JSON.parse(text) as RestoreMarker);
 }
 
-/** Whether a restore was interrupted after it had finished this directory. */
+/** Whether an interrupted restore has already finished this directory. */
 export function isFinished(target: RestoreTarget, { clusterId }: RestoreMarker): boolean {
   return readMarker(target) === undefined && readMetaProperties(target.disk, target.path)?.clusterId === clusterId;
 }
@@ -82,8 +82,8 @@ export async function markFinished({ disk, path }: RestoreTarget, isSecure: bool
 }
 
 /**
- * Lists the files of a directory. Ignores those that a new volume has, and those that `--secure` and `--restore-if-empty` create before the
- * restore.
+ * Lists the files of a directory. Ignores the files that exist on a new, empty volume. Also ignores the files that `--secure` and
+ * `--restore-if-empty` create before the restore.
  */
 function listContent({ disk, path }: RestoreTarget): string[] {
   const isContent = (name: string) =>

@@ -19,9 +19,12 @@ export interface CheckedTopic {
   readonly payloads: PayloadRunner;
 }
 
-/** Checks the keys or the values of one batch. It keeps each schema until the end, so a repeated pass needs no further look-up. */
+/**
+ * Checks the keys or the values of one batch against their schemas. The checker keeps every schema that it has used, so a second pass over
+ * the batch needs no further lookup.
+ */
 export class RecordChecker {
-  /** The schemas that the caller must still look up for the checked records. Until then, these records count as valid. */
+  /** The schema ids that the caller must still look up. Records with these ids count as valid until the lookup is done. */
   readonly questions = new Map<SchemaId, Question>();
   readonly answers = new Map<SchemaId, Answer>();
   /** Whether records were not checked, because the batch has too many schemas. */
@@ -44,7 +47,10 @@ export class RecordChecker {
     this.#topicSubject = qualifySubject(context, `${topic}-${part}`);
   }
 
-  /** Whether the cache shows that each record with this id has the right subject. */
+  /**
+   * Whether the cached schema with this id is registered under the expected subject. False if the schema is not cached, or if the subject
+   * depends on the payload.
+   */
   isKnownId(id: SchemaId): boolean {
     const codec = this.#lookups.cached(id, this.#context);
     const subject = codec && this.#subjectOf(codec, undefined);
@@ -101,7 +107,10 @@ export class RecordChecker {
     this.questions.set(id, { id, context: this.#context, needsConfirmation });
   }
 
-  /** The subject that a record must have. Only a schema with several record types needs the payload. @throws PayloadError */
+  /**
+   * Returns the subject under which a record's schema must be registered. The payload is needed only if the schema has several record
+   * types. @throws PayloadError
+   */
   #subjectOf({ schema }: Codec, payload: Buffer | undefined): string | undefined {
     const { strategy } = this.#validation;
     if (strategy === 'TopicNameStrategy') return this.#topicSubject;

@@ -6,8 +6,8 @@ import { guidHeaderLength, type RecordPart, readGuidHeader, readIdPrefix, type S
 const maxIds = 100;
 
 /**
- * Collects the schema ids of a batch during the pass that checks its structure. So a batch with known ids needs no second pass, and no
- * second decompression. The scan can only prove that a batch is valid. In all other cases, `RecordChecker` decides.
+ * Collects the schema ids of a batch during the pass that checks the batch's structure. A batch with known ids then needs no second pass
+ * and no second decompression. The scan never rejects a batch: if it cannot prove that the batch is valid, `RecordChecker` decides.
  */
 export class SchemaIdScan implements RecordObserver {
   readonly key: PartScan | undefined;
@@ -33,10 +33,10 @@ export class SchemaIdScan implements RecordObserver {
   }
 }
 
-/** The ids of the keys or the values. */
+/** Collects the schema ids of either the keys or the values of a batch. */
 class PartScan {
   readonly ids: SchemaId[] = [];
-  /** False if a record may have no id, or an id that is not in {@link ids}. */
+  /** Whether every record is known to have a schema id that is in {@link ids}. */
   isComplete = true;
   readonly #headerName: Pattern;
   /** Whether the last schema header of the current record has a GUID. */

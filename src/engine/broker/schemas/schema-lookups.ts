@@ -4,13 +4,18 @@ import { RegistryError } from '#schemas/model/errors.ts';
 import type { SchemaId } from '#schemas/model/wire.ts';
 import { BoundedMap, Semaphore } from '#util';
 
-/** Together, `parallelReads` and `pauseAfterMissMs` allow 40 reads per second for ids that are unknown or failed validation. */
+/**
+ * Together, `parallelReads` and `pauseAfterMissMs` limit registry reads to 40 per second for schema ids that are unknown or have failed
+ * validation.
+ */
 const parallelReads = 4;
 const pauseAfterMissMs = 100;
 const maxQueuedReads = 200;
-/** How long a topic with `schema.validation.action=log` reuses the lookup result for an unknown or failed id. */
+/**
+ * How long a topic with `schema.validation.action=log` reuses the lookup result for a schema id that is unknown or has failed validation.
+ */
 const reuseMs = 1000;
-/** After a registry failure, a topic with `schema.validation.action=log` does not wait for the registry for this long. */
+/** How long after a registry failure a topic with `schema.validation.action=log` stops waiting for the registry. */
 const skipAfterFailureMs = 10_000;
 
 /** The result of a look-up. */
@@ -18,8 +23,8 @@ export interface Answer {
   /** Undefined if the registry has no such schema. */
   readonly codec: Codec | undefined;
   /**
-   * False if the codec is from the cache. A record may be rejected only on a confirmed answer, because the schema may just have been
-   * registered.
+   * False if the codec is from the cache. A cached result must not reject a record, because the schema may have been registered a moment
+   * ago.
    */
   readonly isConfirmed: boolean;
 }
@@ -28,16 +33,22 @@ export interface Answer {
 export interface Question {
   readonly id: SchemaId;
   readonly context: string;
-  /** Whether the cached schema would reject a record. */
+  /** True if the cached schema would reject a record, so the registry must confirm the cached result. */
   readonly needsConfirmation: boolean;
 }
 
-/** Looks up the schemas of produced records. Rate-limits reads for unknown or failed ids, so that producers cannot flood the registry. */
+/**
+ * Looks up the schemas of produced records. Rate-limits registry reads for ids that are unknown or have failed validation, so that
+ * producers cannot flood the registry.
+ */
 export class SchemaLookups {
   readonly #clock: Clock;
   readonly #openCodecs: () => Promise<SchemaCodecs>;
   readonly #permits = new Semaphore(parallelReads);
-  /** Reads that have not started. Callers can share them, because such a read sees every schema that is registered by now. */
+  /**
+   * Registry reads that have not started yet. A new caller can share a queued read, because the read will see every schema that was
+   * registered before the call.
+   */
   readonly #queued = new Map<string, Promise<Answer>>();
   readonly #misses = new BoundedMap<string, { readonly answer: Answer; readonly at: number }>(100);
   #codecs: SchemaCodecs | undefined;
@@ -67,8 +78,8 @@ export class SchemaLookups {
   }
 
   /**
-   * Like {@link find}, for a topic with `schema.validation.action=log`. It does not slow down producers that send bad ids, or wait for a
-   * registry that has failed.
+   * Like {@link find}, but for a topic with `schema.validation.action=log`. Does not slow down producers that send bad ids. Does not wait
+   * for a registry that has recently failed.
    */
   async findQuickly(question: Question, until: number): Promise<Answer> {
     const now = this.#clock.monotonic();

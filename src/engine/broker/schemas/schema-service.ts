@@ -16,11 +16,13 @@ export interface SchemaServiceOptions {
   readonly client: () => Cluster;
   /** Memory limit for the state of the registry. The parsed schemas may use another 50 % of this limit. */
   readonly maxBytes: number;
-  /** The longest schema, with its references, that the registry may parse. Default: no limit but the registry's own. */
+  /**
+   * Maximum length of a schema, including its references, that the registry may parse. By default, only the registry's own limit applies.
+   */
   readonly maxLength?: number | undefined;
 }
 
-/** The schema registry of a broker, and its cache of parsed schemas. Their code loads on first use. */
+/** The schema registry of a broker, and its cache of parsed schemas. The modules of both are loaded on first use. */
 export class SchemaService {
   readonly #options: SchemaServiceOptions;
   #loading: Promise<{ registry: TopicRegistry; ofRecords: SchemaRegistry; codecs: SchemaCodecs }> | undefined;
@@ -34,17 +36,17 @@ export class SchemaService {
     return (await (this.#loading ??= this.#load())).registry;
   }
 
-  /** The schemas of records. They come from the registry in `schema.registry.url`, if that is set. */
+  /** Returns the parsed schemas for records. The schemas come from the registry at `schema.registry.url`, if that setting is present. */
   async codecs(): Promise<SchemaCodecs> {
     return (await (this.#loading ??= this.#load())).codecs;
   }
 
-  /** The registry of {@link codecs}. */
+  /** Returns the registry from which {@link codecs} reads its schemas. */
   async registryOfRecords(): Promise<SchemaRegistry> {
     return (await (this.#loading ??= this.#load())).ofRecords;
   }
 
-  /** False if {@link registryOfRecords} certainly has no schema. Loads no code. */
+  /** Whether {@link registryOfRecords} may contain schemas. This check does not load the modules of the registry. */
   mayHaveSchemas(): boolean {
     const { configs, image } = this.#options;
     return Boolean(configs.broker(image(), 'schema.registry.url')) || image().topics.byName(schemasTopic) !== undefined;
@@ -68,7 +70,7 @@ export class SchemaService {
     return true;
   }
 
-  /** Call it when the metadata has changed. */
+  /** Call this method after each metadata change. */
   apply(): void {
     this.#registry?.checkTopic();
   }

@@ -78,7 +78,7 @@ describe('schema validation', () => {
     expect([await codeOf([{ value: 'text' }, withId(9)]), registry.reads]).toEqual(['NONE', 0]);
   });
 
-  test('a rejected batch names the index, the field, the reason and the fix of each invalid record', async () => {
+  test('the error for a rejected batch gives the index, field, reason and fix for each invalid record', async () => {
     const { broker, write } = await start(checksPayloads);
 
     const result = await write([good, { value: addIdPrefix(1, Buffer.from('\x7etea')) }, { value: 'text' }, withId(9), good, withId(2)]);
@@ -155,7 +155,7 @@ describe('schema validation', () => {
     expect([await codeOf([withId(3)]), await codeOf([withId(3)])]).toEqual([expected, expected]);
   });
 
-  test('with RecordNameStrategy, the message of each Protobuf record selects its subject', async () => {
+  test('with RecordNameStrategy, the message type of each Protobuf record determines its subject', async () => {
     const { write, registry } = await start({ ...checksIds, 'confluent.value.subject.name.strategy': 'RecordNameStrategy' });
     registry.schemas.set(3, { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message A {} message B {}', subjects: ['A'] });
     const [a, b] = [[0], [2, 2]].map((path) => ({ value: addIdPrefix(3, Buffer.from(path)) }));
@@ -174,7 +174,7 @@ describe('schema validation', () => {
     expect([await codeOf([withId(3)]), await codeOf([withId(2)])]).toEqual(['NONE', 'NONE']);
   });
 
-  test('a soft-deleted version fails after 10 s, but the retry of a batch that is in the log succeeds', async () => {
+  test('a soft-deleted schema version is rejected after 10 s, but a retry of an already appended batch succeeds', async () => {
     const { broker, write, registry } = await start(checksIds);
     const producer = { producerId: 7n, producerEpoch: 0, baseSequence: 0 };
     await write([good], producer);
@@ -202,7 +202,10 @@ describe('schema validation', () => {
     expect([await codeOf([{ value: 'text' }], producer), await codeOf([good], producer)]).toEqual(['INVALID_RECORD', 'NONE']);
   });
 
-  test.each(['down', 'hanging'] as const)('while the registry is %s, known ids pass and others get a retriable error', async (state) => {
+  test.each([
+    'down',
+    'hanging',
+  ] as const)('while the registry is %s, records with known schema ids pass, and other records get a retriable error', async (state) => {
     const { broker, codeOf, registry } = await start(checksIds);
     await codeOf([good, withId(2)]);
 
@@ -217,7 +220,7 @@ describe('schema validation', () => {
     expect(broker.leader().traffic.schemaUncheckedBatches).toBe(2);
   });
 
-  test('the second batch of a new producer does not overtake the first batch while that must be retried', async () => {
+  test('the second batch of a new producer is not appended while its first batch still has to be retried', async () => {
     const { codeOf, registry } = await start(checksIds);
     const sendBoth = async () => [
       await codeOf([good], { producerId: 7n, producerEpoch: 0, baseSequence: 0 }),

@@ -23,13 +23,16 @@ import { SchemaLookups } from './schema-lookups.ts';
 
 /** How long a request may wait for the registry. Later requests of its connection wait too. */
 const maxLookupMs = 5000;
-/** How long a request may check payloads. By then, its producer has given up (request.timeout.ms). */
+/** Maximum time that a request may spend on checking payloads. After this time, the producer's request.timeout.ms has expired. */
 const maxValidationMs = 30_000;
-/** After this many unknown ids, the other ids of a batch are not looked up. */
+/** Maximum number of unknown schema ids per batch. When it is reached, the remaining ids of the batch are not looked up. */
 const maxUnknownIds = 3;
 /** Memory for the decoded headers of one record, in addition to max.message.bytes. */
 const extraHeaderBytes = 2 * 1024 * 1024;
-/** After a batch was postponed, later batches of its producer are rejected until the producer resends it, or for this long. */
+/**
+ * A batch is postponed if it gets a retriable error because the registry is unavailable. Later batches of its producer are then rejected
+ * until the producer resends the postponed batch, but at most for this long.
+ */
 const postponedBatchExpiryMs = 60_000;
 
 export interface SchemaValidatorOptions {
@@ -45,7 +48,10 @@ export interface SchemaValidatorOptions {
 export interface SchemaCheck {
   readonly partition: Partition;
   readonly validation: SchemaValidation;
-  /** Pass it to the `BatchValidator`. Undefined if the topic checks payloads, which needs a second pass anyway. */
+  /**
+   * The scan to pass to the `BatchValidator`. Undefined if the topic validates payloads, because payload validation needs a second pass
+   * anyway.
+   */
   readonly scan: SchemaIdScan | undefined;
 }
 
@@ -54,7 +60,7 @@ export interface SchemaCheckSource {
   /** Monotonic time at which the request started its first schema validation. */
   readonly validationStartedAt: number;
   readonly clientId: string | null;
-  /** The user who sent the request. The record thread serves users in turn. */
+  /** The user who sent the request. The thread that checks records serves users round-robin. */
   readonly user: string;
 }
 
@@ -70,7 +76,7 @@ export class SchemaValidator {
   readonly #lookups: SchemaLookups;
   readonly #validations = new WeakMap<ReadonlyMap<string, string>, SchemaValidation | null>();
   readonly #logLimiter: LogLimiter;
-  /** The first postponed batch of each idempotent producer and partition. */
+  /** For each idempotent producer and partition, the first batch that must be resent because its validation was postponed. */
   readonly #postponed = new BoundedMap<string, { readonly sequence: number; readonly until: number }>(10_000);
 
   constructor(options: SchemaValidatorOptions) {
@@ -79,7 +85,7 @@ export class SchemaValidator {
     this.#lookups = new SchemaLookups(options.clock, options.codecs);
   }
 
-  /** Starts the validation of a batch. Returns undefined if the topic has none. */
+  /** Starts the schema validation of a batch. Returns undefined if validation is disabled for the topic. */
   start(partition: Partition): SchemaCheck | undefined {
     const configs = this.#options.image().configs.of('topic', partition.topic);
     let validation = this.#validations.get(configs);
@@ -96,7 +102,7 @@ export class SchemaValidator {
   *finish(check: SchemaCheck, batch: RecordBatch, source: SchemaCheckSource): Task<void> {
     const { partition, validation } = check;
     const rejects = validation.action === 'reject';
-    // The retry of a batch that is in the log must succeed, even if its schema was deleted since.
+    // Skip the validation of a duplicate. The retry of an already appended batch must succeed, even if its schema was deleted since.
     if (partition.log.producers.duplicateOf(batch) !== undefined) return;
     if (rejects) this.#checkOrder(partition, batch);
     let findings: Findings | undefined;
@@ -119,7 +125,9 @@ export class SchemaValidator {
     this.#warn(partition, fields, 'accepted records that fail schema validation, because schema.validation.action is log');
   }
 
-  /** Checks all records, and looks up the missing schemas, until none is missing. It holds no memory while it waits. */
+  /**
+   * Checks all records, looks up the missing schemas, and repeats until no schema is missing. Holds no memory while it waits for a lookup.
+   */
   *#findInvalidRecords(check: SchemaCheck, batch: RecordBatch, source: SchemaCheckSource): Task<Findings | undefined> {
     const { partition, validation, scan } = check;
     const { clock, image } = this.#options;
@@ -147,7 +155,7 @@ export class SchemaValidator {
       try {
         unknownIds += yield* this.#lookUp(checkers, validation, source.validationStartedAt + maxLookupMs);
       } catch (error) {
-        // The batch is invalid, whatever the registry would say.
+        // Ignore the registry error if invalid records were already found, because the batch is rejected in any case.
         if (findings.count > 0 && error instanceof RegistryError) return findings;
         throw error;
       }
@@ -168,7 +176,7 @@ export class SchemaValidator {
     const reader = batch.read(memory, Number.POSITIVE_INFINITY, partition.log.config.maxMessageBytes + extraHeaderBytes);
     while (findings.count < maxErrors && (yield* reader.next())) {
       if (clock.monotonic() > validationStartedAt + maxValidationMs) {
-        // If the batch mostly waited for the records of other requests, fail with a retriable error instead of rejecting it.
+        // If the batch spent most of the time queued behind other requests, fail with a retriable error instead of rejecting the batch.
         if (time.waitedMs - time.threadMs > maxValidationMs / 2) throw new RegistryError('OPERATION_TIMEOUT', 'The broker is too busy.');
         throw new KafkaError('MESSAGE_TOO_LARGE', `schema validation took more than ${maxValidationMs / 1000} s; send smaller batches`);
       }
@@ -202,8 +210,8 @@ export class SchemaValidator {
   }
 
   /**
-   * Rejects a batch while an earlier batch of its producer is postponed. The log accepts any sequence number from a new producer, so the
-   * second batch could overtake the first.
+   * Rejects a batch while its producer still has to resend an earlier batch whose validation was postponed. The log accepts any sequence
+   * number from a new producer. Without this check, the second batch could be appended before the first.
    */
   #checkOrder(partition: Partition, batch: RecordBatch): void {
     if (this.#postponed.size === 0) return;

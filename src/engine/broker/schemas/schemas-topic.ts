@@ -20,9 +20,9 @@ import type { EncodedRecord, SchemaLog, SchemaLogReader, SchemasTopic } from '#s
 import { RegistryError } from '#schemas/model/errors.ts';
 import { schemasTopic } from '#schemas/model/subjects.ts';
 
-/** Marks the records of the built-in registry. Other registries ignore headers. */
+/** Header that marks the records written by the built-in registry. Other registries ignore headers. */
 const writeIdHeader = 'kafka-lite-cluster.write';
-/** The client does not retry, because the registry retries the whole operation. */
+/** Timeout of a request for `_schemas`. The Kafka client does not retry a request, because the registry retries the whole operation. */
 const requestTimeoutMs = 5_000;
 const readBytes = 1024 * 1024;
 const place = { topic: schemasTopic, partition: 0 };
@@ -40,7 +40,7 @@ export interface SchemasTopicOptions {
   readonly hasBrokerSession: () => boolean;
 }
 
-/** Gives the registry access to `_schemas` through Kafka requests, as any client would have. */
+/** Reads and writes `_schemas` for the registry. It uses Kafka requests, like any other client. */
 export class SchemasTopicLog implements SchemaLog {
   readonly #options: SchemasTopicOptions;
   readonly #cluster: Cluster;

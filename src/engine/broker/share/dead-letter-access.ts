@@ -36,8 +36,9 @@ export function authorizeDeadLetterTopic(
 }
 
 /**
- * Finds a user who could read records through their dead letters: the user may configure the group and read its dead-letter topic, but may
- * not read the source topic. The controller cannot reject such a config, because it does not know which topics the group will consume.
+ * Finds a user who could use dead letters to read a topic without permission. Such a user may configure the group and read its dead-letter
+ * topic, but may not read the source topic. The controller cannot reject such a config, because it does not know which topics the group
+ * will consume.
  * @returns the principal; undefined if there is none
  */
 export function findIndirectReader(
@@ -48,7 +49,8 @@ export function findIndirectReader(
   const rules = [...acls.matching('group', groupId), ...acls.matching('topic', source), ...acls.matching('topic', target)];
   const byPrincipal = Map.groupBy(rules, ({ principal }) => principal);
   const ofEveryone = byPrincipal.get('User:*') ?? [];
-  // User:* also stands for the users whom no ACL names. The empty host stands for the addresses that no ACL names.
+  // Also check User:*, which represents all users without an ACL of their own. Likewise, the empty host represents all addresses without an
+  // ACL of their own.
   return [...new Set([...byPrincipal.keys(), 'User:*'])].find((text) => {
     const principal = { type: text.slice(0, text.indexOf(':')), name: text.slice(text.indexOf(':') + 1) };
     const hosts = new Set([...ofEveryone, ...(byPrincipal.get(text) ?? [])].map(({ host }) => (host === '*' ? '' : host.split('/')[0]!)));

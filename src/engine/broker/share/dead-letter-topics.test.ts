@@ -97,7 +97,7 @@ describe('dead-letter topics (KIP-1191)', () => {
     ]);
   });
 
-  test('a value that fails the schema validation of the topic is left out', async () => {
+  test('a dead letter omits the value if the value fails the schema validation of the dead-letter topic', async () => {
     broker.commitMetadata(
       configRecord(groupType, 'workers', 'errors.deadletterqueue.copy.record.enable', 'true'),
       configRecord(topicType, 'dlq.orders', 'confluent.value.schema.validation', 'true'),
@@ -126,7 +126,7 @@ describe('dead-letter topics (KIP-1191)', () => {
     { reason: 'must start with dlq.', config: configRecord(groupType, 'workers', 'errors.deadletterqueue.topic.name', 'orders') },
     { reason: 'does not exist', config: configRecord(groupType, 'workers', 'errors.deadletterqueue.topic.name', 'dlq.none') },
     { reason: 'is not a dead-letter topic', config: configRecord(topicType, 'dlq.orders', 'errors.deadletterqueue.group.enable', 'false') },
-  ])('if the topic $reason, the records are archived, and an error is logged', async ({ config }) => {
+  ])('if the dead-letter topic $reason, the records are archived, and an error is logged', async ({ config }) => {
     broker.commitMetadata(config);
 
     await process(0, reject, reject, reject);

@@ -37,7 +37,7 @@ export interface DeadLetterTopicsOptions {
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
   readonly authorizer: Authorizer;
-  /** The cluster, with the rights of this broker. */
+  /** Returns a client that sends requests with the rights of this broker. */
   readonly client: () => Cluster;
 }
 
@@ -69,8 +69,9 @@ export class DeadLetterTopics {
   }
 
   /**
-   * Writes one dead letter for each record. Retries while the topic is not available. Resolves when all are written, when this broker is no
-   * longer responsible, or when the records can never be written, for example because of the topic's settings.
+   * Writes one dead letter for each record. Retries while the dead-letter topic is unavailable. Resolves when all dead letters are written,
+   * or when this broker is no longer responsible for the records. Also resolves if they can never be written, for example because of the
+   * topic's settings.
    */
   async write(source: DeadLetterSource): Promise<void> {
     const { clock, logger } = this.#options;
@@ -85,7 +86,7 @@ export class DeadLetterTopics {
       } catch (thrown) {
         const error = asKafkaError(thrown);
         const details = { group: groupId, partition, records: pending.length, error: error.message };
-        // Also retry if the source is corrupt, because the next leader may have an intact copy.
+        // Also retry if the source records are corrupt, because the next leader of their partition may have an intact copy.
         if (!isRetriableFailure(thrown) && error.errorName !== 'CORRUPT_MESSAGE') {
           logger.error(details, 'could not write records of a share group to its dead-letter topic, archiving them');
           return;
@@ -113,8 +114,8 @@ export class DeadLetterTopics {
     let { count } = contents;
     while (count > 0 && !fits(count)) count >>= 1;
     const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
-    // A retry after an unknown outcome can write a dead letter twice, because no producer id is used. The next leader of the source
-    // partition could also write it again.
+    // No producer id is used, so a retry after an unknown outcome can write a dead letter twice. Duplicates are possible anyway, because
+    // the next leader of the source partition could write the dead letter again.
     const retryTimeouts = { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs };
     const writer = createWriter(client(), topic, partition % topic.partitions.length, { retryTimeouts, newIdentity: 'never' });
     for (;;) {
@@ -122,8 +123,8 @@ export class DeadLetterTopics {
         await writer.write(records);
         return records.length;
       } catch (error) {
-        // Drop the values that failed schema validation, which is common for dead letters. Without a value they pass, and do not fail the
-        // rest of the batch.
+        // Drop the values that failed schema validation, which is common for dead letters. A dead letter without a value passes the
+        // validation, so it does not fail the rest of the batch.
         const errors = error instanceof InvalidRecordsError ? error.recordErrors : [];
         const invalid = errors.filter(({ batchIndex }) => records[batchIndex]?.value);
         if (invalid.length === 0) throw error;
@@ -193,7 +194,7 @@ const originPrefix = '__dlq.errors.';
 /** The original keys and values of records, by offset. Records that are missing here are too large, or were deleted from the log. */
 interface Contents {
   readonly byOffset: ReadonlyMap<bigint, RecordContents>;
-  /** Number of leading records that were looked up. The remaining records need another batch. */
+  /** Number of records that were looked up, counted from the first record. The remaining records need another batch. */
   readonly count: number;
 }
 
@@ -235,7 +236,7 @@ async function readOrEmpty(source: DeadLetterSource, offset: bigint): Promise<Bu
   }
 }
 
-/** Decodes some records of a batch. Returns none if the batch is larger than `maxBytes` after decompression. */
+/** Decodes the wanted records of a batch. Yields no records if the batch is larger than `maxBytes` after decompression. */
 function* decodeWanted(batch: RecordBatch, wanted: ReadonlySet<bigint>, maxBytes: number, memory: MemoryLease): Steps<LogRecord[]> {
   const reader = batch.read(memory, maxBytes);
   const records: LogRecord[] = [];
@@ -269,8 +270,8 @@ function toRecord(
     key: contents?.key ?? null,
     value: contents?.value ?? null,
     headers: [
-      // Drop the origin headers of the source record, so that a producer cannot forge the origin. A resend writes to the topic that these
-      // headers name.
+      // Drop the origin headers of the source record, so that a producer cannot forge the origin. The origin matters, because resending a
+      // dead letter writes to the topic named in these headers.
       ...(contents?.headers ?? []).filter(({ key }) => !key.startsWith(originPrefix)),
       ...Object.entries(headers).map(([name, value]) => ({ key: originPrefix + name, value: String(value) })),
     ],

@@ -19,8 +19,8 @@ const strictMode = 1;
 const maxOpeningMs = 1_000;
 
 /**
- * Errors that clients expect for a partition in a ShareFetch response. The Java client fails on any other error, for example if there is no
- * share coordinator. So after any other error, the fetch waits and tries again.
+ * Errors that clients expect for a partition in a ShareFetch response. The Java client fails on any other error, such as the error for a
+ * missing share coordinator. The broker therefore does not return other errors, but waits and retries the fetch.
  */
 const fetchErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER_OR_FOLLOWER',
@@ -84,15 +84,15 @@ export async function fetchUntilDue(
     for (let isDue = false; ; ) {
       const limits = { maxRecords: request.maxRecords, maxBytes: request.maxBytes };
       const changes = new SharePartitionChanges({ clock, connection: caller.connection });
-      // Do not fetch without a session with the controller, because another broker may have taken over the partitions and may deliver the
-      // same records.
+      // Do not fetch if this broker's session with the controller has expired. Another broker may have taken over the partitions, and may
+      // deliver the same records.
       if (!hasBrokerSession()) changes.retrySoon();
       for (const target of hasBrokerSession() ? order : []) {
         if (limits.maxRecords <= 0 || limits.maxBytes <= 0) break;
         await clock.scheduler.pause();
         try {
           const partition = findSharePartition(target, context, dependencies);
-          // If the session has ended, skip the partition, because nothing would close the partition again.
+          // Skip the partition if its share session has ended. If the fetch opened the partition now, nothing would ever close it.
           if (!share.sessions.isUsed({ groupId: member.groupId, ...target })) continue;
           const opening = share.partitions.open(member.groupId, partition);
           const opened = opening instanceof Promise ? await changes.openWithin(opening, startedAt + maxOpeningMs) : opening;
@@ -152,7 +152,7 @@ async function fetchPartition(
   // If the member has already locked records of other partitions, do not wait for memory, because the locks could expire.
   const mayWait = maxBytes === request.maxBytes || !responses.isScarce;
   let previousOffset: bigint | undefined;
-  // Batches without records to deliver often follow each other, so each read is larger than the previous one.
+  // Make each read larger than the previous read, because a batch without deliverable records is often followed by more such batches.
   for (let factor = 1; ; factor *= 4) {
     const fetchOffset = opened.nextOffset(partition.logStartOffset);
     const isAtEnd = fetchOffset === undefined || fetchOffset >= partition.highWatermark;

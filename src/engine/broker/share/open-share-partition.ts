@@ -16,11 +16,11 @@ import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import { Semaphore, SingleFlight } from '#util';
 import type { ShareStateClient } from './share-state-client.ts';
 
-/** Minimum time between two checks for a reset of the offsets. */
+/** Minimum time between two checks of whether the group's offsets were reset. */
 const resetCheckIntervalMs = 5_000;
 /** Estimated size of a record before the first read. */
 const initialRecordBytes = 1024;
-/** Factor by which a read exceeds the estimated size of the records, because their sizes differ. */
+/** A fetch reads the estimated size of the records times this factor, because record sizes vary. */
 const readMargin = 1.5;
 
 /** Errors after which this broker must read the state again, because it was changed elsewhere. */
@@ -37,16 +37,19 @@ export interface OpenSharePartitionOptions {
   readonly leaderEpoch: number;
   readonly clock: Clock;
   readonly states: Pick<ShareStateClient, 'write' | 'summarize'>;
-  /** Limits the state of all groups. */
+  /** Memory limit for the state of all groups. */
   readonly memory: StateMemory;
   config(): DeliveryConfig;
-  /** Writes records to the dead-letter topic. Resolves when they are there, or can never be written. */
+  /** Writes records to the dead-letter topic. Resolves when the records are written, or when it is clear that they can never be written. */
   writeDeadLetters(letters: readonly DeadLetters[], isActive: () => boolean): Promise<void>;
   /** Called when this broker must no longer use the state. */
   onFenced(): void;
 }
 
-/** A partition that a share group reads, on its leader. Stores each change with the share coordinator before the client gets a response. */
+/**
+ * The state of a share partition on the partition's leader. Each change is stored with the share coordinator before the client gets a
+ * response.
+ */
 export class OpenSharePartition {
   readonly leaderEpoch: number;
   readonly #options: OpenSharePartitionOptions;
@@ -82,7 +85,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * While the memory for groups is used up, members get no new records, but can still acknowledge earlier records and receive them again.
+   * The delivery config for the next fetch. While the memory for groups is used up, members get no new records. They can still acknowledge
+   * earlier records, and receive those records again.
    */
   get #fetchConfig(): DeliveryConfig {
     return this.#options.memory.hasRoom(rangeBytes, false) ? this.config : { ...this.config, maxRecordLocks: 0 };
@@ -107,12 +111,15 @@ export class OpenSharePartition {
     if (offsets > 0) this.#bytesPerRecord = bytes / offsets;
   }
 
-  /** Runs a fetch after the earlier ones. Otherwise, several members would read the same records, and only one of them would get them. */
+  /**
+   * Runs a fetch after all earlier fetches have finished. Concurrent fetches would read the same records, but only one member could lock
+   * them.
+   */
   fetchInOrder<Result>(fetch: () => Promise<Result>): Promise<Result> {
     return this.#fetches.run(fetch);
   }
 
-  /** Locks records for a member. Returns none if the partition was closed, because its state may have been opened again. */
+  /** Locks records for a member. Returns no records if the partition was closed, because a newer instance may now manage its state. */
   acquire(
     memberId: string,
     from: bigint,
@@ -139,8 +146,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * Closes the partition if the offsets of the group were reset. The next state change would reveal the reset, but there is no change
-   * without records to deliver. HTTP clients are not members of the group, so its offsets can be reset while they wait for records.
+   * Closes the partition if the group's offsets were reset. The next state change would also reveal the reset, but the state never changes
+   * if there are no records to deliver. A reset can happen while HTTP clients wait for records, because they are not members of the group.
    */
   async checkForReset(): Promise<void> {
     const { clock, key, states, stateEpoch, onFenced } = this.#options;
@@ -150,7 +157,7 @@ export class OpenSharePartition {
     if (stored !== undefined && stored.stateEpoch > stateEpoch) onFenced();
   }
 
-  /** Makes the records of a member available, because its session has ended. */
+  /** Releases the records that a member has locked. Called when the member's session has ended. */
   release(memberId: string): void {
     this.#partition.release(memberId, this.config);
     this.#saveLater();
@@ -167,7 +174,7 @@ export class OpenSharePartition {
     }
   }
 
-  /** Stores the first offset that this broker has chosen for a new group. */
+  /** Stores the start offset that this broker has chosen for a new group. */
   saveStart(): Promise<void> {
     this.#partition.markStartUnsaved();
     return this.#saves.run();
@@ -243,7 +250,8 @@ export class OpenSharePartition {
     const hasEndedWaits = this.#partition.expireLocks(this.config, this.#options.clock.monotonic());
     this.#scheduleExpiry();
     this.#saveLater();
-    // Wake the pending fetches here. The end of a wait is not stored, so no save would wake them.
+    // Wake the pending fetches if the backoff of a released record has ended. The end of a backoff is not stored, so no save would wake
+    // them.
     if (hasEndedWaits) this.#notify();
   }
 
@@ -252,7 +260,7 @@ export class OpenSharePartition {
   }
 }
 
-/** Replaces errors between brokers with errors that clients expect. */
+/** Converts an error from a request between brokers to an error that clients expect. */
 export function clientErrorOf(thrown: unknown): KafkaError {
   const error = asKafkaError(thrown);
   if (error.errorName === 'FENCED_LEADER_EPOCH' || error.errorName === 'FENCED_STATE_EPOCH')

@@ -1,15 +1,16 @@
 import type { RetryWait } from '#coordinators';
 
-/** Limit for the ranges of all partitions, about 20 MB. */
+/** Maximum number of offset ranges in all partitions together. They need about 20 MB. */
 const defaultMaxRanges = 200_000;
 
 /**
- * The waits of released records in closed partitions. HTTP workers have no session between their claims, so the leader closes and opens
- * their partitions all the time. Without these waits, each opening would count as a failover, and start the backoff again.
+ * Remembers the redelivery backoffs of released records after their partition was closed. HTTP workers have no session between their
+ * claims, so the leader closes and reopens their partitions all the time. Without this class, each reopening would look like a failover,
+ * and would restart the backoffs.
  */
 export class RememberedWaits {
   readonly #maxRanges: number;
-  /** The partition that was closed longest ago is the first. */
+  /** Ordered by the time at which each partition was closed, oldest first. */
   readonly #byPartition = new Map<string, { readonly leaderEpoch: number; readonly waits: readonly RetryWait[] }>();
   #ranges = 0;
 
@@ -17,7 +18,10 @@ export class RememberedWaits {
     this.#maxRanges = maxRanges;
   }
 
-  /** Replaces the waits of a partition. Above the limit, evicts the partitions that were closed longest ago. */
+  /**
+   * Replaces the remembered backoffs of a partition. If there are too many offset ranges, evicts the partitions that were closed longest
+   * ago.
+   */
   set(partition: string, leaderEpoch: number, waits: readonly RetryWait[]): void {
     this.#delete(partition);
     if (waits.length === 0) return;
@@ -26,7 +30,10 @@ export class RememberedWaits {
     while (this.#ranges > this.#maxRanges) this.#delete(this.#byPartition.keys().next().value!);
   }
 
-  /** Undefined if the waits are unknown, or if another broker may have led the partition since. */
+  /**
+   * Returns the remembered backoffs of a partition. Undefined if there are none, or if another broker may have led the partition in the
+   * meantime.
+   */
   get(partition: string, leaderEpoch: number): readonly RetryWait[] | undefined {
     const found = this.#byPartition.get(partition);
     return found?.leaderEpoch === leaderEpoch ? found.waits : undefined;

@@ -22,7 +22,7 @@ export interface ShareCoordinatorOptions {
   readonly configs: EffectiveConfigs;
   readonly coordinators: Coordinators;
   readonly partitions: LocalPartitions;
-  /** Limits the state of the groups. No limit if undefined. */
+  /** Memory limit for the state of the groups. No limit if undefined. */
   readonly memory?: StateMemory | undefined;
   image(): MetadataImage;
   onFatalError?: ((error: unknown) => void) | undefined;

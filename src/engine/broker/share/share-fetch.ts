@@ -15,8 +15,8 @@ type PartitionResponse = ShareFetchResponseInput['responses'][number]['partition
 
 const noRecords = Buffer.alloc(0);
 /**
- * The `currentLeader` of responses that do not redirect the client. After an error, franz-go follows any other value, even to a broker that
- * does not exist.
+ * The `currentLeader` for responses that do not redirect the client. After an error, franz-go treats any other value as a redirect, even if
+ * no such broker exists.
  */
 export const noLeader = { leaderId: -1, leaderEpoch: -1 };
 
@@ -58,11 +58,12 @@ export const handleShareFetch = handler(
       forgotten: request.forgottenTopicsData.flatMap(({ topicId, partitions }) => partitions.map((partition) => ({ topicId, partition }))),
     });
     const { connection, brokerId } = caller;
-    // End the session when the client disconnects. Not for requests of brokers, whose connections carry the requests of many HTTP clients.
+    // End the session when the client disconnects. Skip this if a broker sent the request, because a broker's connection carries the
+    // requests of many HTTP clients.
     if (request.shareSessionEpoch === 0 && connection !== undefined && brokerId === undefined)
       share.sessions.endOnDisconnect(groupId, memberId, (callback) => connection.onClose(callback));
     const results = new FetchedPartitions();
-    // Include each acknowledged partition in the response, because clients report a failed acknowledgement for any that is omitted.
+    // Include each acknowledged partition in the response. If a partition is omitted, clients report that its acknowledgement has failed.
     await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, (target, error) => {
       results.of(target).acknowledgeError ??= error;
     });

@@ -56,15 +56,18 @@ export const handleShareGroupHeartbeat = handler(
   },
 );
 
-/** Completes the deletion of the group's earlier states, at most for {@link maxInitializationMs}. Later heartbeats try it again. */
+/**
+ * Finishes the pending deletion of the group's old share partition states. Waits at most {@link maxInitializationMs}. Later heartbeats
+ * retry an unfinished deletion.
+ */
 async function finishDeletion(groupId: string, { caller }: Context, { clock, share }: ShareDependencies): Promise<void> {
   const work = share.deleteStates(groupId, 'read', clock.monotonic(), caller);
   await waitUpTo(clock, maxInitializationMs, work, caller.connection?.signal);
 }
 
 /**
- * Creates the state of partitions in the share coordinator. Returns those for which this succeeded within {@link maxInitializationMs}; later
- * heartbeats try the others again.
+ * Creates the state of partitions in the share coordinator. Returns the partitions that were initialized within {@link
+ * maxInitializationMs}. Later heartbeats retry the other partitions.
  */
 async function initializePartitions(
   groupId: string,
@@ -84,8 +87,8 @@ async function initializePartitions(
       created.get(topic)!.push(partition);
     } catch (thrown) {
       const { errorName, message } = asKafkaError(thrown);
-      // Count the state as created: AlterShareGroupOffsets has set the start offset, but the coordinator crashed before recording that in
-      // the group.
+      // Treat the state as created. This error means that AlterShareGroupOffsets has already set the start offset, but the group
+      // coordinator crashed before it recorded the new state.
       if (errorName === 'FENCED_STATE_EPOCH') created.get(topic)!.push(partition);
       else
         log.warn(

@@ -11,7 +11,7 @@ import type { ShareDependencies } from '../services.ts';
 
 type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
 
-/** Handlers that show and change where share groups read (KIP-932). */
+/** Handlers that describe, alter and delete the offsets of share groups (KIP-932). */
 export const shareGroupOffsetHandlers = [
   handler(
     describeShareGroupOffsets,
@@ -205,7 +205,10 @@ function findTopic(operation: 'read' | 'describe', topic: string, caller: Caller
   return { topicId: found.id, partitionCount: found.partitions.length };
 }
 
-/** As Apache Kafka does, ignore errors of the group if the client may read none of the topics. */
+/**
+ * Whether the client is authorized for the topic. As in Apache Kafka, errors of the group are ignored if the client is authorized for none
+ * of the topics.
+ */
 function isReadable({ error }: FoundTopic): boolean {
   return error?.errorName !== 'TOPIC_AUTHORIZATION_FAILED';
 }

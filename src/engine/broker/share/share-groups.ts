@@ -18,7 +18,7 @@ export class ShareGroups {
   readonly states: ShareStateClient;
   readonly partitions: SharePartitions;
   readonly sessions: ShareSessions;
-  /** The last deletion of states that was started for each group, until it ends. */
+  /** For each group, the most recently started deletion of share partition states. The entry is removed when that deletion ends. */
   readonly deletions = new IdMap<string, Promise<void>>();
 
   readonly #options: ShareGroupsOptions;
@@ -79,9 +79,9 @@ export class ShareGroups {
   }
 
   /**
-   * Deletes the share coordinators' states of the topics that a share group no longer reads. If this fails, the group coordinator still
-   * knows these topics. The next deletion, or the next member that joins, resumes the work.
-   * Deletions for the same group run one after another. A late request of one deletion could otherwise delete the state of a new member.
+   * Deletes the state that the share coordinators store for topics that a share group no longer reads. If the deletion fails, the group
+   * coordinator still remembers these topics. The deletion resumes on the next call, or when the next member joins. Deletions for the same
+   * group run one after another. Otherwise, a late request of one deletion could delete state that was created for a new member.
    * @param access an operation for which the caller is authorized on the group
    * @param startedAt monotonic time at which the client's request arrived
    * @throws KafkaError for example COORDINATOR_NOT_AVAILABLE

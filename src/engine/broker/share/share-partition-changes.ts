@@ -21,7 +21,8 @@ export class SharePartitionChanges {
 
   /**
    * Waits for a partition that is being opened.
-   * @param until monotonic time after which this method returns undefined. {@link wait} then also waits for the partition
+   * @param until monotonic time at which this method stops waiting and returns undefined. In that case, {@link wait} also resolves when the
+   * partition is open
    * @throws KafkaError if the partition cannot be opened
    */
   async openWithin(opening: Promise<OpenSharePartition>, until: number): Promise<OpenSharePartition | undefined> {

@@ -15,7 +15,7 @@ export interface SharePartitionsOptions {
   readonly image: () => MetadataImage;
   readonly states: ShareStateClient;
   readonly deadLetters: DeadLetterTopics;
-  /** Limits the state of all groups. No limit if undefined. */
+  /** Memory limit for the state of all groups. No limit if undefined. */
   readonly memory?: StateMemory | undefined;
 }
 
@@ -62,7 +62,10 @@ export class SharePartitions {
     return opening.partition;
   }
 
-  /** Returns the partition if a group has opened it since this broker was last elected leader. Otherwise, no member has locked records. */
+  /**
+   * Returns the share partition if the group has opened it since this broker was last elected leader. Returns undefined otherwise, which
+   * means that no member holds record locks.
+   */
   findCurrent(groupId: string, { topicId, index, leader }: Partition): Promise<OpenSharePartition> | undefined {
     const opening = this.#open.get(nameOf({ groupId, topicId, partition: index }));
     return opening?.leaderEpoch === leader?.epoch ? opening?.partition : undefined;
@@ -121,7 +124,7 @@ export class SharePartitions {
       onFenced: () => this.closeUnused(key, opened),
     });
     try {
-      // Save the start offset now. A new leader could otherwise choose another one for a group that starts at the latest offset.
+      // Save the start offset now. If the group starts at the latest offset, a new leader could otherwise choose a different start offset.
       if (isNew) await opened.saveStart();
     } catch (error) {
       opened.close();
@@ -131,8 +134,8 @@ export class SharePartitions {
   }
 
   /**
-   * Reads the state of a partition. If its offsets are beyond the end of the log, for example after an unclean leader election, the group
-   * continues at the end of the log. Otherwise, it would never get the new records at these offsets.
+   * Reads the state of a share partition. The stored offsets can be beyond the end of the log, for example after an unclean leader
+   * election. The group then continues at the end of the log, so that it does not skip the new records that reuse those offsets.
    */
   async #readState(
     key: SharePartitionKey,

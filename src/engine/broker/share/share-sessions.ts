@@ -25,7 +25,7 @@ interface ShareSession {
   epoch: number;
   /** Time of the last request. */
   usedAt: number;
-  /** Removes the callback for the connection of the session. Undefined for HTTP clients, which have no connection of their own. */
+  /** Stops watching the session's connection for a disconnect. Undefined for HTTP clients, which have no connection of their own. */
   stopWatching: (() => void) | undefined;
 }
 
@@ -48,13 +48,13 @@ export interface ShareSessionsOptions {
 export interface ShareSessionListener {
   /** Called for each partition of a session that has ended. Other members can then get the records that the member has locked. */
   ended(memberId: string, key: SharePartitionKey): void;
-  /** Called when no session contains a partition any more. Members can still have locked records of it. */
+  /** Called when the last session that contained a partition drops it. Members may still hold locks on records of the partition. */
   unused(key: SharePartitionKey): void;
 }
 
 /**
- * Sessions of the members of share groups on this broker. A member sends its partitions once, and then only changes. When its session ends,
- * its records become available for other members.
+ * The share sessions on this broker, one per member of a share group. A member sends its full list of partitions once, and afterwards sends
+ * only changes to the list. When a session ends, the member's locked records become available to other members.
  */
 export class ShareSessions {
   readonly #options: ShareSessionsOptions;
@@ -72,7 +72,8 @@ export class ShareSessions {
 
   /**
    * Opens, continues or ends the session of a member.
-   * @returns the partitions to fetch; undefined if the request ends the session. Call {@link end} after its acknowledgements
+   * @returns the partitions to fetch; undefined if the request ends the session. In that case, apply the request's acknowledgements, and
+   * then call {@link end}
    * @throws KafkaError SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH, SHARE_SESSION_LIMIT_REACHED
    */
   update({ groupId, memberId, epoch, added, forgotten }: SessionRequest): Iterable<SessionPartition> | undefined {
@@ -104,8 +105,9 @@ export class ShareSessions {
   }
 
   /**
-   * Ends the current session of a member when its connection is closed. A later session of the member has another connection.
-   * @param watch calls a callback when the connection is closed, and returns a function that removes the callback
+   * Ends the current session of a member when the session's connection closes. Does not affect a later session of the member, which has its
+   * own connection.
+   * @param watch registers a callback for the closing of the connection, and returns a function that removes the callback
    */
   endOnDisconnect(groupId: string, memberId: string, watch: (callback: () => void) => () => void): void {
     this.#sessions.get(sessionName(groupId, memberId))!.stopWatching = watch(() => this.end(groupId, memberId));
@@ -137,8 +139,9 @@ export class ShareSessions {
   }
 
   /**
-   * Ends the sessions that are no longer in use. A client that has disconnected loses its session immediately. An HTTP client only
-   * acknowledges its records, or extends their locks, so its session ends after the longest possible lock.
+   * Ends idle sessions. A Kafka client that disconnects does not need this cleanup, because it loses its session immediately. An HTTP
+   * client needs its session only to acknowledge records or extend locks. So its session ends when it has been idle for the maximum lock
+   * duration.
    */
   #endIdle(now: number): void {
     const maxLockMs = this.#options.maxLockMs();
@@ -167,7 +170,10 @@ export class ShareSessions {
     this.#uses.set(use, (this.#uses.get(use) ?? 0) + 1);
   }
 
-  /** Removes a partition, but not the locks on its records. A member can acknowledge them after it has lost the partition. */
+  /**
+   * Removes a partition from a session, but keeps the member's record locks. The member can still acknowledge those records after it has
+   * lost the partition.
+   */
   #remove({ groupId, partitions }: ShareSession, { topicId, partition }: SessionPartition): void {
     const name = partitionName({ topicId, partition });
     if (!partitions.delete(name)) return;

@@ -54,7 +54,8 @@ export function nextTimeoutMs(clock: Clock, startedAt: number): number {
 /**
  * Reads and writes the state of share groups. Sends each request to the share coordinator of the partition, which may run on another
  * broker. Retries for up to 5 s while there is no share coordinator. If a client request needs many partitions, pass its arrival time as
- * `startedAt`. All its partitions then share the 5 s for missing coordinators, and {@link clientTimeoutMs} for brokers that do not respond.
+ * `startedAt`. The time limits then apply to all its partitions together: 5 s for missing coordinators, and {@link clientTimeoutMs} for
+ * brokers that do not respond.
  */
 export class ShareStateClient {
   readonly #options: ShareStateClientOptions;
@@ -89,7 +90,7 @@ export class ShareStateClient {
     await this.#send(key, writeShareGroupState, request);
   }
 
-  /** Reads the progress of a share group, without fencing the leader. */
+  /** Reads the progress of a share group in one partition. Unlike a read by the partition leader, this call fences no leader. */
   async summarize(key: SharePartitionKey, startedAt?: number): Promise<ShareStateSummary> {
     const { groupId, topicId, partition } = key;
     const request = { groupId, topics: [{ topicId, partitions: [{ partition, leaderEpoch: -1 }] }] };

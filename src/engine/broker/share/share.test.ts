@@ -130,7 +130,7 @@ describe('share groups', () => {
     });
   });
 
-  test('a group is in use until the longest lock of its sessions has expired', async () => {
+  test('a group counts as in use until the record locks of all its sessions must have expired', async () => {
     await join('a');
     await fetch('a', 0);
     expect(broker.features.share.sessions.groupsInUse()).toEqual(['workers']);
@@ -206,7 +206,7 @@ describe('share groups', () => {
     ]);
   });
 
-  test('a group gets the records that were written to an added partition before its first fetch', async () => {
+  test('a group gets the records that were written to a newly added partition before the group first fetched from it', async () => {
     await join('a');
     broker.commitMetadata(topicRecords('orders', ordersId, [1, 1]).at(-1)!);
     await broker.waitUntilApplied();
@@ -334,7 +334,7 @@ describe('share groups', () => {
     expect(offsetsIn(await fetch('b', 0))).toEqual([]);
   });
 
-  test('a late response for an earlier leader epoch does not end the locks of the current one', async () => {
+  test('a late share coordinator response from an earlier leader epoch does not release record locks of the current epoch', async () => {
     await join('a');
     await fetch('a', 0);
     await broker.appendCommitted(buildBatch(['one']));
@@ -408,7 +408,7 @@ describe('share groups', () => {
     expect(await alter('workers')).toMatchObject({ errorCode: 'NON_EMPTY_GROUP' });
   });
 
-  test('workers that always have a session notice that the offsets of their group were reset', async () => {
+  test("workers notice a reset of their group's offsets, even if their share sessions stay open", async () => {
     const alter = (startOffset: bigint) =>
       broker.send(alterShareGroupOffsets, 0, {
         groupId: 'workers',
@@ -436,7 +436,7 @@ describe('share groups', () => {
     expect(offsetsIn(await fetch('a', 1))).toEqual(['1-1 x1']);
   });
 
-  test('the requests for offsets of many partitions fail within seconds if there is no share coordinator', async () => {
+  test('offset requests for many partitions fail within seconds if there is no share coordinator', async () => {
     await broker.createTopic('bills', recreatedOrdersId, Array(100).fill(1));
     const partitions = Array.from({ length: 100 }, (_, partitionIndex) => ({ partitionIndex, startOffset: 0n }));
     const alter = () => broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics: [{ topicName: 'bills', partitions }] });
@@ -462,7 +462,7 @@ describe('share groups', () => {
     expect(Math.max(...durations)).toBeLessThan(10_000);
   });
 
-  test('the requests for offsets of many partitions end before clients time out if the share coordinator does not respond', async () => {
+  test('if the share coordinator does not respond, offset requests for many partitions end before the client times out', async () => {
     await broker.createTopic('bills', recreatedOrdersId, Array(100).fill(1));
     const partitions = Array.from({ length: 100 }, (_, partitionIndex) => ({ partitionIndex, startOffset: 0n }));
     await broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics: [{ topicName: 'bills', partitions }] });
@@ -497,7 +497,7 @@ describe('share groups', () => {
     expect(await states.summarize({ groupId: 'workers', topicId: ordersId, partition: 0 })).toMatchObject({ startOffset: -1n });
   });
 
-  test('after the offsets of some partitions could not be deleted, a group can read all partitions', async () => {
+  test('a group can still read all partitions after the deletion of its offsets has failed for some partitions', async () => {
     await broker.createTopic('bills', recreatedOrdersId, [1, 1]);
     const topics = [{ topicName: 'bills', partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, startOffset: 0n })) }];
     await broker.send(alterShareGroupOffsets, 0, { groupId: 'workers', topics });
@@ -547,7 +547,7 @@ describe('share groups', () => {
     expect([first, second].map(offsetsIn)).toEqual([[], ['1-1 x1']]);
   });
 
-  test('start offsets that were set before a crash of the coordinator apply to the group that is created later', async () => {
+  test('start offsets that are set before the group exists still apply after a crash of the coordinator', async () => {
     await broker.appendCommitted(buildBatch(['one', 'two']));
     const key = { groupId: 'workers', topicId: ordersId, partition: 0 };
     await broker.done(broker.features.share.states.initialize(key, { stateEpoch: 1, startOffset: 1n }));
@@ -566,7 +566,7 @@ describe('share groups', () => {
     expect(groups[0]).toMatchObject({ errorCode: 'NONE', topics: [{ partitions: [{ startOffset: -1n, errorCode: 'NONE' }] }] });
   });
 
-  test('all requests of members fail while share.version is 0, and the group continues afterwards', async () => {
+  test('all member requests fail while share.version is 0, and the group continues when the feature is enabled again', async () => {
     await join('a');
     await fetch('a', 0);
     await broker.appendCommitted(buildBatch(['one', 'two']));
@@ -581,7 +581,7 @@ describe('share groups', () => {
     expect(offsetsIn(await fetch('a', 1))).toEqual(['0-1 x1']);
   });
 
-  test('members get no new records while the memory for groups is used up, but can finish the earlier ones', async () => {
+  test('while the memory for groups is used up, members get no new records, but can finish the records they already have', async () => {
     const memory = new StateMemory(20_000);
     broker = await startBroker({ memory });
     await join('a');
@@ -610,7 +610,7 @@ describe('share groups', () => {
     expect(memory.size.bytes).toBeLessThan(10_000);
   });
 
-  test('a fetch that has locked records does not wait for memory to read more', async () => {
+  test('a fetch that has already locked records does not wait for memory to read more records', async () => {
     await broker.createTopic('bills', recreatedOrdersId, [1]);
     const subscribedTopicNames = ['orders', 'bills'];
     await broker.send(shareGroupHeartbeat, 1, { groupId: 'workers', memberId: 'a', memberEpoch: 0, subscribedTopicNames });
@@ -647,7 +647,7 @@ describe('share groups', () => {
     expect(write).toHaveBeenCalledTimes(attempts);
   });
 
-  test('partitions need no memory after their only member has disconnected, even if they were just being opened', async () => {
+  test('partitions use no memory after their only member disconnects, even if the disconnect happens while they open', async () => {
     const memory = new StateMemory();
     broker = await startBroker({ memory });
     await broker.createTopic('bills', recreatedOrdersId, [1]);
@@ -700,7 +700,7 @@ describe('share groups', () => {
     expect(memory.size.bytes).toBe(0);
   });
 
-  test('an acknowledgement for a partition that no member fetches needs no memory', async () => {
+  test('an acknowledgement for a partition that no member fetches leaves no state in memory', async () => {
     const memory = new StateMemory();
     broker = await startBroker({ memory });
     await join('a');
@@ -715,11 +715,11 @@ describe('share groups', () => {
 
   const joinWith = (names: string[]) => ({ groupId: 'workers', memberId: 'a', memberEpoch: 0, subscribedTopicNames: names });
 
-  test('a request for a handler that cannot pause closes the connection above 30,000 elements', () => {
+  test('a request with more than 30,000 elements closes the connection if its handler cannot yield to the event loop', () => {
     expect(broker.dispatch(shareGroupHeartbeat, 1, joinWith(Array(30_001).fill('orders')))).toBe('close');
   });
 
-  test('a member that is too large for the log of the coordinator fails as in Kafka, and the broker logs no error', async () => {
+  test("a member whose record is too large for the coordinator's log is rejected as in Kafka, and the broker logs no error", async () => {
     const names = Array.from({ length: 10_000 }, (_, index) => `${index}`.padEnd(249, 'x'));
 
     const { errorCode } = await broker.send(shareGroupHeartbeat, 1, joinWith(names));
@@ -745,7 +745,7 @@ describe('share groups', () => {
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
     { blocksOthers: true, waitMs: 1_000 },
-  ])('a long poll ends after $waitMs ms (other clients wait for the memory that its request holds: $blocksOthers)', async ({
+  ])('a long poll ends after $waitMs ms (its request holds memory that other clients wait for: $blocksOthers)', async ({
     blocksOthers,
     waitMs,
   }) => {

@@ -63,7 +63,10 @@ export const handleDescribeTopicPartitions = handler(
   },
 );
 
-/** Returns the names from the cursor on, and the requested names that the caller may not describe. */
+/**
+ * Returns the topic names from the pagination cursor onwards. Also returns the requested names that the caller is not authorized to
+ * describe.
+ */
 async function requestedTopicNames(
   request: DescribeTopicPartitionsRequest,
   { caller }: Context,

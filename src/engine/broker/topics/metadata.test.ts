@@ -136,7 +136,7 @@ describe('Metadata for a missing topic', () => {
   test.each([
     { name: 'num.partitions', expected: { numPartitions: 2, replicationFactor: -1 } },
     { name: 'default.replication.factor', expected: { numPartitions: -1, replicationFactor: 2 } },
-  ])('the broker sends its own $name when it auto-creates a topic, because a separate controller does not know it', async ({
+  ])("an auto-create request contains the broker's own $name, because a separate controller does not know that value", async ({
     name,
     expected,
   }) => {
@@ -272,7 +272,7 @@ describe('Controller id in Metadata responses', () => {
   });
 });
 
-test('a leader without a lease closes the connection, unless the client can still use a partition on it', async () => {
+test('a partition leader that has lost its lease closes the connection, unless it still leads another requested partition', async () => {
   const broker = await TestBroker.start();
   const replicated = topicRecords('orders', ordersId, [1]).map((record) =>
     record.name === 'PartitionRecord'
@@ -294,7 +294,7 @@ test('a leader without a lease closes the connection, unless the client can stil
   expect(await leadersOf('orders')).toEqual({ leaders: [-1], isClosed: true });
 });
 
-test('Metadata with topics lists the responding broker while all brokers are fenced', async () => {
+test('while all brokers are fenced, a Metadata response with topics lists the responding broker', async () => {
   const broker = await startWithTopics();
   broker.commitMetadata(...[1, 2].map(fenceBrokerRecord));
 

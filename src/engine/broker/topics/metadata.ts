@@ -36,7 +36,8 @@ export const handleMetadata = handler(
     if (!requestsAllTopics(request, context))
       await topicCreator.waitUntilUsable(await requestedTopicNames(request, context, dependencies), request.allowAutoTopicCreation, caller);
     const topics = await findTopics(request, context, dependencies);
-    // Close the connection, because librdkafka asks the broker that it used last. It would keep asking this broker until the network heals.
+    // Close the connection, so that the client switches to another broker. librdkafka always asks the broker that it used last, and would
+    // keep asking this broker until the network heals.
     if (mustAskAnotherBroker(topics, dependencies)) caller.connection?.closeAfterResponses();
     return {
       throttleTimeMs: 0,
@@ -62,9 +63,9 @@ export const handleMetadata = handler(
 );
 
 /**
- * Returns the unfenced brokers. If there are none, as after a power failure, a response with topics lists this broker. Otherwise,
- * librdkafka would drop all its brokers and bootstrap servers, and never connect again. It retries only if the response has neither brokers
- * nor topics.
+ * Returns the unfenced brokers. All brokers may be fenced, for example after a power failure. A response with topics then lists this broker
+ * instead. With topics but no brokers, librdkafka would drop all its brokers and bootstrap servers, and never connect again. A response
+ * without topics needs no broker, because librdkafka retries it.
  */
 function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: TopicDependencies) {
   const all = image().brokers.all();
@@ -72,7 +73,10 @@ function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: Topi
   return unfenced.length > 0 || topics.length === 0 ? unfenced : all.filter(({ id }) => id === nodeId);
 }
 
-/** Whether the client must ask another broker. This broker has lost a leader's lease, and leads no other partition in the response. */
+/**
+ * Whether the client must ask another broker. True if this broker has lost its leader lease for a partition in the response, and leads no
+ * other partition in the response.
+ */
 function mustAskAnotherBroker(topics: readonly TopicResponse[], { nodeId, partitions: local }: TopicDependencies): boolean {
   return (
     topics.some(({ name, partitions }) =>
@@ -113,7 +117,7 @@ async function findTopics(request: MetadataRequest, context: Context, dependenci
       return topicErrorResponse(requested, 'INVALID_TOPIC_EXCEPTION');
     const topic = byId ? topics.byId(requested.topicId) : topics.byName(requested.name!);
     if (topic === undefined && byId) return topicErrorResponse(requested, 'UNKNOWN_TOPIC_ID');
-    // Check the name before the topic, so that a caller without access cannot find out whether the topic exists.
+    // Authorize the name before checking that the topic exists, so that an unauthorized caller cannot find out whether it exists.
     const name = topic?.name ?? requested.name!;
     if (!caller.may('describe', { topic: name })) return topicErrorResponse(requested, 'TOPIC_AUTHORIZATION_FAILED');
     if (topic !== undefined) return describeTopic(topic, dependencies);
@@ -146,8 +150,8 @@ function describePartition(
   partition: PartitionImage,
   { image, partitions, deadBrokerDetector }: TopicDependencies,
 ): TopicResponse['partitions'][number] {
-  // Name no leader if this broker has lost its lease, so that clients ask the other replicas.
-  // If all other replicas are dead, keep naming this broker, because consumers can read only here.
+  // Return no leader if this broker has lost its lease, so that clients ask the other replicas. If all other replicas are dead, still
+  // return this broker as leader, because consumers have nowhere else to read.
   const mayBeReplaced =
     partitions.hasLostLease(topic.name, partition.partition) &&
     partition.replicas.filter((id) => id !== partition.leader && !deadBrokerDetector.isKnownToBeDead(id)).length > 0;

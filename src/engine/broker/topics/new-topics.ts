@@ -32,7 +32,7 @@ export class NewTopics {
     this.#confirm = options.confirm;
   }
 
-  /** Starts to track topics to which a metadata change adds partitions, and stops tracking deleted topics. */
+  /** Starts to track the topics that get new partitions in a metadata change. Stops tracking deleted topics. */
   trackNewTopics({ topics: { deleted, changedPartitions } }: MetadataDelta): void {
     const seenAt = this.#clock.monotonic();
     for (const { name } of deleted) this.#topics.delete(name);

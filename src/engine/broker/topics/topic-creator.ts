@@ -40,7 +40,7 @@ export class TopicCreator {
   readonly #options: TopicCreatorOptions;
   /** Pending CreateTopics requests, by topic name. A promise resolves when the controller has responded, even if the creation failed. */
   readonly #pending = new Map<string, Promise<unknown>>();
-  /** Names that the controller has rejected at their last creation, for example because its disk ignores case. */
+  /** Topic names whose last creation the controller has rejected, for example because the controller's file system is case-insensitive. */
   readonly #rejectedNames = new BoundedMap<string, true>(1000);
 
   constructor(options: TopicCreatorOptions) {
@@ -147,7 +147,7 @@ export class TopicCreator {
   /**
    * Creates topics, except those whose creation is already pending. Resolves when the creation of each topic has succeeded or failed. Logs
    * failures instead of throwing, because the next request for a topic retries its creation.
-   * @param caller the client that the audit log names. The line of the controller names only this broker
+   * @param caller the client to name in this broker's audit log. The controller's audit log names only this broker
    * @returns the problems of the creations that this call has started
    */
   async #createOnce(topics: readonly WantedTopic[], caller: Caller | undefined, options: CreationOptions): Promise<readonly string[]> {

@@ -3,8 +3,8 @@ import { type AclOperation, KafkaError, zeroUuid } from '#protocol';
 import type { Caller } from '../requests/caller.ts';
 
 /**
- * Finds a topic by name or id, for a caller that is authorized for an operation on it. A caller without access gets the same error for a
- * name whether the topic exists or not.
+ * Finds a topic by name or id, and checks that the caller is authorized for an operation on it. An unauthorized caller that asks by name
+ * gets the same error whether the topic exists or not.
  * @param requested.byId whether this request version identifies topics by id
  * @throws KafkaError TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION
  */

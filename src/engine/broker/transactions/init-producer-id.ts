@@ -46,7 +46,8 @@ async function initTransactionalProducer(
     context,
     transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known }),
   );
-  // The coordinator returns this error code only if it has aborted a transaction. If it is merely busy, it throws instead.
+  // Audit the abort. The coordinator returns CONCURRENT_TRANSACTIONS only if it has aborted a transaction. If the coordinator is merely
+  // busy, it throws the error instead.
   if (errorCode === 'CONCURRENT_TRANSACTIONS' && known === undefined)
     await clock.scheduler.run(auditChanges(initProducerId, abortByFencing(transactionalId), context.caller, audit));
   return { throttleTimeMs: 0, errorCode, ...producer };

@@ -27,7 +27,8 @@ export const handleAddOffsetsToTxn = handler(
     const { transactionalId, groupId, producerId, producerEpoch } = request;
     authorizeWrite(transactionalId, context);
     context.caller.authorize('read', { group: groupId });
-    // Older producers send AddOffsetsToTxn before FindCoordinator for the group, so __consumer_offsets may not exist yet.
+    // Wait for __consumer_offsets, which may not exist yet. Older producers send AddOffsetsToTxn before they send FindCoordinator for the
+    // group.
     await topicCreator.waitForCoordinatorTopic(0, context.caller);
     const partitions = new Map([[offsetsTopic.name, new Set([coordinators.partitionOf('group', groupId)])]]);
     await convertFencedError(

@@ -16,7 +16,7 @@ export type GroupDecision<Response> = Decision<Response, GroupRecord>;
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
-/** The methods of GroupTimers that a decision may call. */
+/** The methods of GroupTimers that a group may call while it processes a request or timer. */
 export interface Timers {
   set(name: string, at: number, action: (builder: DecisionBuilder) => void): void;
   cancel(name: string): (() => void) | undefined;
@@ -28,7 +28,7 @@ export interface Timers {
 export interface GroupServices {
   readonly timers: Timers;
   readonly config: GroupConfig;
-  /** Limits the state of all groups and transactions on this broker. */
+  /** Memory limit for the state of all groups and transactions on this broker. */
   readonly memory: StateMemory;
   /** All topics in the latest metadata. */
   readonly topics: TopicsImage;
@@ -100,8 +100,8 @@ export class DecisionBuilder {
   undoFailedAppend(error: KafkaError, scope: DecisionContext): readonly DeferredResponse[] {
     const builder = new DecisionBuilder(this.services, scope);
     for (const undo of this.#undo) undo(error, builder);
-    // Put the responses of the undo functions first, because only the first response to each request is sent. All other requests get their
-    // original response, or they would stay pending forever.
+    // Put the responses of the undo functions first, because only the first response to each request is sent. Keep the original responses
+    // too, because the other requests would otherwise stay pending forever.
     return [...builder.#deferredResponses, ...this.#deferredResponses];
   }
 }

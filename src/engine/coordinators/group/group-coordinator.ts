@@ -40,7 +40,7 @@ export interface GroupCoordinatorOptions {
   readonly matchTopics: MatchTopics;
   readonly memory: StateMemory;
   newId(): string;
-  /** Called when a group has a new generation or group epoch, and sometimes again for the same one. */
+  /** Called when a group has a new generation or group epoch. May be called more than once for the same generation or epoch. */
   onRebalance?(groupId: string, generation: number, members: number): void;
 }
 
@@ -139,8 +139,8 @@ export class GroupCoordinator implements CoordinatorCore<GroupRecord> {
 
   /**
    * Deletes an empty group with its committed offsets.
-   * @returns false if it is a share group whose states must be deleted first; see {@link ShareRequests.listDeleting}. Otherwise, a new group
-   * with the same name could continue at the old offsets after a crash.
+   * @returns false for a share group that still has state in the share coordinator. That state must be deleted first; see {@link
+   * ShareRequests.listDeleting}. Otherwise, after a crash, a new group with the same name could continue at the old offsets.
    * @throws KafkaError GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP
    */
   deleteGroup(groupId: string, scope: DecisionContext): GroupDecision<boolean> {

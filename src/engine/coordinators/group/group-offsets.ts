@@ -42,8 +42,8 @@ export class GroupOffsets {
   }
 
   /**
-   * Whether a commit is an offset reset by an admin. Admins commit without a member id, and so do consumers that assign their own
-   * partitions. But the groups of those consumers never had members, and their offsets advance.
+   * Whether a commit is an offset reset by an admin. Admins commit without a member id, but so do consumers that assign their own
+   * partitions. Such a commit therefore counts as a reset only if the group has had members, or if an offset moves backwards.
    */
   isReset(groupId: string, { generationIdOrMemberEpoch }: OffsetCommitter, topics: readonly TopicToCommit[]): boolean {
     const group = generationIdOrMemberEpoch < 0 ? this.#groups.get(groupId) : undefined;
@@ -146,7 +146,10 @@ export class GroupOffsets {
       builder.records.push(...createExpiryTombstones(group, offsets, offsetsRetentionMs, builder.now.wall));
   }
 
-  /** Checks that there is memory for the offsets of new partitions, and for longer metadata. */
+  /**
+   * Checks that there is enough memory for a commit. A commit needs more memory if it adds partitions, or if its offset metadata is longer
+   * than before.
+   */
   #checkRoom(groupId: string, topics: readonly TopicToCommit[], builder: DecisionBuilder): void {
     const { memory } = builder.services;
     if (!memory.isScarce) return;

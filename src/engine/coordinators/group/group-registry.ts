@@ -110,7 +110,7 @@ export class GroupRegistry {
 
   /**
    * Applies a record to its group. The first record creates the group.
-   * @param isGroupRecord whether a tombstone of this kind deletes the group
+   * @param isGroupRecord whether a tombstone for this type of record deletes the whole group
    */
   #applyToModernGroup<Record extends ConsumerGroupRecord | ShareGroupRecord | StreamsGroupRecord>(
     record: Record,

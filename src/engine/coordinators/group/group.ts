@@ -14,7 +14,7 @@ export interface OffsetCommitter {
 export interface Group {
   readonly type: GroupType;
   readonly groupId: string;
-  /** Memory of the group without its committed offsets. */
+  /** Memory that the group uses, not counting its committed offsets. */
   readonly stateSize: StateSize;
   /** State name of the group, as Kafka's tools show it. */
   readonly stateName: string;

@@ -50,7 +50,8 @@ export class MemberRequests {
     if (existing instanceof ConsumerGroup && !existing.isEmpty) {
       const draft = new ConsumerGroupDraft(existing, builder);
       joinWithClassicProtocol(draft, join, this.#fence);
-      // A static member may have replaced the last member with the consumer protocol.
+      // Convert to a classic group if possible. A static member that restarts with the classic protocol may have replaced the last member
+      // that used the consumer protocol.
       if (join.groupInstanceId !== null) this.convertToClassicIfPossible(draft);
       return builder.decision();
     }
@@ -59,7 +60,7 @@ export class MemberRequests {
     this.#groups.addOrReplace(group);
     if (existing !== undefined && existing !== group) {
       builder.records.push(...existing.tombstones());
-      // If the append fails, the previous group remains, and the timers of the new classic group must not run.
+      // If the append fails, restore the previous group, and cancel the timers of the new classic group.
       builder.onAppendFailure((_error, later) => {
         discardClassicGroup(group, later);
         this.#groups.addOrReplace(existing);

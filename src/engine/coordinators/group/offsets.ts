@@ -152,8 +152,8 @@ export class GroupOffsetStore {
 }
 
 /**
- * Stores a value for each group, topic and partition. Uses nested maps instead of joined keys, because a name can have 32 KB, and one
- * request can contain 100,000 partitions.
+ * Stores a value for each group, topic and partition. Uses nested maps instead of concatenated string keys, which could be huge: a name can
+ * have 32 KB, and one request can contain 100,000 partitions.
  */
 class OffsetMap<Value> {
   readonly byGroup = new IdMap<string, Map<string, Map<number, Value>>>();

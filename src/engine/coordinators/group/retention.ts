@@ -20,7 +20,7 @@ export function createExpiryTombstones(group: Group, offsets: GroupOffsetStore, 
     if (isKept) kept++;
     else records.push(offsetTombstone(groupId, topic, partition));
   }
-  // A share group has no committed offsets. Only an administrator can delete it.
+  // Never expire a share group, although it has no committed offsets. Only an administrator can delete a share group.
   if (kept === 0 && group.isEmpty && group.hasNoPendingMembers && group.type !== 'share') records.push(...group.tombstones());
   return records;
 }

@@ -53,7 +53,7 @@ export function bytesOfShareMember(member: ShareMember | undefined): number {
 }
 
 export function bytesOfStreamsMember({ memberId, metadata, assigned, pendingRevocation }: StreamsMember): number {
-  // The tasks are also in the map of their holders.
+  // Count the tasks several times, because they are also in the map that tracks which members hold each task.
   return (
     memberBytes +
     2 * memberId.length +

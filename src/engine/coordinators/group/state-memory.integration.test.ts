@@ -47,7 +47,7 @@ describe('when the memory for groups is used up', () => {
     expect(groups.join({ groupId: 'new' }).error).toBeUndefined();
   });
 
-  test('a new coordinator loads all groups, even if they need more memory than it may use', () => {
+  test('a new coordinator loads all groups, even if they exceed the memory limit', () => {
     const before = new TestCoordinator();
     const { memberIds, generationId } = before.stableGroup(3);
     before.commit({ memberId: memberIds[0]!, generationId, offset: 5n });

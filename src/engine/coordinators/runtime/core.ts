@@ -45,7 +45,7 @@ export interface RecordCodec<CoordinatorRecord> {
 export interface CoordinatorLog {
   /** Whether clients must look for another coordinator, because this broker is cut off from the cluster. */
   readonly isCutOff?: boolean;
-  /** Why this broker must not acknowledge records now, even committed ones. */
+  /** The reason why this broker must not acknowledge records now, even if they are committed. Undefined if it may acknowledge them. */
   readonly acknowledgementRefusal?: string | undefined;
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;

@@ -55,8 +55,8 @@ export interface Decision<Response, CoordinatorRecord, Effect = never> {
    */
   readonly maySplit?: boolean | undefined;
   /**
-   * Called after the records are applied, before the next decision. Adds in-memory state, which is not in the log, to the objects that the
-   * records have created.
+   * Called after the records are applied, and before the next request or timer is processed. Use it to add in-memory state, which is not in
+   * the log, to the objects that the records have created.
    */
   readonly onApplied?: (() => void) | undefined;
   /**
@@ -67,8 +67,8 @@ export interface Decision<Response, CoordinatorRecord, Effect = never> {
 }
 
 /**
- * Processes a request or event on the coordinator. A decision about thousands of records is made in steps. Other requests of this coordinator
- * wait until it is applied.
+ * Processes a request or event on the coordinator. Work on thousands of records is split into steps that yield to the event loop. Other
+ * requests to this coordinator wait until the result is applied.
  */
 export type Decide<Core, Response, CoordinatorRecord, Effect = never> = (
   core: Core,

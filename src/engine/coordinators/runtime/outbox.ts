@@ -53,7 +53,8 @@ export class Outbox<Effect> {
       entry.hasTimedOut = true;
       entry.fail(error);
     }
-    // Keep a timed-out request only if it has effects, such as writing transaction markers. They must still run after the commit.
+    // Keep a timed-out request only if it has effects, such as writing transaction markers. The effects must still run when its records are
+    // committed.
     this.#waiting = this.#waiting.filter(({ hasTimedOut, effects }) => !hasTimedOut || effects.length > 0);
   }
 

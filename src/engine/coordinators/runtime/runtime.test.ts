@@ -259,7 +259,7 @@ test('if a request times out before its records are committed, the actions that 
   expect(effects).toEqual(['loaded 0', 'notify a']);
 });
 
-test('a coordinator that becomes read-only after an append does not acknowledge it (B17)', async () => {
+test('a coordinator does not acknowledge an append if it becomes read-only before the append is committed (B17)', async () => {
   const { runtime, log, lead, pass, effects } = startRuntime(new MemoryLog({ commitsImmediately: false }));
   lead();
   await pass();
@@ -288,7 +288,7 @@ test('the runtime calls tick() when the next deadline of the coordinator expires
   expect(cores[0]!.values.get('ticked')).toBe('true');
 });
 
-test('an expired timer of a coordinator waits while the budget of the scheduler is used up', async () => {
+test("an expired coordinator timer is delayed while the scheduler's time budget is used up", async () => {
   const { runtime, lead, pass, world, cores } = startRuntime();
   const { clock } = world.node('broker').platform;
   lead();
@@ -352,7 +352,7 @@ describe('a request with thousands of records', () => {
   const addRecords = () => ({ records, response: 'done' });
   const countValues = ({ values }: KeyValueCore) => ({ records: [], response: values.size });
 
-  test('takes many turns of the event loop, while other coordinators respond, and the next request sees all records', async () => {
+  test('runs over many event loop iterations while other coordinators respond, and the next request sees all its records', async () => {
     const { runtime, log, lead, pass, world } = startRuntime();
     lead();
     runtime.becomeLeader(1, 1, new MemoryLog());
@@ -388,7 +388,7 @@ describe('a request with thousands of records', () => {
     expect(broken).toEqual([]);
   });
 
-  test('delays the timers of the coordinator, because a waiting request may extend them', async () => {
+  test("delays the coordinator's timers, because a queued request may extend their deadlines", async () => {
     const { runtime, lead, pass, world, cores } = startRuntime();
     lead();
     await pass();
@@ -406,7 +406,7 @@ describe('a request with thousands of records', () => {
   });
 });
 
-test('coordinators load long logs in many turns of the event loop, and stop when their broker loses the leadership', async () => {
+test('coordinators load long logs over many event loop iterations, and stop loading when their broker loses leadership', async () => {
   const { runtime, log, lead, pass, world, cores } = startRuntime();
   lead();
   await pass();

@@ -86,8 +86,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   /**
-   * Sets the new leader epoch after this broker was elected leader again. The coordinator's state is still valid: the broker has not been a
-   * follower since the last election, so its log was not truncated.
+   * Sets the new leader epoch after this broker was re-elected as leader. The coordinator's state stays valid. The broker was not a
+   * follower between the two elections, so its log was not truncated.
    */
   updateLeaderEpoch(leaderEpoch: number): void {
     assert(
@@ -134,8 +134,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
         this.#reload(error);
         return;
       }
-      // The error may depend on uncommitted records, which are lost if another broker becomes leader. So the client gets the error only
-      // after these records are committed.
+      // Send an error to the client only after the earlier records are committed. The error may depend on these records, and uncommitted
+      // records are lost if another broker becomes leader.
       if (!(error instanceof KafkaError)) throw error;
       this.#sendAfterCommit([], () => request.reject(error), request.reject);
       return;
@@ -180,8 +180,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   /**
-   * Restores the state from the log after an invariant violation, as another broker would after a failover. This broker keeps running. If
-   * it stopped, the same record or a retried request could stop the next coordinator too, until no broker is left.
+   * Reloads the coordinator's state from the log after an invariant violation, as another broker would after a failover. The violation does
+   * not stop this broker. Otherwise, the same record or a retried request could stop each new coordinator in turn, until no broker is left.
    */
   #reload(error: unknown): void {
     const { logger, name } = this.#options;
@@ -233,8 +233,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   #sendCommitted(): void {
-    // Check again whether this broker may acknowledge, because it may have been paused since the append. If not, the requests fail but
-    // their effects still run, as after a timeout.
+    // Check again whether this broker may acknowledge writes, because its process may have been suspended since the append. If it may not,
+    // the pending requests fail. Their effects still run, as they do after a timeout.
     const { acknowledgementRefusal, highWatermark } = this.#options.log;
     if (acknowledgementRefusal !== undefined)
       this.#outbox.failTimedOutRequests(Number.POSITIVE_INFINITY, new KafkaError('COORDINATOR_NOT_AVAILABLE', acknowledgementRefusal));
@@ -309,7 +309,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
     });
   }
 
-  /** Sends responses when all records in the log so far are committed, because the responses may depend on any of them. */
+  /** Delays responses until all records that are now in the log are committed, because a response may depend on any of these records. */
   #sendAfterCommit(effects: readonly Effect[], send: () => void, fail: (error: KafkaError) => void): void {
     const { log, clock, commitTimeoutMs } = this.#options;
     const deadline = clock.monotonic() + commitTimeoutMs;
@@ -343,14 +343,16 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   #scheduleTimer(): void {
-    // While a task is running, the timers of the coordinator wait. The task may contain the heartbeat of a member whose session times out.
+    // Ignore the coordinator's timers while a task is running. The task may be processing a heartbeat from the very member whose session is
+    // about to time out.
     const deadline = earlierOf(this.#tasks.isIdle ? this.#core?.nextDeadline : undefined, this.#outbox.nextDeadline);
     if (deadline === undefined || this.#isUnloaded) return;
     if (this.#timer !== undefined && this.#timer.at <= deadline) return;
     this.#timer?.timer.cancel();
     const { clock } = this.#options;
     const onTimer = () => this.#onTimer();
-    // Ask the scheduler first: the timers of many coordinators can expire in the same tick, and each may compute a part of an assignment.
+    // Let the scheduler decide when the expired timer runs. The timers of many coordinators can expire in the same tick, and each timer may
+    // compute part of a group assignment.
     const timer = clock.after(Math.max(0, deadline - clock.monotonic()), () => {
       if (clock.scheduler.admit(onTimer)) onTimer();
     });

@@ -1,7 +1,9 @@
 import { KafkaError } from '#protocol';
 import { StateSize } from './state-size.ts';
 
-/** Existing groups and transactional ids may exceed the limit by this factor, so that they keep working when the memory is used up. */
+/**
+ * Existing groups and transactional ids may exceed the memory limit by this factor, so that they keep working when the limit is reached.
+ */
 const reserveFactor = 1.25;
 
 /** Limits the memory for the state of all groups and transactions that a broker coordinates. */
@@ -10,13 +12,15 @@ export class StateMemory {
   readonly limitBytes: number;
   readonly #onRefusal: (usedBytes: number) => void;
 
-  /** @param onRefusal called for each request that is refused */
+  /** @param onRefusal called for each request that is rejected because the memory limit is reached */
   constructor(limitBytes = Number.POSITIVE_INFINITY, onRefusal: (usedBytes: number) => void = () => {}) {
     this.limitBytes = limitBytes;
     this.#onRefusal = onRefusal;
   }
 
-  /** Whether more than half of the memory is in use. Below that, small requests need not compute how much memory they add. */
+  /**
+   * Whether more than half of the allowed memory is in use. While this is false, small requests need not compute how much memory they add.
+   */
   get isScarce(): boolean {
     return this.size.bytes > this.limitBytes / 2;
   }
@@ -30,7 +34,8 @@ export class StateMemory {
   }
 
   /**
-   * Checks that there is room for more state. Requests that add none always pass, so heartbeats and commits continue.
+   * Checks that there is memory for more coordinator state. Requests that add no state always pass, so heartbeats and offset commits
+   * continue.
    * @throws KafkaError COORDINATOR_NOT_AVAILABLE. Clients retry after this error, so they continue when there is room again
    */
   checkRoom(addedBytes: number, isNew: boolean): void {

@@ -12,7 +12,7 @@ export class StateSize {
     this.#whole?.add(bytes);
   }
 
-  /** Moves these bytes to another parent total. Pass undefined if this part of the state is no longer in use. */
+  /** Moves this part's bytes from its current parent total to `whole`. Pass undefined if this part of the state is no longer in use. */
   moveTo(whole: StateSize | undefined): void {
     if (whole === this.#whole) return;
     this.#whole?.add(-this.#bytes);

@@ -9,9 +9,9 @@ export interface Task {
 }
 
 /**
- * Runs the tasks of a coordinator one after another. A short task runs immediately. A long task, such as a commit for thousands of partitions,
- * takes several turns of the event loop, and the next tasks wait until it has finished. So each task sees the complete changes of all earlier
- * tasks, and the coordinators of other partitions are not blocked.
+ * Runs the tasks of a coordinator one after another, so that each task sees the complete changes of all earlier tasks. A short task runs
+ * immediately. A long task, such as a commit for thousands of partitions, is spread over several event loop iterations, so it does not
+ * block other coordinators. Later tasks in this queue wait until the long task has finished.
  */
 export class TaskQueue {
   readonly #scheduler: Scheduler;

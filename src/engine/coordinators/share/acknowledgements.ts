@@ -5,12 +5,12 @@ import { maxReleaseDelayMs } from '#protocol/apis/share-acknowledge.ts';
 const acknowledgements = ['gap', 'accept', 'release', 'reject', 'renew'] as const;
 export type Acknowledgement = (typeof acknowledgements)[number];
 
-/** Acknowledgements for a range of offsets: one type for all of them, or one for each. */
+/** Acknowledgements for a range of offsets: either one acknowledgement type for the whole range, or one type per offset. */
 export interface AcknowledgementBatch {
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
   readonly acknowledgeTypes: readonly number[];
-  /** How long the released records wait. Undefined or -1 for the backoff of the group. */
+  /** How long released records wait before they are delivered again. If undefined or -1, the group's retry backoff applies. */
   readonly releaseDelayMs?: number;
 }
 
@@ -19,13 +19,14 @@ export interface AcknowledgedRange {
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
   readonly type: Acknowledgement;
-  /** How long the records wait if they are released. Undefined for the backoff of the group. */
+  /** How long the records wait before their next delivery, if they are released. If undefined, the group's retry backoff applies. */
   readonly delayMs?: number | undefined;
 }
 
 /**
- * Checks the acknowledgements in a request. They must be in order, because otherwise a record could be accepted and then released.
- * @throws KafkaError INVALID_REQUEST; INVALID_RECORD_STATE if the group forbids a renewal
+ * Validates the acknowledgements in a request. Their offsets must be in ascending order, because otherwise a record could be accepted and
+ * then released.
+ * @throws KafkaError INVALID_REQUEST; INVALID_RECORD_STATE if the request renews a lock and the group forbids renewals
  */
 export function checkAcknowledgements(batches: readonly AcknowledgementBatch[], mayRenew: boolean): void {
   for (const [index, { firstOffset, lastOffset, acknowledgeTypes, releaseDelayMs = -1 }] of batches.entries()) {

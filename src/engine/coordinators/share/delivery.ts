@@ -20,7 +20,10 @@ export interface DeliveryBatch {
 
 const storedStates = ['acknowledged', 'archiving', 'archived'] as const;
 
-/** Finds the name of a state in `__share_group_state`. Treats unknown codes as available, so that the records are delivered again. */
+/**
+ * Converts a delivery state code from `__share_group_state` to its name. Treats unknown codes as `available`, so that the records are
+ * delivered again.
+ */
 export function deliveryStateOf(code: number): DeliveryState {
   return storedStates.find((state) => deliveryStates[state] === code) ?? 'available';
 }
@@ -36,7 +39,7 @@ export interface DeliveryConfig {
   readonly lockDurationMs: number;
   /** After this number of deliveries, a record that is not acknowledged is archived (share.delivery.count.limit). */
   readonly deliveryCountLimit: number;
-  /** Maximum number of records between the first incomplete one and the last one that was delivered (share.partition.max.record.locks). */
+  /** Maximum number of records from the first incomplete record to the last delivered record (share.partition.max.record.locks). */
   readonly maxRecordLocks: number;
   /** Whether members may renew locks (share.renew.acknowledge.enable). */
   readonly mayRenew: boolean;
@@ -69,20 +72,23 @@ export interface ReadBatch {
 
 export interface AcquireLimits {
   readonly maxRecords: number;
-  /** True to acquire at most `maxRecords`. Otherwise, the last batch is acquired as a whole, which is faster (KIP-1206). */
+  /**
+   * True to acquire at most `maxRecords` records. If false, the last batch is acquired whole even if it exceeds the limit, which is faster
+   * (KIP-1206).
+   */
   readonly isStrict: boolean;
 }
 
 /** State to store in `__share_group_state`. */
 export interface DeliveryProgress {
   readonly startOffset: bigint;
-  /** Number of complete records from `startOffset` on. */
+  /** Number of records at or after `startOffset` whose delivery is complete (acknowledged or archived). */
   readonly deliveryCompleteCount: number;
   readonly batches: readonly DeliveryBatch[];
 }
 
 /** Records to write to the dead-letter topic. */
 export interface DeadLetters extends AcquiredRecords {
-  /** Whether a member has rejected the records. Otherwise, they have reached the maximum number of deliveries. */
+  /** True if a member has rejected the records. False if the records have reached the maximum number of deliveries. */
   readonly isRejected: boolean;
 }

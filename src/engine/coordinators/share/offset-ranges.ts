@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { firstIndexWhere } from '#util';
 
 /**
- * A list of adjacent offset ranges, in order. Ranges are split where a change starts or ends, and merged when they become equal, so the list
- * stays short.
+ * A sorted list of adjacent offset ranges. An update splits ranges at its first and last offset. Neighboring ranges whose values become
+ * equal are merged, so the list stays short.
  */
 export class OffsetRanges<Range extends { readonly firstOffset: bigint; readonly lastOffset: bigint }> {
   readonly #isEqual: (a: Range, b: Range) => boolean;
@@ -60,7 +60,7 @@ export class OffsetRanges<Range extends { readonly firstOffset: bigint; readonly
       changed.push(change({ ...range, firstOffset: start, lastOffset: end }));
       if (range.lastOffset > lastOffset) changed.push({ ...range, firstOffset: lastOffset + 1n });
     }
-    // Include the neighbors, because they may now be equal to a changed range.
+    // Include the neighboring ranges in the merge, because a changed range may now have the same values as its neighbor.
     const [start, end] = [Math.max(0, from - 1), Math.min(this.#ranges.length, to + 1)];
     const merged = this.#merge([...this.#ranges.slice(start, from), ...changed, ...this.#ranges.slice(to, end)]);
     this.#ranges.splice(start, end - start, ...merged);

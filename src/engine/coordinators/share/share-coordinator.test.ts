@@ -60,7 +60,7 @@ test('a new coordinator restores the state from the log', () => {
   });
 });
 
-test('a write that arrives late changes neither the start offset nor the number of complete records', () => {
+test('a delayed state write changes neither the start offset nor the count of completed records', () => {
   const coordinator = startWithState();
   coordinator.write(1, 5n, 7n, 8n);
   coordinator.write(1, 9n);
@@ -79,7 +79,7 @@ test('after a new leader has read the state, the previous leader cannot write', 
   coordinator.write(3, 6n);
 });
 
-test('after the offsets were reset, writes for the old state fail', () => {
+test('after the offsets of a share group were reset, writes with the old state epoch fail', () => {
   const coordinator = startWithState();
   coordinator.run((core, scope) => core.initialize(key, { stateEpoch: 1, startOffset: 0n }, scope));
 
@@ -100,7 +100,7 @@ test('records before the oldest snapshot are deleted, and old snapshots are writ
   expect(new TestShareCoordinator(coordinator.log.slice(6)).run((core) => core.read(key, 1)).response).toMatchObject({ startOffset: 6n });
 });
 
-test('when the memory for groups is used up, no state is added, and a deleted state makes room', () => {
+test('at the memory limit for groups, no new share state is created until an existing state is deleted', () => {
   const memory = new StateMemory(1_000);
   const core = new ShareCoordinator(() => config, memory);
   core.stateSize.moveTo(memory.size);

@@ -35,25 +35,25 @@ export interface StoredShareState extends DeliveryProgress {
 interface ShareState extends StoredShareState {
   readonly createTimestamp: bigint;
   readonly writeTimestamp: bigint;
-  /** Offset of the last snapshot. Older records of the partition are not needed. */
+  /** Offset of the latest snapshot of this share partition. Its earlier records in `__share_group_state` are no longer needed. */
   readonly snapshotOffset: bigint;
   readonly updates: number;
 }
 
-/** Deletes the records before this offset, because no state needs them. */
+/** Asks the caller to delete the records of `__share_group_state` before this offset, because no share partition needs them. */
 export interface PruneEffect {
   readonly deleteBefore: bigint;
 }
 
-/** Estimated memory of a state without its batches, and of one batch. */
+/** Estimated memory in bytes: for the state of one share partition without its batches, and for each batch. */
 const stateBytes = 800;
 const batchBytes = 150;
 
 type ShareDecision<Response> = Decision<Response, ShareRecord, PruneEffect>;
 
 /**
- * Share coordinator for one partition of `__share_group_state`: stores which records the share groups have completed (KIP-932). The leaders
- * of the partitions read this state when they start, and write their changes.
+ * Share coordinator for one partition of `__share_group_state`: stores which records the share groups have completed (KIP-932). The leader
+ * of a consumed partition reads this state at first, and then sends its changes to the coordinator.
  */
 export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffect> {
   readonly stateSize = new StateSize();
@@ -114,9 +114,9 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Creates the state of a share partition, or replaces it if the state epoch is higher. Otherwise, does nothing, because several members
-   * of a group can initialize the same partition.
-   * @param startOffset -1 to let the leader choose it by share.auto.offset.reset
+   * Creates the state of a share partition, or replaces the existing state if the request has a higher state epoch. A request with the same
+   * epoch changes nothing, because several members of a group can initialize the same partition.
+   * @param startOffset -1 to let the partition leader choose the offset according to share.auto.offset.reset
    * @throws KafkaError FENCED_STATE_EPOCH; COORDINATOR_NOT_AVAILABLE if the memory for groups is used up
    */
   initialize(
@@ -142,7 +142,7 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Reads the state for the leader of the partition. Later writes of earlier leaders fail.
+   * Reads the state of a share partition for its leader. From then on, writes from previous leaders are fenced.
    * @throws KafkaError FENCED_LEADER_EPOCH; UNKNOWN_TOPIC_OR_PARTITION if the state is not initialized
    */
   read(key: SharePartitionKey, leaderEpoch: number): ShareDecision<StoredShareState> {
@@ -204,9 +204,10 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Deletes records that no state needs. Rewrites old snapshots, because they would keep all later records in the log. If the topic of an
-   * old snapshot was deleted while there was no share coordinator, deletes the state instead. Recent snapshots are not checked, because new
-   * topics may still be missing in the metadata.
+   * Prunes the log: deletes the records that no share partition needs. Also writes old snapshots again, because an old snapshot prevents
+   * the deletion of all later records. If the topic of an old snapshot no longer exists, deletes the state instead. This happens if the
+   * topic was deleted while no share coordinator was running. The topics of recent snapshots are not checked, because a new topic may not
+   * be in the metadata yet.
    */
   tick(scope: DecisionContext): ShareDecision<void> {
     const { pruneIntervalMs, coldSnapshotIntervalMs } = this.#config();
@@ -250,8 +251,9 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
 }
 
 /**
- * Returns the progress after a write. A late write must not undo newer writes. So this function counts the complete records itself, and
- * ignores the count in the write. Otherwise, the group's lag would be wrong until the next write.
+ * Merges a state write into the stored delivery progress. A delayed write must not undo newer writes. So this function counts the completed
+ * records itself, and ignores the count in the write. With the count of a delayed write, the group's lag would be wrong until the next
+ * write.
  * @param writtenStart -1 if the write does not change the start offset
  */
 function mergeProgress(stored: DeliveryProgress, writtenStart: bigint, changes: readonly DeliveryBatch[]): DeliveryProgress {

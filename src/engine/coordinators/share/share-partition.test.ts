@@ -46,7 +46,7 @@ describe('SharePartition', () => {
     expect(acquired).toEqual([{ firstOffset: 0n, lastOffset: 9n, deliveryCount: 1 }]);
   });
 
-  test('a fetch reads up to the last record that it can lock', () => {
+  test('a fetch reads the log only up to the last record that it can acquire', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 9n)], limits, config, 0);
     partition.acknowledge('a', [...acknowledge(2n, 2n, release), ...acknowledge(6n, 7n, release)], config, 0);
@@ -75,7 +75,7 @@ describe('SharePartition', () => {
     expect(partition.acquire('b', 1n, [batch(0n, 3n)], limits, config, 0)).toEqual([{ firstOffset: 1n, lastOffset: 1n, deliveryCount: 2 }]);
   });
 
-  test('acknowledging the records of another member fails, and so do all other acknowledgements in the request', () => {
+  test('if a request acknowledges records that another member has acquired, all acknowledgements in the request fail', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 1n)], limits, config, 0);
     partition.acquire('b', 2n, [batch(2n, 3n)], limits, config, 0);
@@ -113,7 +113,7 @@ describe('SharePartition', () => {
     { deliveryCountLimit: 5, batchSize: 8, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 5, batchSize: 1, expected: [8, 8, 8, 4, 1, 1, 1, 1, 4, 1, 1, 1, 1] },
     { deliveryCountLimit: 6, batchSize: 8, expected: [8, 8, 8, 4, 2, 1, 1, 2, 1, 1, 4, 2, 1, 1, 2, 1, 1] },
-  ])('failing records in batches of $batchSize are archived after $deliveryCountLimit ever smaller deliveries, as in Kafka', ({
+  ])('as in Kafka, a failing batch of $batchSize is redelivered in smaller parts and archived after $deliveryCountLimit tries', ({
     deliveryCountLimit,
     batchSize,
     expected,
@@ -135,7 +135,7 @@ describe('SharePartition', () => {
     expect(sizes).toEqual(expected);
   });
 
-  test('a renewal fails with INVALID_RECORD_STATE if the group forbids it', () => {
+  test('renewing a lock fails with INVALID_RECORD_STATE if the group forbids renewals', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 0n)], limits, config, 0);
 
@@ -144,7 +144,7 @@ describe('SharePartition', () => {
     );
   });
 
-  test('a record is archived if each of its consumers crashes (KAFKA-19972)', () => {
+  test('a record is archived if every consumer that receives it crashes (KAFKA-19972)', () => {
     const partition = newPartition();
     const counts: number[] = [];
     while (partition.startOffset === 0n) {
@@ -170,7 +170,7 @@ describe('SharePartition', () => {
     expect(fetch()).toEqual([{ firstOffset: 0n, lastOffset: 0n, deliveryCount: 2 }]);
   });
 
-  test('a late acknowledgement fails even if all records are complete, unless they were deleted from the log', () => {
+  test('acknowledging after the lock has expired fails even for completed records, unless they were deleted from the log', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 1n)], limits, config, 0);
     partition.expireLocks(config, 30_000);
@@ -184,7 +184,7 @@ describe('SharePartition', () => {
     partition.acknowledge('a', acknowledge(0n, 1n, accept), config, 30_000);
   });
 
-  test('with a dead-letter topic, failed records are complete only after they are written to it, even after a failover', () => {
+  test('with a dead-letter topic, a failed record is complete only once it is written to that topic, even across a failover', () => {
     const withTopic = { ...config, hasDeadLetterTopic: true, deliveryCountLimit: 2 };
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 2n)], limits, withTopic, 0);
@@ -209,7 +209,7 @@ describe('SharePartition', () => {
     expect(restored.startOffset).toBe(3n);
   });
 
-  test('offsets without a record and transaction markers are complete', () => {
+  test('transaction markers, and offsets that have no record, count as complete', () => {
     const partition = newPartition();
 
     const acquired = partition.acquire('a', 0n, [batch(3n, 4n), batch(5n, 5n, false), batch(6n, 6n)], limits, config, 0);
@@ -219,7 +219,7 @@ describe('SharePartition', () => {
     expect(partition.startOffset).toBe(7n);
   });
 
-  test('in strict mode a member never gets more records than it wants', () => {
+  test('in strict mode, a member never gets more records than it has requested', () => {
     const acquired = newPartition().acquire('a', 0n, [batch(0n, 9n)], { maxRecords: 4, isStrict: true }, config, 0);
 
     expect(acquired).toEqual([{ firstOffset: 0n, lastOffset: 3n, deliveryCount: 1 }]);
@@ -234,7 +234,7 @@ describe('SharePartition', () => {
     expect(partition.acquire('b', 10n, [batch(10n, 19n)], limits, few, 0)).toEqual([]);
   });
 
-  test('after a failover, records that were delivered but not acknowledged are available, even between stored batches', () => {
+  test('after a failover, unacknowledged records are available again, even in the gaps between stored batches', () => {
     const restored = new SharePartition({
       startOffset: 5n,
       batches: [
@@ -253,7 +253,7 @@ describe('SharePartition', () => {
     ]);
   });
 
-  test('after a failover, the known part of a batch is delivered, even if the whole batch has too many records to lock', () => {
+  test('after a failover, a batch that exceeds the lock limit is still delivered up to the last offset in the stored state', () => {
     const few = { ...config, maxRecordLocks: 10 };
     const restored = new SharePartition({
       startOffset: 0n,
@@ -268,7 +268,7 @@ describe('SharePartition', () => {
     expect(fetch()).toEqual([{ firstOffset: 11n, lastOffset: 19n, deliveryCount: 1 }]);
   });
 
-  test('records that compaction has removed do not block a group that has locked too many records', () => {
+  test('records removed by compaction do not block a group that has reached its lock limit', () => {
     const few = { ...config, maxRecordLocks: 10 };
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 9n)], limits, few, 0);
@@ -382,7 +382,7 @@ describe('the backoff of released records', () => {
   const withBackoff: DeliveryConfig = { ...config, deliveryCountLimit: 10, retryBackoff: { initialMs: 1_000, maxMs: 5_000 } };
   const acquireFirst = (partition: SharePartition, now: number) => partition.acquire('a', 0n, [batch(0n, 0n)], limits, withBackoff, now);
 
-  test('the wait doubles with each delivery, up to the maximum', () => {
+  test('the retry backoff of a released record doubles with each delivery, up to the maximum', () => {
     const partition = newPartition();
     const waits: number[] = [];
 
@@ -417,14 +417,14 @@ describe('the backoff of released records', () => {
     expect(partition.nextOffset(withBackoff)).toBe(0n);
   });
 
-  test.each([-2, 86_400_001])('a delay of %i ms is invalid', (releaseDelayMs) => {
+  test.each([-2, 86_400_001])('a release delay of %i ms is invalid', (releaseDelayMs) => {
     const partition = newPartition();
     acquireFirst(partition, 0);
 
     expect(() => partition.acknowledge('a', [{ ...acknowledge(0n, 0n, release)[0]!, releaseDelayMs }], config, 0)).toThrow('must be 0 to');
   });
 
-  test('waiting records are stored as available, and count towards the limit of locks', () => {
+  test('records in retry backoff are stored as available, and count towards the lock limit', () => {
     const small = { ...withBackoff, maxRecordLocks: 10 };
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 9n)], limits, small, 0);
@@ -436,7 +436,7 @@ describe('the backoff of released records', () => {
     expect(partition.nextOffset(small)).toBeUndefined();
   });
 
-  test('whatever the members do, a record is delivered exactly when its wait has ended, also after a failover', () => {
+  test('whatever the members do, a record is redelivered exactly when its retry backoff has ended, even after a failover', () => {
     const step = fc.record({
       action: fc.constantFrom('release', 'release', 'pass', 'pass', 'reopen', 'failover'),
       delayMs: fc.constantFrom(-1, -1, 0, 300, 7_000),

@@ -18,16 +18,22 @@ import { OffsetRanges } from './offset-ranges.ts';
 interface RecordRange extends DeliveryBatch {
   /** The member that processes the records. Empty unless the state is `acquired`. */
   readonly memberId: string;
-  /** Monotonic time at which the lock of `acquired` records expires, or the wait of `available` records ends. 0 if there is neither. */
+  /**
+   * Monotonic time at which the lock of `acquired` records expires, or the retry backoff of `available` records ends. 0 if the records have
+   * no lock and no backoff.
+   */
   readonly lockedUntil: number;
   readonly isRejected: boolean;
-  /** Number of records that were first delivered together with these. After a reload, the size of the stored batch. */
+  /**
+   * Number of records in the delivery that first included this range. If the state was loaded from the share coordinator, this is the size
+   * of the stored batch.
+   */
   readonly firstDeliverySize: number;
-  /** Whether the share coordinator has the state of the records, or is storing it. */
+  /** Whether the state of these records is stored in the share coordinator, is being stored, or has changes that are not stored yet. */
   readonly storage: 'stored' | 'storing' | 'changed';
 }
 
-/** Estimated memory of a partition without its records, and of a range of records. */
+/** Estimated memory in bytes: for a share partition without its offset ranges, and for each range. */
 export const partitionBytes = 2_000;
 export const rangeBytes = 250;
 
@@ -35,12 +41,12 @@ const unlocked = { memberId: '', lockedUntil: 0, isRejected: false };
 const releaseAtOnce = { type: 'release', delayMs: 0 } as const;
 
 /**
- * The records of one partition that a share group has not completed: which are available, and which member processes which records. The
- * partition's leader holds this state. This class only makes decisions: the caller reads the log, stores the progress, and sends responses.
- *
- * A record is delivered again only after its state is stored. Otherwise, a new leader could deliver it with a lower delivery count.
- *
- * A released record can wait before its next delivery. It is then `available`, but locked for all members. The wait is never stored.
+ * Tracks the records of one partition that a share group has not completed: which records are available, and which member has acquired
+ * which records. The partition's leader holds this state. This class only makes decisions: the caller reads the log, stores the progress,
+ * and sends responses.
+ * A record is delivered again only after its state is stored. Otherwise, a new leader could deliver the record with a lower delivery count.
+ * A released record can have a retry backoff before its next delivery. During the backoff, its state is `available`, but no member can
+ * acquire it. The backoff is never stored.
  */
 export class SharePartition {
   readonly #ranges = new OffsetRanges<RecordRange>(
@@ -79,7 +85,7 @@ export class SharePartition {
     this.#hasUnsavedStart = false;
   }
 
-  /** Estimated memory in bytes. It grows with the number of offset ranges, of which there is at most one per locked record. */
+  /** Estimated memory in bytes. It grows with the number of offset ranges. There is at most one range per locked record. */
   get bytes(): number {
     return partitionBytes + this.#ranges.length * rangeBytes;
   }
@@ -115,7 +121,9 @@ export class SharePartition {
     return !this.#hasUnsavedStart && [...this.#ranges].every(isIdle);
   }
 
-  /** The records that were delivered before and are available, for {@link restoreWaits}. */
+  /**
+   * The records that were delivered before and are available again, with the end of their retry backoff. Input for {@link restoreWaits}.
+   */
   get waits(): RetryWait[] {
     return [...this.#ranges]
       .filter(isRetry)
@@ -123,9 +131,9 @@ export class SharePartition {
   }
 
   /**
-   * Restores the waits of released records, after the stored state was read.
-   * @param known the {@link waits} of this leader when it closed the partition. Undefined after a failover: the backoff then starts again
-   * from the stored delivery counts
+   * Restores the retry backoff of released records, after the stored state was read.
+   * @param known the value of {@link waits} when this leader last closed the partition. Undefined after a failover: the backoff then starts
+   * again, based on the stored delivery counts
    */
   restoreWaits(known: readonly RetryWait[] | undefined, config: DeliveryConfig, now: number): void {
     const waits = known ?? this.waits.map((wait) => ({ ...wait, until: endOfWait(wait.deliveryCount, undefined, config, now) }));
@@ -136,7 +144,7 @@ export class SharePartition {
         );
   }
 
-  /** When the next lock expires or the next wait ends, in monotonic milliseconds. */
+  /** When the next lock expires or the next retry backoff ends, in monotonic milliseconds. */
   get nextDeadline(): number | undefined {
     let next: number | undefined;
     for (const { lockedUntil } of this.#ranges) if (lockedUntil > 0 && (next === undefined || lockedUntil < next)) next = lockedUntil;
@@ -160,8 +168,8 @@ export class SharePartition {
     let next = from;
     for (const batch of batches) {
       if (batch.lastOffset < next) continue;
-      // At the lock limit, deliver only the known part of a batch. The known offsets can end mid-batch, because a new leader knows only the
-      // stored offsets.
+      // At the lock limit, deliver a batch only up to `#endOffset`. That offset can be in the middle of a batch, because a new leader
+      // derives it from the stored state.
       const isPartial = this.#isFull(config) && batch.lastOffset >= this.#endOffset;
       const lastOffset = isPartial ? this.#endOffset - 1n : batch.lastOffset;
       if (lastOffset < next) break;
@@ -189,8 +197,9 @@ export class SharePartition {
   }
 
   /**
-   * Makes all records of a member available, because its session has ended. They count as delivered: otherwise, a record that crashes its
-   * consumers would be delivered forever (KAFKA-19972). They do not wait, because the member may never have processed them.
+   * Makes all records of a member available again, because the member's session has ended. The records still count as delivered. Otherwise,
+   * a record that crashes its consumers would be delivered forever (KAFKA-19972). No retry backoff applies, because the member may never
+   * have processed the records.
    */
   release(memberId: string, config: DeliveryConfig): void {
     for (const range of [...this.#ranges])
@@ -199,9 +208,9 @@ export class SharePartition {
   }
 
   /**
-   * Releases records whose locks have expired, or archives them after their last delivery. They do not wait, because the lock has already
-   * delayed them. Also ends the waits that are due.
-   * @returns whether a wait has ended
+   * Releases the records whose locks have expired, or archives them if they have reached the delivery limit. No retry backoff applies to
+   * these records, because the lock has already delayed them. Also ends the retry backoffs that are due.
+   * @returns whether a retry backoff has ended
    */
   expireLocks(config: DeliveryConfig, now: number): boolean {
     const due = [...this.#ranges].filter(({ lockedUntil }) => lockedUntil > 0 && lockedUntil <= now);
@@ -212,7 +221,7 @@ export class SharePartition {
     return due.some(isRetry);
   }
 
-  /** Continues at this offset if the records before it were deleted from the log. */
+  /** Advances the start offset to the log start offset, after the records before it were deleted from the log. */
   removeBelow(logStartOffset: bigint): void {
     if (logStartOffset > this.#deletedBefore) this.#deletedBefore = logStartOffset;
     if (logStartOffset <= this.#startOffset) return;
@@ -223,7 +232,10 @@ export class SharePartition {
     this.#advanceStart();
   }
 
-  /** The records to write to the dead-letter topic. Their state is stored, so a new leader would write them too. */
+  /**
+   * Lists the records to write to the dead-letter topic. Includes only records whose state is stored, so that a new leader would write the
+   * same records.
+   */
   deadLetters({ deliveryCountLimit }: DeliveryConfig): DeadLetters[] {
     return [...this.#ranges]
       .filter(({ state, storage }) => state === 'archiving' && storage === 'stored')
@@ -235,7 +247,7 @@ export class SharePartition {
       }));
   }
 
-  /** Completes records that are in the dead-letter topic. */
+  /** Marks records as archived, after they were written to the dead-letter topic. */
   archive(firstOffset: bigint, lastOffset: bigint): void {
     this.#change(firstOffset, lastOffset, ({ state }) => ({ state: state === 'archiving' ? 'archived' : state }));
     this.#advanceStart();
@@ -266,7 +278,10 @@ export class SharePartition {
     if (!isStored) this.#hasUnsavedStart = true;
   }
 
-  /** Makes {@link takeUnsaved} return the start offset, because it was chosen by this broker. */
+  /**
+   * Marks the start offset as not stored yet, so that {@link takeUnsaved} returns it. Used when this broker has chosen the start offset
+   * itself.
+   */
   markStartUnsaved(): void {
     this.#hasUnsavedStart = true;
   }
@@ -289,7 +304,7 @@ export class SharePartition {
       if (count >= maxRecords) return false;
       const most = maxRecordsPerDelivery(range, config);
       if (count >= most) return false;
-      // Records that have failed repeatedly are not mixed with others, so that they cannot make the others fail.
+      // Do not deliver records that have failed repeatedly together with other records. A bad record could make the whole delivery fail.
       const failuresOfFirst = count === 0 ? range.deliveryCount : acquired[0]!.deliveryCount - 1;
       if (failuresOfFirst !== range.deliveryCount && Math.max(failuresOfFirst, range.deliveryCount) >= fullDeliveries(config)) return false;
       const firstOffset = range.firstOffset < batch.firstOffset ? batch.firstOffset : range.firstOffset;
@@ -322,7 +337,7 @@ export class SharePartition {
     return this.#endOffset - this.#startOffset >= BigInt(maxRecordLocks);
   }
 
-  /** Adds records that were never delivered, up to this offset. */
+  /** Extends the tracked range up to this offset. The added records have never been delivered. */
   #extendTo(offset: bigint): void {
     if (offset <= this.#endOffset) return;
     const range = { firstOffset: this.#endOffset, lastOffset: offset - 1n, state: 'available' as const, deliveryCount: 0 };
@@ -387,7 +402,7 @@ export class SharePartition {
     });
   }
 
-  /** Removes complete records from the start. */
+  /** Advances the start offset past the records that are complete. */
   #advanceStart(): void {
     let start = this.#startOffset;
     for (const { state, lastOffset } of this.#ranges) {
@@ -410,8 +425,8 @@ function isRetry({ state, deliveryCount }: RecordRange): boolean {
 }
 
 /**
- * Returns the monotonic time until which a released record waits; 0 if it does not wait.
- * @param delayMs the delay that the member has chosen. Undefined for the backoff of the group
+ * Returns the monotonic time at which the retry backoff of a released record ends; 0 if there is no backoff.
+ * @param delayMs the delay that the member has chosen. If undefined, the group's retry backoff applies
  */
 function endOfWait(deliveryCount: number, delayMs: number | undefined, { retryBackoff }: DeliveryConfig, now: number): number {
   const waitMs = delayMs ?? backoffMs(retryBackoff, deliveryCount - 1);
@@ -420,7 +435,7 @@ function endOfWait(deliveryCount: number, delayMs: number | undefined, { retryBa
 
 /**
  * Returns the maximum number of records to deliver together. One bad record can make the consumer fail the whole delivery. So records that
- * have failed repeatedly are delivered in smaller batches. In its last delivery, a record is alone (KAFKA-17541).
+ * have failed repeatedly are delivered in smaller batches. On its last attempt, each record is delivered alone (KAFKA-17541).
  */
 function maxRecordsPerDelivery({ deliveryCount, firstDeliverySize }: RecordRange, config: DeliveryConfig): number {
   const halvings = deliveryCount + 1 - fullDeliveries(config);
@@ -428,7 +443,7 @@ function maxRecordsPerDelivery({ deliveryCount, firstDeliverySize }: RecordRange
   return deliveryCount + 1 >= config.deliveryCountLimit ? 1 : Math.max(1, Math.floor(firstDeliverySize / 2 ** halvings));
 }
 
-/** Number of deliveries of a record before it is delivered in smaller batches. */
+/** How many times a record is delivered in a full-size batch. Later deliveries use smaller batches. */
 function fullDeliveries({ deliveryCountLimit }: DeliveryConfig): number {
   return Math.max(2, Math.ceil(deliveryCountLimit / 2));
 }

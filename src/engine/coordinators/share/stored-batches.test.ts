@@ -20,7 +20,7 @@ const batchesOf = fc
     });
   });
 
-test('each offset gets the later of its two states, and a repeated write changes nothing', () => {
+test('merging keeps the later delivery state of each offset, and a repeated write changes nothing', () => {
   fc.assert(
     fc.property(batchesOf, batchesOf, fc.integer({ min: 0, max: end }), (stored, changes, start) => {
       const merged = mergeStoredBatches(mergeStoredBatches([], stored, 0n), changes, BigInt(start));

@@ -33,7 +33,10 @@ export function mergeStoredBatches(
   }
 }
 
-/** The delivery count of a record never decreases. Between two deliveries, the codes of its stored states increase. */
+/**
+ * Whether `a` is a later delivery state than `b`. The delivery count of a record never decreases. While the count stays the same, the code
+ * of the stored state only increases.
+ */
 function isLaterState(a: DeliveryBatch, b: DeliveryBatch): boolean {
   if (a.deliveryCount !== b.deliveryCount) return a.deliveryCount > b.deliveryCount;
   return deliveryStates[a.state] > deliveryStates[b.state];

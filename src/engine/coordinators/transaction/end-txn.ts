@@ -73,8 +73,8 @@ export function endTxn(transaction: Transaction | undefined, request: EndTxnOpti
 }
 
 /**
- * Aborts a transaction that has timed out, or whose producer requests its next epoch. The new epoch fences delayed requests. The producer
- * gets this epoch when it aborts the transaction itself or sends InitProducerId, so that it can continue.
+ * Aborts a transaction because it has timed out, or because its producer has requested an epoch bump. The abort bumps the producer epoch,
+ * which fences delayed requests. The producer can still continue: it gets the new epoch when it sends its own abort or InitProducerId.
  */
 export function abortByCoordinator(transaction: Transaction, nowMs: number): Transaction {
   const { producerEpoch } = transaction;
@@ -108,8 +108,8 @@ export function completeTransaction(transaction: Transaction, nowMs: number): Tr
 }
 
 /**
- * True if this EndTxn request repeats the one that ended the producer's last transaction. A producer repeats the request if it has lost the
- * response. Before transaction version 2, a repeated request looks the same as an EndTxn for the next transaction.
+ * True if this EndTxn request is a retry of the request that ended the producer's last transaction. A producer retries if the response was
+ * lost. Before transaction version 2, a retry looks the same as an EndTxn for the next transaction.
  */
 function isRepeatedEndTxn(transaction: Transaction, request: EndTxnOptions): boolean {
   const isEnded = transaction.status === 'CompleteCommit' || transaction.status === 'CompleteAbort';
@@ -133,7 +133,8 @@ function repeatEndTxnResponse(
     );
   if (isCompleting(transaction))
     throw new KafkaError('CONCURRENT_TRANSACTIONS', `the transaction of transactional id ${transactionalId} is still being completed`);
-  // The epoch is reserved only if a transaction has timed out in the last usable epoch. InitProducerId then returns a new producer id.
+  // A producer reaches the reserved (highest) epoch only if its transaction has timed out in the last usable epoch. InitProducerId then
+  // returns a new producer id.
   if (isReservedEpoch(transaction.producerEpoch))
     throw new KafkaError('INVALID_PRODUCER_EPOCH', `the producer of transactional id ${transactionalId} has no epochs left`);
   return respondWithoutRecords({ errorCode: 'NONE', producer: nextProducer(transaction) });

@@ -61,15 +61,15 @@ export function initProducerId(
     );
   if (transaction.status === 'Ongoing') {
     if (currentProducer !== undefined && currentProducer.producerEpoch !== transaction.producerEpoch) throw fencedError(transactionalId);
-    // The abort markers use a new epoch. When a new producer retries, it gets the epoch after that, which fences the old producer. When the
-    // existing producer retries, it gets the epoch of the markers.
+    // The abort bumps the epoch, and the abort markers carry the bumped epoch. If a new producer sent this request, its retry bumps the
+    // epoch again, which fences the old producer. If the existing producer sent it, its retry gets the epoch of the markers.
     const aborted = currentProducer === undefined ? abortAndFence(transaction, nowMs) : abortByCoordinator(transaction, nowMs);
     return createTransactionDecision(aborted, { errorCode: 'CONCURRENT_TRANSACTIONS' });
   }
   const { producerEpoch, lastProducerEpoch } = transaction;
   const empty = { ...transaction, status: 'Empty', timeoutMs, startMs: -1, updatedMs: nowMs, clientVersion: 0 } as const;
-  // The request has the previous epoch, so the producer does not know the current epoch yet: a response was lost, or the coordinator has
-  // aborted the last transaction.
+  // A request with the previous epoch comes from a producer that does not know the current epoch yet. Either a response was lost, or the
+  // coordinator has aborted the last transaction.
   const hasPreviousEpoch = currentProducer !== undefined && currentProducer.producerEpoch === lastProducerEpoch;
   if (hasPreviousEpoch && !isReservedEpoch(producerEpoch)) return storeInitializedProducer(empty);
   if (currentProducer !== undefined && !hasPreviousEpoch && currentProducer.producerEpoch !== producerEpoch)

@@ -148,7 +148,7 @@ test('if the completion of a transaction cannot be written to __transaction_stat
   expect([written.length, sent.length, sender.size]).toEqual([1, 1, 0]);
 });
 
-test('transaction markers that are added during a WriteTxnMarkers request are sent together in the next request', async () => {
+test('markers queued while a WriteTxnMarkers request is in flight are sent together in the next request', async () => {
   unresponsive.set(1, Promise.withResolvers());
   sender.write(5, 3, [markersOf({ orders: [0] }, 1)]);
   sender.write(5, 3, [markersOf({ orders: [0] }, 2)]);

@@ -151,8 +151,8 @@ export class MarkerSender {
   }
 
   #handleResult(marker: PendingMarker, error: ErrorName): void {
-    // INVALID_PRODUCER_EPOCH means that the producer has a higher epoch in this partition. So the marker was already written,
-    // because the producer gets a higher epoch only after its transaction is complete (KAFKA-19999).
+    // Treat INVALID_PRODUCER_EPOCH as success. This error means that the partition has seen a higher epoch of the producer. The producer
+    // gets a higher epoch only after its transaction is complete, so the marker was already written (KAFKA-19999).
     if (error === 'NONE' || error === 'INVALID_PRODUCER_EPOCH') this.#markWritten(marker);
     else this.#retryLater(marker);
   }

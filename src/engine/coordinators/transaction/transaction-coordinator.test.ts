@@ -81,7 +81,7 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(createCoordinatorWithProducer(producerEpoch).init().producer).toEqual(at(0, 2n));
   });
 
-  test('a transaction in the highest producer epoch, which a client has guessed, is aborted on timeout and survives a failover', () => {
+  test('a transaction with a guessed highest producer epoch is aborted on timeout, and its state survives a failover', () => {
     const coordinator = createCoordinatorWithProducer(32767);
     coordinator.add(at(32767));
     coordinator.tick(70_000);
@@ -92,7 +92,7 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(coordinator.status).toBe('CompleteAbort');
   });
 
-  test('after a timeout in its last epoch, a producer needs a new producer id, and older epochs are fenced (KAFKA-18660)', () => {
+  test('after a transaction timeout in the last epoch, the producer needs a new id, and older epochs are fenced (KAFKA-18660)', () => {
     const coordinator = createCoordinatorWithProducer(32766);
     coordinator.add(at(32766));
     coordinator.tick(70_000);
@@ -265,7 +265,7 @@ describe('transaction timeouts and expiry of transactional ids', () => {
 
   test.each([
     0, 2,
-  ])('after a timeout, a producer with transaction version %i gets its next epoch from InitProducerId (KIP-360)', (version) => {
+  ])('after a transaction timeout, InitProducerId gives a producer with transaction version %i its next epoch (KIP-360)', (version) => {
     const coordinator = coordinatorAfterTimeout(version);
     coordinator.complete();
 
@@ -273,7 +273,7 @@ describe('transaction timeouts and expiry of transactional ids', () => {
     expect(coordinator.add(at(1))).toBe(true);
   });
 
-  test('after a timeout, a new producer fences the old one (T4)', () => {
+  test('after a transaction timeout, a new producer fences the old producer (T4)', () => {
     const coordinator = coordinatorAfterTimeout();
     coordinator.complete();
 
@@ -282,7 +282,7 @@ describe('transaction timeouts and expiry of transactional ids', () => {
     expect(errorNameThrownBy(() => coordinator.init({ known: firstProducer }))).toBe('PRODUCER_FENCED');
   });
 
-  test('a producer can request its next epoch during a transaction, and neither the request nor a retry fences it (KIP-360)', () => {
+  test('a producer that requests an epoch bump during a transaction is not fenced, even if it retries the request (KIP-360)', () => {
     const coordinator = new TestCoordinator();
     coordinator.init();
     coordinator.add(firstProducer);

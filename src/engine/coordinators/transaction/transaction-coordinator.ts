@@ -46,9 +46,12 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   readonly #transactions = new IdMap<string, Transaction>();
   /** Transactional ids that have an open transaction. */
   readonly #ongoing = new IdSet<string>();
-  /** Id of the newest connection that has sent an EndTxn of transaction version 1, by transactional id. */
+  /** For each transactional id, the id of the newest connection that has sent an EndTxn with transaction version 1. */
   readonly #newestConnections = new IdMap<string, number>();
-  /** Connections that were asked to repeat an EndTxn. Each is asked only once: a client that still uses it has several connections. */
+  /**
+   * Connections on which an EndTxn got a retriable error, because the producer has used a newer connection. Each connection gets this error
+   * only once. If the client retries on the same connection, it is just using several connections at once.
+   */
   readonly #askedConnections = new WeakSet<object>();
   #nextTimeoutCheck: number | undefined;
   #nextExpiryCheck: number | undefined;
@@ -92,10 +95,9 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
 
   /**
    * Commits or aborts a transaction.
-   *
-   * With transaction version 1, a delayed EndTxn looks like an EndTxn for the next transaction (KAFKA-17754, T5). But the sender of a
-   * delayed request has abandoned that connection, and has repeated the request on a newer one. So an EndTxn on an older connection gets a
-   * retriable error. Only a client that still waits for the response will retry.
+   * With transaction version 1, a delayed EndTxn looks like an EndTxn for the next transaction (KAFKA-17754, T5). The connection tells them
+   * apart: the producer has abandoned the connection of the delayed request, and has retried on a newer connection. So an EndTxn on an
+   * older connection gets a retriable error. A client that still waits for the response retries, but nobody retries an abandoned request.
    * @throws KafkaError see {@link endTxn}; COORDINATOR_LOAD_IN_PROGRESS, at most once per connection
    */
   endTxn(request: EndTxnOptions, { now }: DecisionContext): TransactionDecision<ProducerResponse> {
@@ -149,8 +151,8 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
     this.stateSize.add(bytesOfTransaction(transaction) - bytesOfTransaction(this.#transactions.get(transactionalId)));
     if (transaction?.status === 'Ongoing') this.#ongoing.add(transactionalId);
     else this.#ongoing.delete(transactionalId);
-    // Forget the newest connection. A new producer may use an older connection than the previous producer, and kafkajs does not retry
-    // EndTxn.
+    // Forget which connection sent the last EndTxn, because a new producer may use an older connection than the previous producer. Its
+    // EndTxn would then get a retriable error, and kafkajs does not retry EndTxn.
     if (transaction === null || transaction.status === 'Empty') this.#newestConnections.delete(transactionalId);
     if (transaction === null) this.#transactions.delete(transactionalId);
     else this.#transactions.set(transactionalId, transaction);

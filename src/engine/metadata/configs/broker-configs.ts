@@ -41,7 +41,10 @@ const builtInSelector = /^(org\.apache\.kafka\.common\.replica\.(Leader|RackAwar
 
 const firstDirectory: Substitution = { reason: 'a broker has one data directory', apply: (value) => splitList(String(value))[0] ?? '' };
 
-/** Kafka keeps records forever with any negative time. It accepts 0 only where a smaller unit overrides it. */
+/**
+ * Handles retention times that are not positive. Any negative time means no limit, as in Kafka. 0 is replaced with the default: Kafka
+ * accepts 0 only if a config with a smaller unit overrides it.
+ */
 const retentionTime: Substitution = {
   reason: 'the time must be positive, or -1 for no limit',
   apply: (value) => (value === 0 ? undefined : Math.max(Number(value), -1)),
@@ -553,7 +556,7 @@ const requestConfigs = [
     '',
     'Overrides max.connections.per.ip for individual IP addresses, as in 10.0.0.1:100,10.0.0.2:200.',
     {
-      // Reject a host name with the limit 0, because host names are ignored, and that would lift a ban.
+      // A limit of 0 bans a host, so it requires an IP address. Entries with a host name are ignored, so such a ban would have no effect.
       rule: matchingPattern(
         /^([\d.]+|\S*:\S*)\s*:\s*\d{1,10}$|^[\w.-]+\s*:\s*[1-9]\d{0,9}$/,
         'a list of address:number, with an IP address if the number is 0',
@@ -680,10 +683,13 @@ const definitions = [
  */
 export const brokerConfigs = indexByName([...definitions, ...defaultsOfTopicConfigs, ...groupLimitConfigs]);
 
-/** The type of each broker config, by name. The defaults of topics and most limits of groups are read through their configs. */
+/**
+ * The value type of each broker config, by name. Omits the defaults of topic configs and most limits of group configs: code reads those
+ * through the topic or group config.
+ */
 export type BrokerValues = ValuesOf<typeof definitions> & { readonly 'group.share.max.record.lock.duration.ms': number };
 
-/** The configs that can be set for one listener, but not for one of its SASL mechanisms. */
+/** Names of the configs that can be set per listener, but not per SASL mechanism. */
 export type ListenerConfigName = NamesWithScope<typeof definitions, 'listener'>;
-/** The configs that can be set for one listener, and for one of its SASL mechanisms. */
+/** Names of the configs that can be set per listener, and also per SASL mechanism of a listener. */
 export type MechanismConfigName = NamesWithScope<typeof definitions, 'mechanism'>;

@@ -119,7 +119,7 @@ test.each([
   expect(() => checkTopicConfigs(new Map([[name, value]]))).not.toThrow();
 });
 
-test('flush.messages with flush.mode=os is rejected, because it would have no effect', () => {
+test('flush.messages is rejected together with flush.mode=os, because flush.messages would have no effect', () => {
   const configs = new Map([
     ['flush.mode', 'os'],
     ['flush.messages', '1'],
@@ -201,7 +201,7 @@ test('a group config that is not set for the group has the value of the correspo
   expect(described.find(({ name }) => name === 'consumer.session.timeout.ms')).toMatchObject({ value: '50000', source: 'static' });
 });
 
-test('a topic config takes precedence over configs set for this broker, for all brokers or at broker startup', () => {
+test('a topic config takes precedence over per-broker configs, cluster-wide configs and startup properties', () => {
   const places: ['topic' | 'broker', string, string, string][] = [
     ['topic', 'orders', 'retention.ms', '1'],
     ['broker', '1', 'log.retention.ms', '2'],
@@ -224,7 +224,7 @@ test('configs that are set for another broker have no effect on this broker', ()
   );
 });
 
-test('DescribeConfigs returns a schema config only while it is set', () => {
+test('DescribeConfigs returns a schema registry config of a topic only while the config is set', () => {
   const image = createImageWithConfigs(['topic', 'orders', 'value.payload.validation', 'TRUE']);
 
   const described = createEffectiveConfigs().describeTopic(image, 'orders');

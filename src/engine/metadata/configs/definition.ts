@@ -16,8 +16,9 @@ export const configTypeCodes: Readonly<Record<ConfigType, number>> = {
 };
 
 /**
- * Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". A rule refuses only values
- * that Apache Kafka refuses, or that endanger data or access. Other unsupported values get a {@link Substitution}.
+ * Validation rule for a config value, in addition to its type. `text` completes the error message "must be ...". A rule rejects only values
+ * that Apache Kafka rejects too, or that put data or access control at risk. Other unsupported values are replaced by a {@link
+ * Substitution}.
  */
 export interface ConfigRule<Word extends string = string> {
   readonly text: string;
@@ -29,8 +30,8 @@ export interface ConfigRule<Word extends string = string> {
 }
 
 /**
- * Replaces a valid value that this broker does not support, with a warning. The replacement must not weaken security, durability or
- * retention.
+ * Replaces a config value that is valid in Kafka but unsupported here, and causes a warning. The replacement must not weaken security,
+ * durability or retention.
  */
 export interface Substitution {
   readonly reason: string;
@@ -51,8 +52,9 @@ export const maxLong = 9_223_372_036_854_775_807n;
 export type ConfigEffect = 'acts' | 'inert';
 
 /**
- * The smallest part of a broker that can have its own value of a config. `listener` allows the prefix `listener.name.NAME.`, and
- * `mechanism` also allows a SASL mechanism after it. Code can read a prefix only if the scope allows it. Other prefixes cause a warning.
+ * The most specific level at which a broker config can be set. `listener` allows the prefix `listener.name.NAME.`. `mechanism` also allows
+ * a SASL mechanism after that prefix. Code can read a config with a prefix only if the scope allows the prefix. Setting the config with any
+ * other prefix causes a warning.
  */
 export type ConfigScope = 'broker' | 'listener' | 'mechanism';
 
@@ -66,7 +68,7 @@ export interface ConfigDefinition<
   Scope extends ConfigScope = ConfigScope,
 > {
   readonly name: Name;
-  /** The type that readers get. It exists only for the compiler. */
+  /** The TypeScript type of the parsed value. This field exists only at compile time. */
   readonly types?: { readonly value: Value };
   readonly type: ConfigType;
   /** Default value as text; null if there is none. */
@@ -98,7 +100,7 @@ interface ConfigOptions<Word extends string, Synonym extends string, Scope exten
   readonly synonyms?: readonly (Synonym | BrokerConfigSynonym<Synonym>)[];
 }
 
-/** What readers get for a config type. A `long` is limited to the safe integers. */
+/** The TypeScript type of a parsed value of this config type. A `long` is clamped to the range of safe integers. */
 type ValueOfType<Type extends ConfigType, Word> = Type extends 'boolean'
   ? boolean
   : Type extends 'int' | 'short' | 'long' | 'double'
@@ -140,7 +142,7 @@ export type ValuesOf<Definitions extends readonly ConfigDefinition[]> = {
   readonly [Definition in Definitions[number] as Definition['name']]: NonNullable<Definition['types']>['value'];
 };
 
-/** The names of the definitions that have a scope. */
+/** The names of the config definitions whose scope is `Scope`. */
 export type NamesWithScope<Definitions extends readonly ConfigDefinition[], Scope extends ConfigScope> = Extract<
   Definitions[number],
   { readonly scope: Scope }
@@ -165,7 +167,7 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): Con
   return { text: `one of ${words.join(', ')}`, words, accepts: (value) => words.some((word) => word === value) };
 }
 
-/** Like {@link oneOf}, for words in lower case that may be written in any case. */
+/** Like {@link oneOf}, but ignores the case of the value. `words` must be in lower case. */
 export function oneOfInAnyCase<const Word extends string>(...words: readonly Word[]): ConfigRule<Word> {
   const rule = oneOf(...words);
   return { ...rule, accepts: (value) => rule.accepts(String(value).toLowerCase()) };
@@ -198,7 +200,7 @@ export function anyRule(...rules: readonly ConfigRule[]): ConfigRule {
   return { text: rules.map((rule) => rule.text).join(' or '), accepts: (value) => rules.some((rule) => rule.accepts(value)) };
 }
 
-/** Replaces a number outside this range with the nearest one inside. */
+/** Clamps a number to this range. */
 export function nearestIn(minimum: number, maximum = Number.POSITIVE_INFINITY): Substitution {
   return {
     reason: `this broker supports values from ${minimum}${maximum < Number.POSITIVE_INFINITY ? ` to ${maximum}` : ''}`,
@@ -207,8 +209,8 @@ export function nearestIn(minimum: number, maximum = Number.POSITIVE_INFINITY): 
 }
 
 /**
- * Like {@link nearestIn}, but replaces 0 and negative numbers with the default. Such numbers mean "not set", and the nearest value, a
- * timeout of 1 ms, would not work.
+ * Like {@link nearestIn}, but replaces 0 and negative numbers with the default, because they mean "not set". Clamping them would give a
+ * timeout of 1 ms, which would not work.
  */
 export function positiveIn(minimum = 1, maximum?: number): Substitution {
   const { reason, apply } = nearestIn(minimum, maximum);

@@ -19,7 +19,10 @@ const replicationFactorConfigs = [
   'share.coordinator.state.topic.replication.factor',
 ] as const;
 
-/** The defaults with `test.timing.enable`. Members of these groups learn of a new assignment with their next heartbeat. */
+/**
+ * Defaults that apply with `test.timing.enable`. They are for group types whose members learn of a new assignment only with their next
+ * heartbeat.
+ */
 const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValues, string>([
   ['group.consumer.heartbeat.interval.ms', '500'],
   ['group.share.heartbeat.interval.ms', '500'],
@@ -27,7 +30,7 @@ const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValu
   ['group.streams.initial.rebalance.delay.ms', '0'],
 ]);
 
-/** In a cluster, the replication factors always have a value. */
+/** The types of the broker configs in a running cluster, where the replication factor configs are never undefined. */
 type EffectiveBrokerValues = BrokerValues & Record<(typeof replicationFactorConfigs)[number], number>;
 
 /** Reads the configs of one resource. */
@@ -35,15 +38,18 @@ export type ConfigReader<Values> = <Name extends keyof Values & string>(name: Na
 
 /** The configs of one listener: `listener.name.internal.ssl.client.auth` overrides `ssl.client.auth` for the listener INTERNAL. */
 export interface ListenerConfigs {
-  /** The value for this listener, or else for the broker. */
+  /** The value that is set for this listener. Falls back to the broker-wide value. */
   get<Name extends ListenerConfigName>(name: Name): BrokerValues[Name];
   /** @param mechanism a SASL mechanism. A value that is set for this mechanism takes precedence */
   get<Name extends MechanismConfigName>(name: Name, mechanism: string): BrokerValues[Name];
   /** Whether the config is set at any level, even to its default value. */
   isSet(name: MechanismConfigName, mechanism: string): boolean;
-  /** The value that is set for this listener itself. Use it for limits that apply in addition to those of the broker. */
+  /**
+   * The value that is set for this listener itself, without a fallback to the broker-wide value. Use it for listener limits that apply in
+   * addition to the broker's limits.
+   */
   own<Name extends ListenerConfigName>(name: Name): BrokerValues[Name] | undefined;
-  /** The trimmed text, for code that also reads the settings of clients. */
+  /** The value as trimmed, unparsed text. For code that handles both broker configs and client settings. */
   text(name: ListenerConfigName): string | undefined;
   text(name: MechanismConfigName, mechanism: string): string | undefined;
 }
@@ -103,9 +109,9 @@ export interface EffectiveConfigsOptions {
 }
 
 /**
- * Finds the effective value of each config. The first existing value takes effect: the value for the topic or group, for this broker, for
- * all brokers, the value that was set when the broker started, or the default. Most methods take a metadata image, so that a caller can
- * read several configs at the same metadata offset.
+ * Finds the effective value of each config. The order of precedence is: the value for the topic or group, the value for this broker, the
+ * value for all brokers, the startup value, and the default. Most methods take a metadata image, so that a caller can read several configs
+ * at the same metadata offset.
  */
 export class EffectiveConfigs {
   readonly nodeId: number;
@@ -124,7 +130,7 @@ export class EffectiveConfigs {
     return firstValue(brokerConfigs.get(name)!, this.brokerConfigFallbacks(image, name));
   }
 
-  /** {@link broker} for several configs. */
+  /** Returns a function that reads broker configs from this image, like {@link broker}. */
   ofBroker(image: MetadataImage): ConfigReader<EffectiveBrokerValues> {
     return (name) => this.broker(image, name);
   }
@@ -161,8 +167,8 @@ export class EffectiveConfigs {
 
   /**
    * The effective min.insync.replicas of a partition, which is at most its replication factor. Default: 2 for three or more replicas, else
-   * 1. Ignores the value that was set when this broker started, because the partition leader and the controller must use the same value. If
-   * they used different values, the leader could commit records that an eligible leader replica lacks (P4, P8).
+   * 1. The startup value of this broker is ignored, because the partition leader and the controller must use the same value. With different
+   * values, the leader could commit records that an eligible leader replica lacks (P4, P8).
    */
   minInsyncReplicas(image: MetadataImage, topic: string, partition: number): number {
     const known = image.topics.byName(topic)?.partitions[partition];
@@ -179,7 +185,10 @@ export class EffectiveConfigs {
     return Math.max(1, Math.min(wanted, replicationFactor));
   }
 
-  /** The value of a broker config that cannot change while the broker runs. It is cached, because some are read for every request. */
+  /**
+   * The value of a broker config that cannot change while the broker runs. The value is cached, because some of these configs are read for
+   * every request.
+   */
   staticBroker<Name extends keyof BrokerValues>(name: Name): BrokerValues[Name] {
     return this.#staticValue(name) as BrokerValues[Name];
   }
@@ -198,7 +207,7 @@ export class EffectiveConfigs {
     return this.staticBroker('authorizer.class.name') !== '';
   }
 
-  /** The value of a group config. A number is limited to the minimum and maximum in the broker configs. */
+  /** The value of a group config. A number that is set for the group is clamped to the minimum and maximum in the broker configs. */
   group<Name extends keyof GroupValues>(image: MetadataImage, group: string, name: Name): GroupValues[Name] {
     const definition = groupConfigs.get(name)!;
     const own = readOwnConfig('group', image.configs.of('group', group), name);
@@ -206,7 +215,7 @@ export class EffectiveConfigs {
     return own ?? firstValue(definition, this.configFallbacks(image, definition));
   }
 
-  /** {@link group} for several configs. */
+  /** Returns a function that reads the configs of this group from this image, like {@link group}. */
   ofGroup(image: MetadataImage, group: string): ConfigReader<GroupValues> {
     return (name) => this.group(image, group, name);
   }
@@ -229,7 +238,7 @@ export class EffectiveConfigs {
     return config;
   }
 
-  /** Like {@link topic}, but exact above 2^53. */
+  /** Like {@link topic}, but returns a bigint, so that values above 2^53 stay exact. */
   #topicBigInt(image: MetadataImage, topic: string, name: `message.timestamp.${'before' | 'after'}.max.ms`): bigint {
     const definition = topicConfigs.get(name)!;
     const text = image.configs.of('topic', topic).get(name) ?? this.configFallbacks(image, definition)[0]!.value!;
@@ -272,7 +281,8 @@ export class EffectiveConfigs {
       fileDeleteDelayMs: read('file.delete.delay.ms'),
       producerIdExpirationMs: this.broker(image, 'producer.id.expiration.ms'),
       flush: read('flush.mode'),
-      // A restore uses DeleteRecords to set the log start offset, which needs the policy "delete".
+      // Force the cleanup policy "delete" during a restore. The restore sets the log start offset with DeleteRecords, which requires this
+      // policy.
       ...(restoreId !== '' && { restoreId, cleanupPolicy: ['delete'], retentionMs: -1, retentionBytes: -1 }),
     };
   }
@@ -369,7 +379,7 @@ export class EffectiveConfigs {
 }
 
 function toDescribedConfig(definition: ConfigDefinition, synonyms: readonly ConfigWithSource[], readOnly: boolean): DescribedConfig {
-  // As in Kafka, an unknown config may be the secret of a plugin.
+  // Treat an unknown config as sensitive, as Kafka does, because it may be the secret of a plugin.
   const sensitive = definition.type === 'password' || definition.type === 'unknown';
   const shown = synonyms.map((synonym) => ({ ...synonym, value: sensitive ? null : normalizeValue(definition.type, synonym.value) }));
   const [first] = shown;
@@ -389,11 +399,11 @@ function toDescribedConfig(definition: ConfigDefinition, synonyms: readonly Conf
 function normalizeValue(type: ConfigType, value: string | null): string | null {
   if (value === null) return null;
   if (type === 'list') return [...new Set(value.split(',').map((part) => part.trim()))].join(',');
-  // Java formats a double differently.
+  // Only trim a double, because JavaScript would format it differently from Java.
   return type === 'double' ? value.trim() : String(parseConfigValue(type, value) ?? value);
 }
 
-/** Lists the configs of a resource type by name, together with the ignored, unknown and hidden configs that are set. */
+/** Lists the config definitions of a resource type, sorted by name. Includes ignored, unknown and hidden configs only if they are set. */
 function listDefinitions(resource: ConfigResource, setNames: Iterable<string>): ConfigDefinition[] {
   const alwaysListed = [...configTable(resource).keys()].filter((name) => !hiddenIfUnset.has(name));
   return [...new Set([...alwaysListed, ...setNames])]
@@ -408,7 +418,7 @@ function convertToMilliseconds(definition: ConfigDefinition, value: string | nul
   return typeof whole !== 'bigint' ? value : whole < 0n ? '-1' : String(whole * BigInt(factor));
 }
 
-/** The first valid value of a config. The caller knows its type from the name. */
+/** Parses the first valid value in a config's order of precedence. The caller chooses the type `Value`, based on the config name. */
 function firstValue<Value>(definition: ConfigDefinition, texts: readonly ConfigWithSource[]): Value {
   return texts.reduce<unknown>((found, { value }) => found ?? readValue(definition, value), undefined) as Value;
 }

@@ -16,8 +16,8 @@ const replaced = <Name extends string, Type extends ConfigType>(name: Name, type
   defineConfig(name, type, value, why, { substitution: alwaysDefault(why), effect: 'inert' });
 
 /**
- * Broker configs of Apache Kafka that always have their default value here. Any other value is replaced with the default, or refused if
- * that would make the cluster less secure.
+ * Broker configs of Apache Kafka that always have their default value here. Any other value is replaced with the default. If the default
+ * would be less secure than the given value, the value is rejected instead.
  */
 export const fixedConfigs = [
   refused(

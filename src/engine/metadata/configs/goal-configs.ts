@@ -1,12 +1,15 @@
 import { atLeast, defineConfig, matchingPattern } from './definition.ts';
 
-/** The lowest throttle in bytes per second. With a lower one, no move would ever complete. */
+/** The minimum replication throttle, in bytes per second. With a lower throttle, no replica move would ever complete. */
 export const minThrottledRate = 1024;
 
 const dynamic = true;
 const writtenByController = 'The controller sets and removes this config.';
 
-/** How the controller moves replicas and votes, and the configs in which it stores the goals of an operator. */
+/**
+ * Configs for how the controller moves replicas and changes the voters. Also the configs in which the controller stores the operator's
+ * goals.
+ */
 export const goalConfigs = [
   defineConfig(
     'auto.replica.rebalance.enable',

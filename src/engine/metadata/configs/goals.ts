@@ -1,4 +1,6 @@
-/** The goals of a cluster. They are stored as configs of all brokers, so Apache Kafka can read the metadata log at any time. */
+/**
+ * The goals of a cluster. They are stored as cluster-wide broker configs, so that the metadata log always stays readable by Apache Kafka.
+ */
 
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configResourceCodes, type MetadataImage } from '../image/image.ts';
@@ -11,7 +13,10 @@ export interface Goals {
   readonly retiring: readonly number[];
   /** The data directory of each retired broker, oldest first. Empty for a node that was only a voter. */
   readonly retired: ReadonlyMap<number, string>;
-  /** The data directory of each broker that an operator has removed from the voters. The controller does not make it a voter again. */
+  /**
+   * The data directory of each broker that an operator has removed from the voters. The controller does not make such a broker a voter
+   * again.
+   */
   readonly removedVoters: ReadonlyMap<number, string>;
   /**
    * The lowest replication factor that the operator accepts as the result of a retirement. Undefined if a retirement must not lower any
@@ -25,7 +30,7 @@ export interface Goals {
   readonly throttledRate: number | undefined;
 }
 
-/** Limits the entries of each list, because a config value has at most 32 KiB. */
+/** Maximum number of entries in each list of goals. Each list is stored as a config value, which has at most 32 KiB. */
 export const maxGoalEntries = 900;
 
 const parsedGoals = new WeakMap<ReadonlyMap<string, string>, Goals>();
@@ -35,12 +40,12 @@ export function isControllerConfig(name: string): boolean {
   return name.startsWith('cluster.goal.') || name === bucketOwnershipConfig;
 }
 
-/** Reads the goals. Returns the same object until a config of all brokers changes. */
+/** Reads the goals from the metadata. Returns the same cached object until a cluster-wide broker config changes. */
 export function readGoals(image: Pick<MetadataImage, 'configs'>): Goals {
   const configs = image.configs.of('broker', '');
   const known = parsedGoals.get(configs);
   if (known !== undefined) return known;
-  // Apache Kafka stores unknown configs without checking them, so invalid entries are skipped.
+  // Skip invalid entries. They can exist because Apache Kafka stores unknown configs without checking them.
   const matches = (name: ConfigName, pattern: RegExp) =>
     (configs.get(name) ?? '').split(',').flatMap((entry) => {
       const match = pattern.exec(entry.trim());
@@ -63,17 +68,17 @@ export function readGoals(image: Pick<MetadataImage, 'configs'>): Goals {
   return goals;
 }
 
-/** True if the controller has work to do. */
+/** True if the cluster has a goal that is not reached yet. */
 export function hasOpenGoals({ retiring, balance, replicationFactors }: Goals): boolean {
   return retiring.length > 0 || balance || replicationFactors.size > 0;
 }
 
-/** True if a broker was retired with this data directory. With an empty directory, the id can join the cluster again. */
+/** True if a broker was retired with this data directory. A broker with the same id can join the cluster again with an empty directory. */
 export function isRetired(image: Pick<MetadataImage, 'configs'>, brokerId: number, directoryId: string): boolean {
   return readGoals(image).retired.get(brokerId) === directoryId;
 }
 
-/** Bytes per second that each broker may copy for goals. */
+/** The throttle for replica moves that goals cause, in bytes per second for each broker. */
 export function throttledRateOf(image: MetadataImage, configs: EffectiveConfigs): number {
   return readGoals(image).throttledRate ?? configs.broker(image, 'replica.move.throttled.rate');
 }
@@ -110,13 +115,16 @@ export const selfStoredConfigs = [
 
 type StoredConfigName = (typeof selfStoredConfigs)[number] | Extract<ConfigName, `cluster.goal.${string}`> | typeof bucketOwnershipConfig;
 
-/** Creates the record that sets or removes a config of all brokers, unless it already has this value. */
+/** Creates the record that sets or removes a cluster-wide broker config. Returns no record if the config already has this value. */
 export function clusterConfigRecords(image: MetadataImage, name: StoredConfigName, value: string | null): MetadataRecord[] {
   if ((image.configs.of('broker', '').get(name) ?? null) === value) return [];
   return [{ name: 'ConfigRecord', value: { resourceType: configResourceCodes.broker, resourceName: '', name, value } }];
 }
 
-/** Creates the records for the first registration of a broker. They remove the broker from the retired brokers, and may start a balance. */
+/**
+ * Creates the goal records for the first registration of a broker. The records remove its id from the list of retired brokers. With
+ * auto.replica.rebalance.enable, they also start a balance.
+ */
 export function newBrokerGoalRecords(image: MetadataImage, configs: EffectiveConfigs, brokerId: number): MetadataRecord[] {
   const { retired, balance } = readGoals(image);
   const isAutomatic = configs.broker(image, 'auto.replica.rebalance.enable');

@@ -198,7 +198,10 @@ const definitions = [
   ),
 ];
 
-/** All group configs of Kafka 4.4, and our own for the backoff of share groups. All are validated and stored, but some have no effect yet. */
+/**
+ * All group configs of Kafka 4.4, plus this project's configs for the retry backoff of share groups. All are validated and stored, but some
+ * have no effect yet.
+ */
 export const groupConfigs = indexByName(definitions);
 
 /** The type of each group config, by name. */

@@ -3,7 +3,7 @@ import { defineConfig } from './definition.ts';
 const describe = (what: string) =>
   `Hashes of the ${what} that brokers have applied at a start. No later start creates them again, so a removal lasts. Brokers set this config.`;
 
-/** The configs in which a cluster records the users and ACLs of init files and variables. */
+/** The configs in which a cluster records which users and ACLs were declared in init files or environment variables. */
 export const initConfigs = [
   defineConfig('cluster.init.users', 'list', '', describe('users'), { dynamic: true }),
   defineConfig('cluster.init.acls', 'list', '', describe('ACLs'), { dynamic: true }),
@@ -11,7 +11,10 @@ export const initConfigs = [
 
 export type InitConfigName = (typeof initConfigs)[number]['name'];
 
-/** True for {@link initConfigs}. They must last as long as the users and ACLs, also through a restore and `graduate`. */
+/**
+ * True for {@link initConfigs}. These configs must be kept as long as the users and ACLs that they list, even across a restore or the
+ * `graduate` command.
+ */
 export function isInitConfig(name: string): boolean {
   return initConfigs.some((config) => config.name === name);
 }

@@ -1,6 +1,9 @@
 import { type ConfigDefinition, type ConfigType, defineConfig, indexByName } from './definition.ts';
 
-/** Broker configs of Apache Kafka that this broker ignores, by reason. None of them concerns access: see {@link securityNames}. */
+/**
+ * Broker configs of Apache Kafka that this broker ignores, grouped by the reason. Ignored configs that affect access control are in {@link
+ * securityNames} instead.
+ */
 const namesByReason: readonly (readonly [reason: string, names: string])[] = [
   [
     'A broker has one event loop instead of threads, and no queues between them.',
@@ -75,14 +78,14 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
 
 interface IgnoredSecurityConfigs {
   readonly reason: string;
-  /** Why it is safe to ignore these configs: no value of them makes Apache Kafka reject a client that this broker accepts. */
+  /** Why it is safe to ignore these configs. Whatever their values, Apache Kafka must not reject a client that this broker accepts. */
   readonly whySafe: string;
   readonly names: string;
 }
 
 /**
- * Ignored configs that concern access. If some value of a config restricts access, the config does not belong here. Enforce it, or refuse
- * that value in fixed-configs.ts.
+ * Ignored configs that are related to access control. Do not add a config here if any of its values restricts access. Instead, enforce the
+ * config, or reject that value in fixed-configs.ts.
  */
 const securityNames: readonly IgnoredSecurityConfigs[] = [
   {
@@ -183,7 +186,7 @@ export const ignoredDynamicConfigs: ReadonlyMap<string, ConfigDefinition> = inde
   ),
 );
 
-/** Topic configs for the tests of Apache Kafka. They are stored, and DescribeConfigs lists them only while they are set. */
+/** Topic configs that exist only for Apache Kafka's own tests. They are stored, and DescribeConfigs lists them only while they are set. */
 export const ignoredTopicConfigs: ReadonlyMap<string, ConfigDefinition> = indexByName([
   defineConfig('internal.segment.bytes', 'int', null, 'No effect: tiny segments would use up the open files. Set segment.bytes.', {
     effect: 'inert',

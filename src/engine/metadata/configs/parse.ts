@@ -16,7 +16,7 @@ const typeDescriptions: Readonly<Record<ConfigType, string>> = {
 };
 
 const integerPattern = /^[+-]?\d{1,20}$/;
-/** Java also reads `0.5d` and `0.5f`. */
+/** Allows the suffixes in `0.5d` and `0.5f`, because Java accepts them. */
 const decimalPattern = /^[+-]?(Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d{1,4})?[dDfF]?)$/;
 
 /** Parses a config value. Returns undefined if the text is invalid. Ignores leading and trailing spaces, as Kafka does. */
@@ -47,8 +47,9 @@ function parseInteger<T>(text: string, min: bigint, max: bigint, as: (value: big
 }
 
 /**
- * Converts the text of a config to its effective value. Returns undefined if the next value in the order of precedence applies instead.
- * Never throws, and ignores bounds, because the metadata log can contain values that Apache Kafka or another version has accepted.
+ * Converts the text of a config to its effective value. Returns undefined if the caller must use the next value in the order of precedence.
+ * Never throws, and does not check the minimum and maximum. The metadata log can contain values that Apache Kafka or another version of
+ * this broker has accepted.
  */
 export function effectiveValueOf(
   { type, rule, substitution, default: defaultText }: ConfigDefinition,
@@ -61,7 +62,7 @@ export function effectiveValueOf(
   return Array.isArray(supported) ? [...new Set(supported)].filter((element) => element !== '') : supported;
 }
 
-/** Like {@link effectiveValueOf}, in the type that readers get: a `long` becomes the nearest safe integer. */
+/** Like {@link effectiveValueOf}, but converts a `long` to a number, clamped to the range of safe integers. */
 export function readValue(definition: ConfigDefinition, text: string | null | undefined): Exclude<ConfigValue, bigint> | undefined {
   const value = text === null || text === undefined ? undefined : effectiveValueOf(definition, text);
   if (typeof value !== 'number' && typeof value !== 'bigint') return value;
@@ -69,8 +70,8 @@ export function readValue(definition: ConfigDefinition, text: string | null | un
 }
 
 /**
- * Returns the substitute for an unsupported value, as text. Returns a supported value unchanged, and undefined if the substitute is the
- * default.
+ * Replaces an unsupported config value with its substitute, as text. A supported value is returned unchanged. Returns undefined if the
+ * substitute is the default value.
  */
 export function substituteText({ type, substitution, default: defaultText }: ConfigDefinition, text: string): string | undefined {
   const value = substitution && parseConfigValue(type, text);

@@ -52,7 +52,7 @@ test('a listener prefix on a broker-wide config causes a warning, at startup and
   expect(silent.map(({ name }) => name)).toEqual([]);
 });
 
-test('the limit of a listener is separate from that of the broker, and can change at runtime', () => {
+test('a limit for one listener is separate from the broker-wide limit, and can change at runtime', () => {
   const properties = new Map(Object.entries({ 'max.connections': '100', 'listener.name.open.max.connections': '5' }));
   const configs = new EffectiveConfigs({ nodeId: 1, properties });
   const changed = new Map([['listener.name.open.max.connections', '7']]);
@@ -64,7 +64,7 @@ test('the limit of a listener is separate from that of the broker, and can chang
   expect(explainIneffectiveConfig('broker', 'listener.name.open.max.connections', listenerNames)).toBeUndefined();
 });
 
-test('reading a config with a prefix that its definition forbids, or without its SASL mechanism, does not compile', () => {
+test('code does not compile if it reads a config with a forbidden prefix, or without a required SASL mechanism', () => {
   const configs = new EffectiveConfigs({ nodeId: 1 }).ofListener('OPEN');
 
   // @ts-expect-error

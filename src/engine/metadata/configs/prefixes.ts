@@ -20,7 +20,9 @@ const mechanismNames: readonly string[] = [...saslMechanisms, 'GSSAPI'];
 const isMechanism = (text: string) => mechanismNames.includes(text.toUpperCase());
 const isSetting = (name: string) => brokerConfigs.has(name) || ignoredConfigs.has(name);
 
-/** Splits the name of a config that this broker or Apache Kafka has. Returns undefined for other names. */
+/**
+ * Splits a config name into listener, SASL mechanism and setting. Returns undefined if neither this broker nor Apache Kafka has the config.
+ */
 export function splitConfigName(name: string): SplitName | undefined {
   if (isSetting(name)) return { listener: undefined, mechanism: undefined, setting: name };
   if (!name.startsWith(listenerPrefix)) {
@@ -28,7 +30,7 @@ export function splitConfigName(name: string): SplitName | undefined {
     const setting = name.slice(mechanism.length + 1);
     return isMechanism(mechanism) && isSetting(setting) ? { listener: undefined, mechanism, setting } : undefined;
   }
-  // Take the longest setting at the end, because the name of a listener may contain dots.
+  // Find the longest suffix that is a known setting. Splitting at the first dot would not work, because a listener name may contain dots.
   const parts = name.slice(listenerPrefix.length).split('.');
   for (let start = Math.max(1, parts.length - maxSettingParts); start < parts.length; start++) {
     const setting = parts.slice(start).join('.');
@@ -39,7 +41,10 @@ export function splitConfigName(name: string): SplitName | undefined {
   return undefined;
 }
 
-/** Bounds the search, because clients can send names with thousands of dots. */
+/**
+ * Maximum number of dot-separated parts in a setting name. It limits the search for a known suffix, because clients can send names with
+ * thousands of dots.
+ */
 const maxSettingParts = Math.max(...[...brokerConfigs.keys(), ...ignoredConfigs.keys()].map((name) => name.split('.').length));
 
 /** Finds the definition of a broker config, with or without prefixes. Returns undefined for ignored and unknown configs. */
@@ -48,7 +53,8 @@ export function brokerConfigDefinition(name: string): ConfigDefinition | undefin
 }
 
 /**
- * Explains why no code reads a config under this name. Returns undefined if the prefixes work, or if the config has no definition.
+ * Explains why the listener or mechanism prefix of a config name has no effect. Returns undefined if the prefixes work, or if the config
+ * has no definition.
  * @param listeners the names of the listeners that the config could apply to
  */
 export function explainIneffectivePrefix(name: string, listeners: readonly string[]): string | undefined {

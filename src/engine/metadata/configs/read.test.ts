@@ -20,7 +20,7 @@ function spellingsOf({ type, rule }: ConfigDefinition): string[][] {
   return [['int', 'short', 'long'].includes(type) ? ['2000', '+2000', '02000', ' 2000 '] : ['text', ' text ']];
 }
 
-test('all spellings of a value give the same value, for every config', () => {
+test('for every config, all spellings of a value are parsed to the same value', () => {
   for (const definition of definitions) {
     for (const texts of spellingsOf(definition)) {
       const values = texts.map(
@@ -32,7 +32,7 @@ test('all spellings of a value give the same value, for every config', () => {
   }
 });
 
-test('every default has a value, and causes no warning', () => {
+test('every config default can be parsed, and causes no warning', () => {
   for (const definition of definitions.filter((each) => each.default !== null)) {
     expect(readValue(definition, definition.default), definition.name).toBeDefined();
     expect(explainSubstitution(definition, definition.default!)).toBeUndefined();
@@ -82,7 +82,7 @@ test.each([
   expect(configs.describeBroker(emptyImage, '1').find((config) => config.name === name)!.value).toBe(String(expected));
 });
 
-test('a topic keeps its records forever with any negative retention of the broker', () => {
+test("a topic keeps its records forever if the broker's retention config has any negative value", () => {
   expect(configsWith({ 'log.retention.ms': '-7' }).logConfig(emptyImage, 'orders').retentionMs).toBe(-1);
 });
 

@@ -19,8 +19,8 @@ interface ConfigValues {
 export type ConfigName = keyof (BrokerValues & TopicValues & GroupValues & ClientMetricsValues) | TopicDefaultName;
 
 /**
- * Checks config names at compile time. A literal must be the name of a config, or have a listener prefix. A name that comes from users may
- * be any string.
+ * Checks config names at compile time. A string literal must be a known config name, or have a listener prefix. The type `string` is always
+ * accepted, for names that come from users.
  */
 export type CheckedName<Name extends string> = string extends Name
   ? Name
@@ -28,7 +28,7 @@ export type CheckedName<Name extends string> = string extends Name
     ? Name
     : ConfigName;
 
-/** Configs as they were written. Use {@link readConfig} to interpret one. */
+/** Config values as unparsed text, by name. Use {@link readConfig} to parse a value. */
 export interface ConfigTexts extends ReadonlyMap<string, string> {
   get<Name extends string>(name: CheckedName<Name>): string | undefined;
   has<Name extends string>(name: CheckedName<Name>): boolean;
@@ -57,7 +57,10 @@ export function readOwnConfig<Resource extends keyof ConfigValues, Name extends 
   return known.get(name)!.value as ConfigValues[Resource][Name] | undefined;
 }
 
-/** The value of a config in `texts`, or else its default. Only `EffectiveConfigs` also knows the values that a resource inherits. */
+/**
+ * The value of a config in `texts`, or else its default. Ignores values that the resource inherits from broker configs; use
+ * `EffectiveConfigs` for those.
+ */
 export function readConfig<Resource extends keyof ConfigValues, Name extends keyof ConfigValues[Resource] & string>(
   resource: Resource,
   texts: ReadonlyMap<string, string | null> | undefined,

@@ -21,7 +21,8 @@ export function registryTopicError(errorName: ErrorName, topic: string, rule: st
 }
 
 /**
- * Checks that a marked topic has its own cleanup.policy=compact, which no broker default can change. This also rules out DeleteRecords.
+ * Checks that the schema registry's topic sets cleanup.policy=compact itself, so that no broker default can change the policy. This policy
+ * also rules out DeleteRecords.
  * @throws KafkaError INVALID_CONFIG
  */
 export function checkRegistryTopicConfigs(topic: string, configs: ReadonlyMap<string, string>): void {

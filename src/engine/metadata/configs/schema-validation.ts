@@ -4,14 +4,14 @@ import { strategyPackage, subjectNameStrategies } from './schema-configs.ts';
 
 export type SubjectNameStrategy = (typeof subjectNameStrategies)[number];
 
-/** The validation of the keys or the values of a topic. */
+/** Schema validation settings for either the keys or the values of a topic. */
 export interface PartValidation {
   /** False if only the schema id is checked. */
   readonly checksPayload: boolean;
   readonly strategy: SubjectNameStrategy;
 }
 
-/** The schema validation of a topic. A part that is not validated is undefined. */
+/** The schema validation settings of a topic. The field for keys or values is undefined if they are not validated. */
 export interface SchemaValidation {
   readonly key: PartValidation | undefined;
   readonly value: PartValidation | undefined;

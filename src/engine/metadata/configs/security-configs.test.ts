@@ -9,11 +9,11 @@ import { checkBrokerProperties, checkChangedConfigs } from './validate.ts';
 const concernsAccess = (name: string) =>
   /(^|\.)(ssl|sasl|security|auth\w*|acls?|principal|token|super|allow|connections|listeners|verification|policy\.class)(\.|$)/.test(name);
 
-test('each ignored config that concerns access says why ignoring it is safe', () => {
+test('each ignored config that is related to access control has an explanation of why it is safe to ignore', () => {
   expect([...ignoredConfigs.keys()].filter(concernsAccess).toSorted()).toEqual([...ignoredSecurityConfigs].toSorted());
 });
 
-test('each config that concerns access has an effect, or refuses the values that would restrict access', () => {
+test('each config that is related to access control is either enforced, or rejects values that would restrict access', () => {
   const definitions = [brokerConfigs, topicConfigs, groupConfigs, ignoredTopicConfigs].flatMap((table) => [...table.values()]);
 
   const unchecked = definitions.filter(({ name, effect, rule }) => concernsAccess(name) && effect === 'inert' && rule === undefined);
@@ -32,7 +32,7 @@ test.each([
   'security.providers',
   'ssl.engine.factory.class',
   'ssl.trustmanager.algorithm',
-])('a plugin in %s is refused at the start and at runtime, also for one listener', (setting) => {
+])('a plugin in %s is rejected at startup and at runtime, even if it is set for only one listener', (setting) => {
   for (const name of [setting, `listener.name.clients.${setting}`]) {
     const configs = new Map([[name, 'org.example.Plugin']]);
 

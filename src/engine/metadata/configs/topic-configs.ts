@@ -357,8 +357,8 @@ const definitions = [
 ];
 
 /**
- * All topic configs of Kafka 4.4, with Kafka's types and defaults, `flush.mode`, and the configs of the schema registry. Configs with
- * the effect `inert` are stored, but have no effect.
+ * All topic configs: those of Kafka 4.4 with Kafka's types and defaults, plus `flush.mode` and the configs of the schema registry. Configs
+ * that are marked `inert` are stored, but have no effect.
  */
 export const topicConfigs = indexByName(definitions);
 

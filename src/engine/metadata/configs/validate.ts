@@ -46,7 +46,8 @@ function checkDynamicBrokerConfig(name: string, value: string): void {
   const definition = findConfigDefinition('broker', name);
   if (definition !== undefined) checkValue(definition, value);
   if (definition?.dynamic ?? !ignoredConfigs.has(name)) return;
-  // For example, log.retention.ms can be changed at runtime and overrides log.retention.hours.
+  // Look for a dynamic alternative to this config. For example, log.retention.ms can be changed at runtime and overrides
+  // log.retention.hours.
   const alternative = name.replace(/\.(hours|minutes)$/, '.ms');
   const shown = escapeUserInput(name);
   const advice =
@@ -55,7 +56,8 @@ function checkDynamicBrokerConfig(name: string, value: string): void {
 }
 
 /**
- * Explains why a valid config of a broker or topic has no effect when it is set at runtime. Returns undefined if it may have one.
+ * Explains why a valid config of a broker or topic has no effect when it is set at runtime. Returns undefined if the config may have an
+ * effect.
  * @param listeners the names of the listeners in the cluster
  */
 export function explainIneffectiveConfig(resource: ConfigResource, name: string, listeners: readonly string[]): string | undefined {
@@ -83,7 +85,7 @@ function checkConfigCombinations(configs: ReadonlyMap<string, string>): void {
   }
 }
 
-/** A listener of a node, or a controller listener to which it connects. */
+/** A listener of this node, or a controller listener that this node connects to. */
 interface Listener {
   readonly name: string;
   /** The security protocol, such as SASL_SSL. */
@@ -115,7 +117,10 @@ export function checkBrokerProperties(properties: ReadonlyMap<string, string>, l
   return warnings;
 }
 
-/** Explains why a restriction has less effect than its name suggests. Apache Kafka has the same rules, so the broker still starts. */
+/**
+ * Creates a warning for a security config that restricts less than its name suggests, such as ssl.client.auth=required without an SSL
+ * listener. Apache Kafka behaves the same way, so the broker still starts.
+ */
 function explainUnusedRestriction(
   name: string,
   properties: ReadonlyMap<string, string>,
@@ -149,7 +154,7 @@ function explainIgnoredConfig(name: string): string {
     : `ignoring broker setting ${name}: ${reason}`;
 }
 
-/** Whether this broker or Apache Kafka has a config of this name. A listener may also have the configs of plugins. */
+/** Whether this broker or Apache Kafka has a config of this name. A name with a listener prefix may also be the config of a plugin. */
 export function isKnownBrokerConfig(name: string): boolean {
   return splitConfigName(name) !== undefined || name.startsWith(listenerPrefix);
 }

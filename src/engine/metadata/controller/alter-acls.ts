@@ -18,7 +18,7 @@ const clusterName = 'kafka-cluster';
 
 const noError = { errorCode: 'NONE', errorMessage: null } as const;
 
-/** CreateAcls: adds ACLs. An ACL that already exists is confirmed, but not added again. */
+/** CreateAcls: adds ACLs. For an ACL that already exists, the request succeeds without adding a duplicate. */
 export function createAcls(state: ControllerState, { creations }: CreateAclsRequest): Decision<CreateAclsResponseInput> {
   checkAuthorizer(state);
   const created = new Map<string, AccessControlEntry>();
@@ -65,7 +65,10 @@ function checkAuthorizer({ configs }: ControllerState): void {
   if (!configs.hasAuthorizer) throw new KafkaError('SECURITY_DISABLED');
 }
 
-/** @throws KafkaError INVALID_REQUEST; UNSUPPORTED_VERSION for a network that Apache Kafka would ignore at this metadata.version */
+/**
+ * @throws KafkaError INVALID_REQUEST; UNSUPPORTED_VERSION if the host is a network, and Apache Kafka would ignore such an ACL at this
+ * metadata.version
+ */
 function checkHost({ image }: ControllerState, host: string): void {
   if (host === '') throw new KafkaError('INVALID_REQUEST', 'the host of the ACL is empty; use * for all hosts');
   if (!host.includes('/')) return;

@@ -35,7 +35,7 @@ test('the default user, a user named "null" and a user with a client id have sep
   expect(entities.map((entity) => cluster.image.clientQuotas.of(entity).get('producer_byte_rate'))).toEqual([1, 2, 3, 4]);
 });
 
-test('if one quota of an entity is invalid, no quota of this entity changes, but those of other entities do', () => {
+test('if one quota of an entity is invalid, that entity keeps all its quotas, and other entities are still changed', () => {
   const cluster = new TestCluster();
 
   const errors = alter(cluster, [
@@ -70,7 +70,7 @@ test.each<{ entity: QuotaEntity; quotas: Quotas }>([
   expect(alter(new TestCluster(), [[entity, quotas]])).toEqual(['INVALID_REQUEST']);
 });
 
-test('if an entity is repeated, its first entry takes effect, and if an entity type is repeated, its last name does', () => {
+test('the first entry wins if a request repeats an entity, and the last name wins if an entity repeats an entity type', () => {
   const cluster = new TestCluster();
   const entry = (value: number, ...users: string[]) => ({
     entity: users.map((entityName) => ({ entityType: 'user', entityName })),

@@ -21,7 +21,7 @@ import type { ControllerState, Decision, Warning } from './state.ts';
 
 type Entry = AlterClientQuotasRequest['entries'][number];
 
-/** The highest value of each quota. Quotas with a limit must be whole numbers. */
+/** The maximum value of each quota type; undefined if there is no maximum. Quotas that have a maximum must be whole numbers. */
 const clientQuotas: ReadonlyMap<string, number | undefined> = new Map([
   ['producer_byte_rate', 2 ** 63],
   ['consumer_byte_rate', 2 ** 63],
@@ -31,12 +31,13 @@ const clientQuotas: ReadonlyMap<string, number | undefined> = new Map([
 const ipQuotas: ReadonlyMap<string, number | undefined> = new Map([['connection_creation_rate', 2 ** 31 - 1]]);
 /** Kafka accepts numbers this close to a whole number, because the tools send each quota as a floating-point number. */
 const maxRoundingError = 1e-6;
-/** Text that consists only of digits and dots is a mistyped IP address. */
+/** Matches host names. Rejects text that consists only of digits and dots, because that is a mistyped IP address. */
 const hostNamePattern = /^(?![\d.]+$)[\w.-]{1,255}$/;
 
 /**
- * AlterClientQuotas: sets and removes quotas. If one quota of an entity is invalid, all quotas of this entity stay unchanged. As in Kafka,
- * the first entry of a repeated entity takes effect, and the entity's only result is INVALID_REQUEST.
+ * AlterClientQuotas: sets and removes quotas. If one quota of an entity is invalid, all quotas of this entity stay unchanged. If a request
+ * contains an entity twice, the first entry takes effect, as in Kafka. The response then has a single result for the entity:
+ * INVALID_REQUEST.
  */
 export function alterClientQuotas(state: ControllerState, request: AlterClientQuotasRequest): Decision<AlterClientQuotasResponseInput> {
   const records: MetadataRecord[] = [];

@@ -39,7 +39,7 @@ test('IncrementalAlterConfigs sets and deletes configs, and does not change othe
   expect(configsOf(cluster)).toEqual({ 'segment.ms': '7' });
 });
 
-test('a client cannot copy a goal from another cluster, and AlterConfigs keeps the goals that it does not name', () => {
+test('a client cannot set goal configs copied from another cluster, and AlterConfigs keeps goals that the request omits', () => {
   const cluster = createClusterWithTopic();
   cluster.execute({ records: goalRecords(cluster.image, { retiring: [2] }), response: undefined });
   const resources = [{ resourceType: brokerType, resourceName: '', configs: [{ name: 'log.retention.ms', value: '5' }] }];
@@ -68,7 +68,7 @@ test('min.insync.replicas can be set for a topic or for all brokers, but not for
   expect(changeConfigs(cluster, brokerType, '', [['min.insync.replicas', set, '2']]).errorCode).toBe('NONE');
 });
 
-test('min.insync.replicas above the replication factor is stored with a warning, and has the effect of the replication factor', () => {
+test('a min.insync.replicas above the replication factor is stored with a warning, and is capped at the replication factor', () => {
   const cluster = createClusterWithTopic();
 
   expect(changeConfigs(cluster, topicType, 'orders', [['min.insync.replicas', set, '2']]).errorCode).toBe('NONE');
@@ -96,7 +96,7 @@ test.each([
   expect(described).toMatchObject({ value: shown, sensitive: shown === null, synonyms: [{ value: shown }] });
 });
 
-test('APPEND to a list config that is not set for the topic adds elements to the default value', () => {
+test("if a topic does not set a list config, APPEND adds elements to the config's default value", () => {
   const cluster = createClusterWithTopic();
 
   changeConfigs(cluster, topicType, 'orders', [['cleanup.policy', append, 'compact,delete']]);

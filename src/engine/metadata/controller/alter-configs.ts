@@ -24,7 +24,10 @@ import { findDuplicate } from './find-duplicate.ts';
 import { checkConfigLength, ineffectiveConfigWarnings, topicConfigWarnings } from './new-topic.ts';
 import type { ControllerState, Decision, Warning } from './state.ts';
 
-/** Limits the unknown configs of a broker, whose names clients choose. Apache Kafka has fewer than 400 broker configs. */
+/**
+ * Maximum number of configs of one resource. A limit is needed because clients can set unknown broker configs with any name. Apache Kafka
+ * has fewer than 400 broker configs.
+ */
 const maxConfigsPerResource = 1000;
 
 interface RequestedResource {
@@ -187,7 +190,8 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
   if (change.after.size > maxConfigsPerResource && change.after.size > change.before.size)
     throw new KafkaError('POLICY_VIOLATION', `a ${change.resource} can have at most ${maxConfigsPerResource} configs`);
   for (const name of changed) checkConfigLength(name, change.after.get(name)!);
-  // A tool that copies the configs of another cluster must not retire brokers here.
+  // Reject configs that only the controller may set, such as goals. Otherwise, a tool that copies the configs of another cluster could
+  // retire brokers in this cluster.
   const own = change.resource === 'broker' ? changed.find(isControllerConfig) : undefined;
   if (own !== undefined) {
     const commands =
@@ -200,7 +204,7 @@ function validateChange(state: ControllerState, change: ResourceChange): void {
       'min.insync.replicas must be the same on all brokers; set it for a topic, or for all brokers (without a broker id)',
     );
   }
-  // Reject a value for one broker, because the number of voters would change with each controller election.
+  // Reject a per-broker value of this config. Otherwise, the target number of voters would depend on which broker is the controller.
   if (change.resource === 'broker' && change.name !== '' && changed.includes('controller.quorum.target.voters'))
     throw new KafkaError('INVALID_CONFIG', 'controller.quorum.target.voters applies to the cluster; set it without a broker id');
   checkChangedConfigs(change.resource, change.after, changed);

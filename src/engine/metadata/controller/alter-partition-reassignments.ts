@@ -91,8 +91,8 @@ export function originalReplicas({ replicas, addingReplicas }: PartitionImage): 
 
 /**
  * Sets the target replicas of a partition. Removes the replicas that an earlier reassignment is still adding, unless they are in the new
- * target. If such a replica is the leader, it is removed only after its handover. The caller must check that the target has an in-sync
- * replica.
+ * target. If such a replica is the leader, it is removed only after it has handed over the leadership. The caller must check that the
+ * target has an in-sync replica.
  */
 export function reassignmentRecord(
   view: MetadataView,

@@ -30,7 +30,10 @@ test('a repeated AlterPartition request changes nothing and returns the current 
 test.each([
   { lacksRecords: true, elr: [] },
   { lacksRecords: false, elr: [1, 3] },
-])('after a step-down with lacksRecords=$lacksRecords for an in-sync replica, the ELR is $elr (C1)', ({ lacksRecords, elr }) => {
+])('after a leader with lacksRecords=$lacksRecords steps down in favor of an in-sync replica, the ELR is $elr (C1)', ({
+  lacksRecords,
+  elr,
+}) => {
   const cluster = createReplicatedCluster();
 
   cluster.alterPartition('orders', [2], { lacksRecords });
@@ -38,7 +41,7 @@ test.each([
   expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
 });
 
-test('after a leader steps down for a replica that was not eligible, replicas with shorter logs cannot be elected (C1)', () => {
+test('after a leader steps down in favor of a replica outside the ISR and ELR, replicas with shorter logs cannot lead (C1)', () => {
   const cluster = createReplicatedCluster();
   cluster.alterPartition('orders', [1, 2]);
 

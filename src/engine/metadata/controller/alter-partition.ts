@@ -15,7 +15,8 @@ type IsrMember = { readonly brokerId: number; readonly brokerEpoch: bigint };
 /**
  * AlterPartition: changes the ISR of partitions at the request of their leader (KIP-497). Rejects requests with an old leader epoch or
  * partition epoch. A replica can join the ISR only if its broker is unfenced, and has not restarted since the replica caught up (KIP-841,
- * KIP-903; P6). Unlike in Kafka, the leader may leave itself out to step down, or end a handover.
+ * KIP-903; P6). Unlike in Kafka, a leader can step down by omitting itself from the new ISR. A leader also uses this request to end a
+ * leadership handover.
  * @param version request version; since version 3 the ISR contains broker epochs
  */
 export function alterPartition(
@@ -50,8 +51,9 @@ export function alterPartition(
 }
 
 /**
- * True if the response confirms an ISR to the partition leader. Before the controller sends such a response, it must commit a record, which
- * proves that it has not lost leadership. Otherwise, it could confirm an ISR that the next controller has already changed (R14, P4).
+ * True if the response confirms an ISR to the partition leader. Before the controller sends such a response, it must commit a record, to
+ * prove that it is still the controller. A deposed controller could otherwise confirm an ISR that the next controller has already changed
+ * (R14, P4).
  */
 function confirmsIsr({ errorCode }: Row): boolean {
   return errorCode === 'NONE' || errorCode === 'INELIGIBLE_REPLICA' || errorCode === 'INVALID_REQUEST';
@@ -74,11 +76,13 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  // If a leader steps down for a replica that is not eligible, the eligible replicas lack that replica's records. So they count as unclean.
+  // If a leader steps down in favor of a replica outside the ISR and ELR, treat all ISR and ELR members as unclean. They lack records that
+  // this replica has.
   const eligible = [...partition.isr, ...partition.elr];
   const shorter = requested.lacksRecords ? partition.isr : [];
   const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? shorter : eligible;
-  // The end of a handover always increments the partition epoch. A delayed copy of the request would otherwise elect a successor that lags.
+  // Always increment the partition epoch when a leadership handover ends, even if nothing else changes. Otherwise, a delayed duplicate of
+  // the request could elect a successor that has fallen behind.
   const record = endsHandover(requested)
     ? (changePartition(state, topic, partition, { handedOverTo: requested.successor }) ??
       partitionChange(topic.id, partition.partition, {}))
@@ -103,8 +107,8 @@ function changeIsr(
 }
 
 /**
- * Finds the reason to reject an ISR change. If the leader epoch or partition epoch in the request is higher than in the metadata, this
- * controller has lost leadership.
+ * Returns the error for an ISR change that must be rejected. If the request has a higher leader epoch or partition epoch than the metadata,
+ * this node is no longer the active controller.
  */
 function findIsrChangeError(
   state: ControllerState,
@@ -129,8 +133,8 @@ function findIsrChangeError(
 }
 
 /**
- * True if a replica may be in the new ISR. A replica with a full disk may stay in the ISR, but must not join the ISR. A replica whose log is
- * lost must not join it before its broker has reported the directory of the new log. Otherwise, the ISR would contain a replica that cannot
+ * True if a replica may be in the new ISR. A replica with a full disk may stay in the ISR, but must not join it. A replica whose log is
+ * lost may join only after its broker has reported the directory of the new log. Otherwise, the ISR would contain a replica that cannot
  * become leader.
  */
 function mayBeInIsr(state: ControllerState, topic: string, partition: PartitionImage, { brokerId, brokerEpoch }: IsrMember): boolean {

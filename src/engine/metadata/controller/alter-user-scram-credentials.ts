@@ -77,12 +77,13 @@ function upsertionRecord(upsertion: Upsertion): MetadataRecord {
 }
 
 /**
- * Removes a user's other SCRAM credentials when a client changes only one mechanism of a password that was set for all mechanisms. The
- * controller cannot update these credentials, because it never sees the password. Credentials that were set one by one are independent, as
- * in Kafka.
+ * Handles a password that was set for all SCRAM mechanisms at once. If a client changes it for only one mechanism, removes the user's
+ * credentials for the other mechanisms. The controller cannot update those credentials, because it never sees the password. Credentials
+ * that were set one by one are independent, as in Kafka.
  */
 function endSharedPassword({ image }: ControllerState, upsertion: Upsertion): MetadataRecord[] {
-  // This client changes the other mechanisms itself, and may be logged in with one of them.
+  // Keep the other credentials if the new password is for all mechanisms too. The client then replaces those credentials itself, and may be
+  // logged in with one of them.
   if (isSharedPassword(upsertion)) return [];
   return [...(image.scramCredentials.of(upsertion.name) ?? [])]
     .filter(([mechanism, credential]) => scramMechanismCodes[mechanism] !== upsertion.mechanism && isSharedPassword(credential))

@@ -57,7 +57,7 @@ test('the leader epoch increases when a replica restarts with an empty log, whic
   expect(cluster.partition('orders')).toMatchObject({ leader: 1, leaderEpoch: leaderEpoch + 1, isr: [1, 3] });
 });
 
-test('if the last eligible leader replica loses its log, an unclean election can make this replica the leader again', () => {
+test('if the last eligible leader replica loses its log, an unclean election can still elect this replica', () => {
   const cluster = new TestCluster().startBrokers(1);
   cluster.createTopics([createTopicRequest('orders', { numPartitions: 1 })]);
 

@@ -97,8 +97,8 @@ function* continueControlledShutdown(
 }
 
 /**
- * Stores which replicas of the broker are damaged. If a damaged replica is the leader, an intact in-sync replica becomes its successor, if
- * there is one.
+ * Stores which replicas of the broker are damaged. If a damaged replica is the leader, chooses an intact in-sync replica to take over the
+ * leadership, if such a replica exists.
  */
 function* damageRecords(state: ControllerState, { brokerId, damageChanges }: BrokerHeartbeatRequest): Steps<MetadataRecord[]> {
   const records = new Map<PartitionImage, MetadataRecord>();

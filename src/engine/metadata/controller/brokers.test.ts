@@ -52,7 +52,7 @@ test('a broker is fenced when all its directories have failed', () => {
   expect(cluster.heartbeat(1, { offlineLogDirs: [createUuid(5001)] })).toMatchObject({ isFenced: true });
 });
 
-test('a broker that registers again from another directory or address is rejected until its previous session expires (M6)', () => {
+test('a broker that re-registers with a different directory or address is rejected until its old session expires (M6)', () => {
   const cluster = new TestCluster().startBrokers(1);
   const elsewhere = [{ name: 'PLAINTEXT', host: 'elsewhere', port: 8080, securityProtocol: 0 }];
 
@@ -113,7 +113,7 @@ test.each([
   expect(cluster.image.brokers.all()).toEqual([]);
 });
 
-test('heartbeats that a broker sent before its restart and heartbeats of an unknown broker are rejected', () => {
+test('heartbeats are rejected if they come from an unknown broker, or were sent before the broker restarted', () => {
   const cluster = new TestCluster().startBrokers(1);
   const old = cluster.image.brokers.get(1)!.epoch;
   cluster.register(1, 2);
@@ -192,7 +192,7 @@ test('a broker in controlled shutdown is fenced only after other brokers have be
   expect(cluster.partitions('orders').map(({ isr }) => isr)).toEqual([[2], [2]]);
 });
 
-test('a heartbeat can cordon only directories of its broker', () => {
+test('a heartbeat can cordon only the directories of the broker that sends it', () => {
   const cluster = new TestCluster().startBrokers(1);
   const { directories } = cluster.image.brokers.get(1)!;
 
@@ -201,7 +201,7 @@ test('a heartbeat can cordon only directories of its broker', () => {
   expect(cluster.image.brokers.get(1)!.cordonedDirectories).toEqual(directories);
 });
 
-test('UnregisterBroker removes a stopped broker, and removes a running broker with a warning and moves its leaderships', () => {
+test('UnregisterBroker removes a stopped broker; for a running broker, it also warns and moves the leaderships', () => {
   const cluster = new TestCluster().startBrokers(1, 2, 3);
   cluster.createTopics([createTopicRequest('orders', { replicationFactor: 3 })]);
   const unregister = (brokerId: number) => cluster.execute(unregisterBroker(cluster.controller, { brokerId })).errorCode;
@@ -314,7 +314,7 @@ test.each([
   );
 });
 
-test('metadata.version can be lowered to a level with the same records', () => {
+test('metadata.version can be lowered to a level that has the same record formats', () => {
   const cluster = createOlderCluster();
   const update = (maxVersionLevel: number, upgradeType: number) => {
     const featureUpdates = [{ feature: 'metadata.version', maxVersionLevel, allowDowngrade: false, upgradeType }];
@@ -417,7 +417,10 @@ test('a broker that starts with a full disk is unfenced, but joins no ISR', () =
   expect(cluster.image.brokers.get(2)?.cordonedDirectories).toEqual([createUuid(5002)]);
 });
 
-test.each(['the same', 'a new'])('%s controller unfences a broker only after the broker has applied its own fencing', (controller) => {
+test.each([
+  'the same',
+  'a new',
+])('%s controller unfences a broker only after the broker has applied the record that fenced it', (controller) => {
   const cluster = createReplicatedCluster();
   const beforeFencing = cluster.image.offset;
   cluster.heartbeat(1, { wantFence: true });

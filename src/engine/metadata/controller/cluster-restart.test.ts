@@ -19,7 +19,7 @@ function registerAgain(cluster: TestCluster, ...restarted: number[]): void {
 }
 
 describe('a restart of the whole cluster', () => {
-  test('changes each partition twice, and keeps all leaders and in-sync replicas', () => {
+  test('a restart of the whole cluster changes each partition only twice, and keeps all leaders and in-sync replicas', () => {
     const cluster = createLargeCluster();
     const leaders = cluster.leaders('many');
     const before = cluster.records.length;
@@ -37,7 +37,7 @@ describe('a restart of the whole cluster', () => {
     for (const id of ids) expect(cluster.heartbeat(id)).toMatchObject({ isFenced: false });
   });
 
-  test('elects the brokers that stopped last, because they may have more records that were acknowledged with acks=1', () => {
+  test('after a restart, the brokers that stopped last become leaders, because they may have more acks=1 records', () => {
     const cluster = createLargeCluster();
     for (const id of ids) {
       cluster.heartbeat(id, { wantShutDown: true });
@@ -53,7 +53,7 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.partition('many')).toMatchObject({ leader: 3, isr: [3, 2], elr: [] });
   });
 
-  test('a small cluster waits for the broker that stopped last, and for no other', () => {
+  test('when a small cluster restarts, the controller delays unfencing only for the broker that stopped last', () => {
     const cluster = createReplicatedCluster();
     for (const id of ids) for (let i = 0; i < 2; i++) cluster.heartbeat(id, { wantShutDown: true });
     cluster.replaceController();
@@ -65,7 +65,7 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3, 2] });
   });
 
-  test('a small cluster waits for a broker that has registered, so that no record is committed before its log was compared (C1)', () => {
+  test('a small cluster commits no record until a re-registered broker is ready and its log has been compared (C1)', () => {
     const cluster = createReplicatedCluster();
     cluster.replaceController();
     registerAgain(cluster, ...ids);
@@ -102,7 +102,7 @@ describe('a restart of the whole cluster', () => {
   });
 });
 
-test('a broker that stops alone waits 150 ms for others, and then transfers partition leadership', () => {
+test('if only one broker stops, the controller waits 150 ms for others to stop too, and then moves its leaderships', () => {
   const cluster = createLargeCluster();
 
   expect(cluster.heartbeat(1, { wantShutDown: true })).toMatchObject({ isFenced: false, shouldShutDown: false });

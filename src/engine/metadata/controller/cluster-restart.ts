@@ -8,8 +8,8 @@ import type { JoiningBroker } from './fencing.ts';
 import type { ControllerState } from './state.ts';
 
 /**
- * Minimum number of partitions for which the controller waits for other brokers. With fewer, the wait would take longer than the additional
- * changes.
+ * The controller waits for other brokers to stop or start only if the cluster has at least this many partitions. With fewer partitions, the
+ * wait would take longer than the partition changes that it saves.
  */
 const minPartitions = 1000;
 /** Maximum time that a stopping broker waits for the others to stop too. */
@@ -17,7 +17,7 @@ const maxStopWaitMs = 150;
 /** Maximum time after a controller election for which brokers stay fenced while other brokers are still starting. */
 const maxStartWaitMs = 1000;
 
-/** Finds all unfenced brokers if every one of them wants to stop; undefined if some brokers keep running. */
+/** Returns all unfenced brokers if all of them have requested a controlled shutdown. Returns undefined if some brokers keep running. */
 export function findStoppingBrokers({ image, sessions }: ControllerState, now: number): readonly BrokerImage[] | undefined {
   const unfenced = image.brokers.all().filter(({ fenced }) => !fenced);
   return unfenced.every(({ id, epoch }) => sessions.intentOf(id, epoch, now).stopping) ? unfenced : undefined;
@@ -40,8 +40,9 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
 }
 
 /**
- * Whether brokers should stay fenced for now, because no broker is running yet, and others are probably still starting. A small cluster
- * waits only for brokers that have registered again, and for the last leaders. Any of them may have records that the others lack.
+ * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting. A
+ * cluster with few partitions waits only for brokers that have registered again, and for the last leader of each partition. Any of these
+ * brokers may have records that the others lack.
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;
@@ -57,7 +58,7 @@ export function waitsForStartingBrokers(state: ControllerState, now: number): bo
   return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isAwaited);
 }
 
-/** Whether a broker is the last leader of a partition in which other replicas could be elected. */
+/** Whether a broker was the most recent leader of some partition whose ELR contains another broker. */
 function hasLedLast({ topics }: MetadataImage, brokerId: number): boolean {
   const hasLed = ({ leader, lastKnownElr, elr }: PartitionImage) =>
     (leader === brokerId || lastKnownElr.includes(brokerId)) && elr.some((id) => id !== brokerId);

@@ -4,7 +4,10 @@ import type { ControllerState, Decision } from './state.ts';
 
 /** The quota of a client for partitions that it creates or deletes (KIP-599). */
 export interface PartitionQuota {
-  /** Forgets the partitions charged so far. Called before each decision, because the controller may decide again on the same request. */
+  /**
+   * Resets the number of partitions that this request has charged to the quota. Called before each attempt, because the controller may
+   * process the same request several times.
+   */
   restart(): void;
   /** @throws KafkaError THROTTLING_QUOTA_EXCEEDED */
   charge(partitions: number): void;
@@ -21,17 +24,18 @@ export interface RequestDetails {
 /** Defines how the controller serves one Kafka API. */
 export interface ControllerApi<A extends Api = Api> {
   readonly api: A;
-  /** Supported versions in Kafka's notation, such as '2-7', or '0' for one version. */
+  /** Supported versions as a range, such as '2-7', or as a single version, such as '0'. */
   readonly versions: string;
   readonly access: Access;
   /**
-   * Allowed sender of the request. `client`: clients send it to any broker, which forwards it to the controller (KIP-590). A function
-   * returns the id of the only broker that may send the request. This broker sends it directly to the controller.
+   * Who may send the request. `client`: clients send it to any broker, which forwards it to the controller (KIP-590). For requests that a
+   * broker sends directly to the controller, this is a function. The function returns the id of the only broker that may send the given
+   * request.
    */
   readonly sender: 'client' | ((request: RequestOf<A>) => number);
   /**
    * Handles a request without changing the controller state. Returns the metadata records to append, and the response to send after they
-   * are committed. Returns steps if the request can change thousands of partitions.
+   * are committed. If the request can change thousands of partitions, returns a generator (`Steps`), so that the work can be interrupted.
    */
   readonly decide: (state: ControllerState, request: RequestOf<A>, details: RequestDetails) => MaybeSteps<Decision<ResponseInput<A>>>;
   /** How long the client waits for the response, in milliseconds. Default: 30,000. */
@@ -41,8 +45,9 @@ export interface ControllerApi<A extends Api = Api> {
    */
   readonly allBrokers?: {
     /**
-     * Names of what the request changes: its topics, or a kind of metadata such as {@link changedAcls}. A request may change nothing, for
-     * example if it is a retry. Its response then waits until all brokers have applied the last change with one of these names.
+     * Names of what the request changes: its topics, or a kind of metadata such as {@link changedAcls}. The names matter if the request
+     * changes nothing, for example because it is a retry. The response then waits until all brokers have applied the last change to any of
+     * the named things.
      */
     readonly names?: (request: RequestOf<A>) => readonly string[];
     /** Adds this error to every successful result in the response. Called if some brokers have not applied the change in time. */
@@ -57,7 +62,7 @@ export interface ControllerApi<A extends Api = Api> {
   readonly failed?: (request: RequestOf<A>, error: KafkaError, version: number) => ResponseInput<A> | 'close';
 }
 
-/** Names of changes that are not about topics. They contain a slash, which topic names cannot contain. */
+/** Names for changes to metadata other than topics. Each name contains a slash, so that it cannot collide with a topic name. */
 export const changedAcls: readonly string[] = ['/acls'];
 export const changedConfigs: readonly string[] = ['/configs'];
 export const changedScramCredentials: readonly string[] = ['/scram-credentials'];

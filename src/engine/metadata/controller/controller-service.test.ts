@@ -26,7 +26,7 @@ test('a node that does not lead the metadata log rejects controller requests (R1
   });
 });
 
-test('the controller logs the warnings of a change, but not those of a dry run', async () => {
+test('the controller logs the warnings about a change, except in a dry run', async () => {
   const warn = vi.fn();
   const test = await (await new TestService({ log: { ...silentLogger, warn } }).lead()).startBrokers(1);
   const topics = [createTopicRequest('orders', { configs: [{ name: 'min.insync.replicas', value: '2' }] })];
@@ -393,7 +393,7 @@ test.each<{ what: string; record: MetadataRecord }>([
     what: 'lowers the next producer id',
     record: { name: 'ProducerIdsRecord', value: { brokerId: 1, brokerEpoch: 1n, nextProducerId: -1n } },
   },
-])('a record that no broker could apply is not appended: one that $what', async ({ record }) => {
+])('the controller does not append a record that $what, because no broker could apply it', async ({ record }) => {
   const test = await (await new TestService().lead()).startBrokers(1);
   test.createTopic('topic-0').catch(() => {});
   await runMicrotasks();
@@ -410,7 +410,7 @@ test.each<{ what: string; record: MetadataRecord }>([
   expect(test.loader.image.topics.size).toBe(1);
 });
 
-test('a topic that is created while the controller encodes a large CreateTopics is not created twice', async () => {
+test('if a topic is created while the controller encodes a large CreateTopics request, the topic is not created twice', async () => {
   const test = await (await new TestService().lead()).startBrokers(1);
   const topics = [createTopicRequest('orders'), createTopicRequest('large', { numPartitions: 2000 })];
 
@@ -468,7 +468,7 @@ describe('with thousands of partitions', () => {
   test.each([
     { changes: { wantShutDown: true }, decisions: 2, because: 'a broker wants to stop' },
     { changes: {}, decisions: 1, because: 'a heartbeat only renews a session' },
-  ])('the controller decides $decisions times if $because in the meantime', async ({ changes, decisions }) => {
+  ])('the controller computes a change $decisions times if $because in the meantime', async ({ changes, decisions }) => {
     const test = await startCluster();
     await test.heartbeat(2);
     const response = { throttleTimeMs: 0, topics: [] };
@@ -489,7 +489,7 @@ describe('with thousands of partitions', () => {
     expect(calls).toBe(decisions);
   });
 
-  test('after repeated interruptions, a large change makes other changes wait, but does not block the event loop', async () => {
+  test('if a large change is interrupted repeatedly, other changes wait for it, but the event loop is not blocked', async () => {
     const test = await startCluster();
     const { clock } = test.world.node('controller').platform;
     const names: string[] = [];
@@ -525,7 +525,7 @@ describe('with thousands of partitions', () => {
     expect(names.filter((name) => test.loader.image.topics.byName(name) === undefined)).toEqual([]);
   });
 
-  test('a broker whose heartbeat arrives while the controller prepares to fence it is not fenced', async () => {
+  test('a broker is not fenced if its heartbeat arrives while the controller prepares the fencing records', async () => {
     const test = await startCluster();
     const { fenceExpiredBrokers } = Controller.prototype;
     let isPreparing = false;

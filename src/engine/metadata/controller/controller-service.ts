@@ -51,8 +51,9 @@ const maxBatchBytes = 8 * 1024 * 1024;
 /** Number of times that other changes can interrupt a large change. After that, other changes wait until the large change is appended. */
 const maxInterruptions = 3;
 /**
- * Number of attempts to prepare a change with pauses. After that, the change is prepared without pauses, so that it does not wait forever.
- * This limit is needed because other events can interrupt a change too, such as a broker that wants to stop.
+ * Number of attempts to prepare a change while yielding to the event loop. After that, the change is prepared without yielding, so that it
+ * is not retried forever. Blocking other changes is not enough: other events can interrupt a change too, such as a broker's request to shut
+ * down.
  */
 const maxAttemptsWithPauses = 10;
 /** Timeout of requests that do not specify one. */
@@ -84,7 +85,10 @@ interface ActiveController {
   lastAppended: bigint;
   /** Offset of the last metadata record when this node became the controller. */
   readonly startOffset: bigint;
-  /** Offset of the last change of each topic, or kind of metadata. Kept until all unfenced brokers have applied the change. */
+  /**
+   * Offset of the last change to each topic, and to each other kind of metadata such as ACLs. An entry is kept until all unfenced brokers
+   * have applied the change.
+   */
   readonly lastChanges: Map<string, bigint>;
   /** True if this controller has appended its first records; see {@link Controller.bootstrap}. */
   bootstrapped: boolean;
@@ -139,13 +143,17 @@ export class ControllerService {
     return late === undefined ? response : allBrokers.withError(response, late);
   }
 
-  /** The state of the active controller, including uncommitted changes. A new object after each election; undefined on other nodes. */
+  /**
+   * The state of the active controller, including uncommitted changes. Each election creates a new object. Undefined if this node is not
+   * the controller.
+   */
   get state(): ControllerState | undefined {
     return this.#active?.controller;
   }
 
   /**
-   * Makes a change that no Kafka request describes. Resolves when it is committed. `decide` may be called several times.
+   * Makes a metadata change that does not come from a Kafka request. Resolves when the change is committed. `decide` may be called several
+   * times.
    * @throws KafkaError as {@link handle}
    */
   async change<R>(decide: (state: ControllerState) => MaybeSteps<Decision<R>>): Promise<R> {
@@ -292,9 +300,9 @@ export class ControllerService {
   }
 
   /**
-   * Lets the controller decide, and appends the resulting metadata records. The scheduler can pause the preparation, but the records are
-   * appended as one batch. If an input of the decision changes during a pause, the controller decides again. After {@link
-   * maxInterruptions}, other changes wait for this one.
+   * Lets the controller decide on a change, and appends the resulting metadata records as one batch. The preparation can yield to the event
+   * loop. If an input of the decision changes in the meantime, the controller decides again. After {@link maxInterruptions} such restarts,
+   * other changes wait for this change.
    * @param options.names what the decision changes; see {@link ActiveController.lastChanges}
    * @param options.dependsOn returns the inputs that are specific to this decision
    * @returns the offset of the last record; undefined if there are no records
@@ -306,7 +314,8 @@ export class ControllerService {
     { names = [], dependsOn = () => undefined }: { names?: readonly string[]; dependsOn?: (() => unknown) | undefined } = {},
   ): Promise<Decision<R> & { readonly offset: bigint | undefined }> {
     const { clock, metadataLog } = this.#options;
-    // Raft also appends control records, which change the offsets of the next records.
+    // The log end offset is an input of the decision too. Raft can append control records at any time, which shifts the offsets of the next
+    // metadata records.
     const readInputs = ({ image, confirmedOffset, sessions }: Controller) => [
       image,
       metadataLog.logEndOffset,
@@ -360,9 +369,9 @@ export class ControllerService {
   }
 
   /**
-   * Makes a change that clients expect on every broker. Waits until the change is committed and every unfenced broker has applied it. If
-   * the request changes nothing, for example because the topic already exists, waits until every unfenced broker has applied the last
-   * change with one of these names.
+   * Makes a change that clients expect to see on every broker. Waits until the change is committed and every unfenced broker has applied
+   * it. A request may change nothing, for example because the topic already exists. It then waits until every unfenced broker has applied
+   * the last change to the named topics or kinds of metadata.
    */
   async #changeOnAllBrokers<R>(
     act: (controller: Controller) => MaybeSteps<Decision<R>>,
@@ -495,7 +504,7 @@ export class ControllerService {
   }
 }
 
-/** A decision with its encoded records, and the metadata after them. `prepared` is undefined if there are no records. */
+/** A decision, its encoded records, and the metadata that results from applying them. `prepared` is undefined if there are no records. */
 interface PreparedChange<R> extends Decision<R> {
   readonly encoded: readonly Buffer[];
   readonly prepared: ImageBuilder | undefined;
@@ -525,8 +534,8 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
 }
 
 /**
- * Finds the metadata offset of the last change with one of these names. If this controller has not changed them, returns the offset at which
- * this node became the controller. An earlier controller may have changed them shortly before.
+ * Finds the metadata offset of the last change to any of the named topics or kinds of metadata. If this controller has not changed them,
+ * returns the offset at which this node became the controller. The previous controller may have changed them just before that offset.
  */
 function findLastChange(names: readonly string[], { lastChanges, startOffset }: ActiveController): bigint | undefined {
   if (names.length === 0) return undefined;
@@ -534,8 +543,8 @@ function findLastChange(names: readonly string[], { lastChanges, startOffset }: 
 }
 
 /**
- * Runs a step before the records of a request are appended. Converts an AssertionError to a KafkaError, so that only this request fails if
- * its records contradict the metadata. Otherwise, the error would stop this broker, and the client's retry would stop the next controller
+ * Runs a step that prepares the records of a request, and converts an AssertionError to a KafkaError. So if the records contradict the
+ * metadata, only this request fails. Otherwise, the error would stop this broker, and the client's retry would stop the next controller
  * too.
  */
 function rejectContradictions<T>(step: () => T): T {

@@ -47,7 +47,7 @@ export class Controller implements ControllerState {
   #image: MetadataImage;
   #nextOffset: bigint;
   #confirmedOffset = -1n;
-  /** For each fenced broker, a metadata offset at or after its fencing. */
+  /** For each fenced broker, a metadata offset that is at or after the record that fenced the broker. */
   readonly #fencedAt = new Map<number, bigint>();
 
   constructor(options: ControllerOptions) {
@@ -138,8 +138,8 @@ export class Controller implements ControllerState {
   }
 
   /**
-   * Applies records to a copy of the metadata. Call this before the records are appended: all brokers stop if the metadata log contains a
-   * record that cannot be applied, and stop again whenever they start.
+   * Applies records to a copy of the metadata, which validates them. Call this before the records are appended. A record in the metadata
+   * log that cannot be applied would stop all brokers, and stop them again at every restart.
    * @throws AssertionError if a record contradicts the metadata
    */
   *prepare(records: readonly MetadataRecord[]): Steps<ImageBuilder> {

@@ -17,7 +17,7 @@ type RequestedTopic = CreatePartitionsRequest['topics'][number];
 
 /**
  * CreatePartitions: adds partitions to topics. An error for one topic does not affect the other topics. As in Kafka, adding partitions
- * changes the partition to which producers send records with a given key.
+ * changes which partition a record key maps to.
  */
 export function createPartitions(
   state: ControllerState,

@@ -30,7 +30,7 @@ interface NewTopic {
 
 /** Remaining limits of a request. */
 interface Budget {
-  /** Number of partitions, for all topics together. */
+  /** Number of partitions that the request may still create, for all its topics together. */
   left: number;
   readonly quota: PartitionQuota | undefined;
 }
@@ -98,7 +98,7 @@ function createResult(topic: NewTopic, describe: (topic: NewTopic) => Row['confi
   };
 }
 
-/** Checks that a topic with this name can be created. As in Kafka, topics of the same request may collide with each other. */
+/** Checks that a topic with this name can be created. As in Kafka, topics in the same request are allowed to have colliding names. */
 function checkTopicName(state: ControllerState, name: string): void {
   const fault = explainInvalidTopicName(name);
   if (fault !== undefined)
@@ -194,7 +194,7 @@ function validateAssignments(state: ControllerState, requested: RequestedTopic):
 }
 
 /**
- * Returns a function that lists the configs of a new topic, whose records are not appended yet. Topics with the same configs share a list.
+ * Returns a function that lists the configs of a new topic before its records are appended. Topics with the same configs share one list.
  * Otherwise, a request for thousands of topics would block the controller for seconds.
  */
 function* describeNewConfigs(state: ControllerState, topics: readonly NewTopic[]): Steps<(topic: NewTopic) => Row['configs']> {

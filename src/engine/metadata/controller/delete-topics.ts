@@ -56,7 +56,10 @@ export function deleteTopics(
   return { records, response: { throttleTimeMs: 0, responses } };
 }
 
-/** Returns errors instead of throwing them, because exceptions for thousands of unknown topics would block the controller for seconds. */
+/**
+ * Finds a topic to delete. Returns errors instead of throwing them, because exceptions for thousands of unknown topics would block the
+ * controller for seconds.
+ */
 function findTopic(state: ControllerState, { name, topicId }: RequestedTopic): TopicImage | MissingTopic {
   const byId = topicId !== zeroUuid;
   if (byId && name !== null) return { errorCode: 'INVALID_REQUEST', errorMessage: 'specify the name or the id of a topic, not both' };

@@ -28,7 +28,7 @@ test.each([
   { own: 400, peers: [100, 100], expected: 'unknown' },
   { own: 400, peers: [undefined], expected: 'unknown' },
   { own: undefined, peers: [1, 1], expected: 'unknown' },
-])('a disk with fsyncs of $own ms is $expected among peers with $peers', ({ own, peers, expected }) => {
+])('a disk whose fsyncs take $own ms is judged $expected if the fsync times of its peers are $peers', ({ own, peers, expected }) => {
   expect(judgeDisk(own, peers)).toBe(expected);
 });
 
@@ -39,7 +39,12 @@ test.each([
   { times: [400, 1, 1], minIsr: 1, replicas: [1], leader: 1, isr: [1] },
   { times: [400, 400, 1], minIsr: 1, replicas: [1, 2, 3], leader: 2, isr: [2, 3] },
   { times: [400, 400, 400], minIsr: 2, replicas: [1, 2, 3], leader: 1, isr: [1, 2, 3] },
-])('fsyncs of $times ms with min.insync.replicas=$minIsr leave leader $leader and ISR $isr', ({ times, minIsr, replicas, ...expected }) => {
+])('with fsync times of $times ms and min.insync.replicas=$minIsr, the leader is $leader and the ISR is $isr', ({
+  times,
+  minIsr,
+  replicas,
+  ...expected
+}) => {
   const cluster = createReplicatedCluster({ 'min.insync.replicas': String(minIsr) });
   cluster.reassign('orders', replicas);
 
@@ -49,7 +54,7 @@ test.each([
   expect(partitionOf(cluster)).toMatchObject(expected);
 });
 
-test('a disk is neither marked as slow nor unmarked by a short change in its fsync times, or by a new controller', () => {
+test('neither a brief change in fsync times nor a controller failover changes whether a disk is marked as slow', () => {
   const cluster = createReplicatedCluster();
   const [slow, fast] = [
     [400, 1, 1],
@@ -63,7 +68,7 @@ test('a disk is neither marked as slow nor unmarked by a short change in its fsy
   expect(report(cluster, 10, fast)).toEqual([]);
 });
 
-test('old measurements of idle peers clear the mark of a slow disk, but never set it', () => {
+test('old fsync times of idle peers can cause a slow disk to be unmarked, but never cause a disk to be marked as slow', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 1, [60, 60, 60]);
 
@@ -100,7 +105,7 @@ test.each([
   { when: 'it is five times as slow as the first ever was', times: [1, 2000, 1], marked: [2] },
   { when: 'the first is dead', times: [undefined, 400, 1], marked: [2] },
   { when: 'the first has recovered', times: [1, 400, 1], marked: [] },
-])('with two slow disks, the marked brokers are $marked when $when', ({ times, marked }) => {
+])('with two slow disks, the brokers $marked are marked as slow when $when', ({ times, marked }) => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
 
@@ -126,7 +131,7 @@ test('if two disks are slow at the same time, the second disk is marked when the
   expect(report(cluster, 5, [1, 400, 1])).toEqual([2]);
 });
 
-test('if moving the leaders makes another disk slow, only a much slower disk is marked during the next hour', () => {
+test('if moving leaders off a slow disk makes another disk slow, only a much slower disk is marked as slow for an hour', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   report(cluster, 15, [1, 400, 1]);
@@ -138,7 +143,7 @@ test('if moving the leaders makes another disk slow, only a much slower disk is 
   expect(report(cluster, 100, [400, 1, 1])).toEqual([1]);
 });
 
-test('a disk that is marked as slow again soon after it recovered must be fast for ten minutes to be unmarked', () => {
+test('if a disk is marked as slow again soon after its recovery, it must be fast for ten minutes to be unmarked', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   expect(report(cluster, 35, [1, 1, 1])).toEqual([]);

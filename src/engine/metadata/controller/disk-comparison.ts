@@ -1,20 +1,27 @@
 import type { BrokerImage, MetadataImage } from '../image/image.ts';
 
-/** A disk is slow if its fsyncs take at least this long, and {@link slowRatio} times as long as those of its peers. */
+/** A disk is slow if its fsyncs take at least this long, and also at least {@link slowRatio} times as long as on the other brokers. */
 const slowFloorMs = 100;
 const slowRatio = 5;
-/** How long a verdict must last before the controller acts on it. Each change moves leaders, which disturbs clients. */
+/**
+ * How long a disk must stay slow or normal before the controller marks or unmarks it. Each such change moves leaders, which disturbs
+ * clients.
+ */
 const confirmationMs = { slow: 12_000, normal: 30_000, normalAgain: 600_000 };
 /** Fsync times in heartbeats that are older than this are ignored. */
 const maxReportAgeMs = 6000;
-/** How long the controller remembers that moving leaders has not helped. */
+/** How long the controller remembers that moving leaders off a slow disk has not helped. */
 const memoryMs = 3_600_000;
 
-/** `unknown`: measurements are missing, or the disk is between the limits of the other two verdicts. */
+/**
+ * How a disk compares with its peers. `unknown`: measurements are missing, or the fsync time is too high for `normal` but too low for
+ * `slow`.
+ */
 type Verdict = 'slow' | 'normal' | 'unknown';
 
 /**
- * Compares the typical fsync time of a broker with the lower median of its peers. A disk is normal below half the limit for slow disks.
+ * Judges a broker's disk by comparing its typical fsync time with the median of the other brokers (the lower value if there are two
+ * medians). A disk is normal if its fsync time is below half the threshold for slow disks.
  * @param peersMs undefined for each peer without a measurement
  */
 export function judgeDisk(syncMs: number | undefined, peersMs: readonly (number | undefined)[]): Verdict {
@@ -31,7 +38,10 @@ interface Report {
   readonly at: number;
   readonly syncMs: number | undefined;
   readonly lastKnownSyncMs: number | undefined;
-  /** The highest fsync time that was judged slow, during the period that led to the broker being marked as slow. 0 if there is none. */
+  /**
+   * The highest fsync time that was judged slow since the disk last became slow. It is kept while the broker is marked as slow. 0 if there
+   * is no such time.
+   */
   readonly worstMs: number;
   readonly verdict: Verdict;
   readonly verdictSince: number;
@@ -44,23 +54,30 @@ interface Mark {
 }
 
 /**
- * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. Unlike sessions, these times are kept when a
- * broker is fenced, because a very slow disk also hangs at times.
+ * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. The times are kept when a broker is fenced and
+ * loses its session, because a very slow disk also hangs occasionally.
  */
 export class DiskComparison {
   readonly #reports = new Map<number, Report>();
-  /** The fsync time that is caused by load and not by a bad disk, because it followed the leaders from one disk to the next. */
+  /**
+   * An fsync time that is attributed to load and not to a bad disk, until the time `until`. Set when moving the leaders off one slow disk
+   * has made the next disk slow.
+   */
   #load = { syncMs: 0, until: 0 };
-  /** When each broker was last unmarked. Without this, a disk that is fast only without load would get its leaders back every minute. */
+  /**
+   * When each broker's slow-disk mark was last cleared. A broker that is soon marked again stays marked for longer. Otherwise, a disk that
+   * is fast only without load would get its leaders back every minute.
+   */
   readonly #clearedAt = new Map<number, number>();
 
   /**
-   * Records the fsync time of a heartbeat. @returns the mark that the sender should have, or the mark of another broker that must be
-   * cleared first
+   * Records the fsync time in a heartbeat. @returns whether the sender should be marked as slow. If another broker must be unmarked first,
+   * returns that change instead
    */
   report(image: MetadataImage, broker: BrokerImage, syncMs: number | undefined, now: number): Mark {
     const peers = image.brokers.all().filter(({ id }) => id !== broker.id);
-    // Use old measurements of peers only to clear a mark, never to set one. A broker can then be unmarked even while its peers are idle.
+    // Use old measurements of peers only to unmark a slow disk, never to mark a disk as slow. A broker can then be unmarked even while its
+    // peers are idle.
     const peersMs = peers.map((peer) => this.#recentReport(peer, now)?.[broker.hasSlowDisk ? 'lastKnownSyncMs' : 'syncMs']);
     const verdict = judgeDisk(syncMs, peersMs);
     const previous = this.#recentReport(broker, now);
@@ -87,19 +104,19 @@ export class DiskComparison {
   }
 
   /**
-   * Whether to unmark a broker because a second disk is slow. True if the marked broker is gone, has recovered, or has a much faster disk
-   * than the second one.
+   * Whether to unmark the broker that is marked as slow, because a second broker's disk is slow now. True if the marked broker has stopped
+   * reporting, has recovered, or has a much faster disk than the second broker.
    */
   #endsMark(marked: BrokerImage, secondMs: number, secondSince: number, now: number): boolean {
     const first = this.#recentReport(marked, now);
     if (first === undefined) return true;
     const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
     if (!isMuchSlower && first.verdict !== 'normal') return false;
-    // Unless both disks were slow at the same time, the cause is the load of the leaders. Moving them again would only slow down the next
-    // disk.
+    // If the second disk became slow only as the first disk recovered, the cause is the load of the moved leaders. Remember this, because
+    // moving the leaders again would only slow down the next disk.
     const wereBothSlow = first.verdictSince - secondSince > confirmationMs.slow;
     if (!isMuchSlower && !wereBothSlow) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
-    // Restart the confirmation time, so that the next heartbeat of the first broker does not mark it again.
+    // Restart the confirmation period of the unmarked broker, so that its next heartbeat does not mark it as slow again.
     this.#reports.set(marked.id, { ...first, verdictSince: now });
     return true;
   }

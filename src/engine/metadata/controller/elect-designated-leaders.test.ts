@@ -18,7 +18,7 @@ function designate(cluster: TestCluster, leaderId: number, changes: object = {})
   return cluster.execute(electDesignatedLeaders(cluster.controller, { partitions })).partitions[0]!.errorCode;
 }
 
-test('the designated replica becomes the leader, and its epoch counts as unclean until all replicas are in sync', () => {
+test('the designated replica becomes the leader, and its leader epoch is marked as unclean until all replicas are in sync', () => {
   const cluster = createClusterWithoutLeader();
 
   expect(designate(cluster, 3)).toBe('NONE');
@@ -52,7 +52,7 @@ test.each([
   expect(cluster.partition('orders').leader).toBe(-1);
 });
 
-test('a corrupt replica is offline until it is designated', () => {
+test('a corrupt replica is offline until an operator designates it as the leader', () => {
   const cluster = createClusterWithoutLeader();
   cluster.assignDirectory(3, 'orders', 'AAAAAAAAAAAAAAAAAAAAAg');
   expect(findOfflineReplicas(cluster.image, cluster.partition('orders'))).toEqual([1, 3]);

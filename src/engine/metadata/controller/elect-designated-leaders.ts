@@ -9,8 +9,9 @@ import { type ControllerState, type Decision, isActive } from './state.ts';
 type Designation = RequestOf<typeof api>['partitions'][number];
 
 /**
- * ElectDesignatedLeaders: elects the replicas that an operator has chosen, whatever records they have. The operator's view must be current:
- * an election fails if the partition has had a leader in the meantime, or the broker has restarted.
+ * ElectDesignatedLeaders: elects the replicas that an operator has chosen, even if they lack records. The request must be based on current
+ * metadata. An election fails if the partition has had a leader since the operator looked, or if the chosen broker has restarted since
+ * then.
  */
 export function electDesignatedLeaders(state: ControllerState, request: RequestOf<typeof api>): Decision<ResponseInput<typeof api>> {
   const records = new Map<PartitionImage, MetadataRecord>();
@@ -29,7 +30,7 @@ export function electDesignatedLeaders(state: ControllerState, request: RequestO
 }
 
 /**
- * Finds a partition that has been without a leader since a client saw it.
+ * Finds a partition, and checks that it has had no leader since the client read its metadata.
  * @throws KafkaError UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_LEADER_EPOCH, ELECTION_NOT_NEEDED, FENCED_LEADER_EPOCH
  */
 export function findOfflinePartition(
@@ -57,7 +58,8 @@ function elect(
   if (!isActive(broker)) throw new KafkaError('ELIGIBLE_LEADERS_NOT_AVAILABLE', `broker ${leaderId} is fenced or shutting down`);
   if (broker.epoch !== brokerEpoch) throw new KafkaError('STALE_BROKER_EPOCH', `broker ${leaderId} has restarted in the meantime`);
   if (broker.directories.length === 0) throw new KafkaError('KAFKA_STORAGE_ERROR', `the data directory of broker ${leaderId} has failed`);
-  // The metadata still has the id of a lost directory if the disk was replaced or the log was corrupt.
+  // Assign a new directory to the replica if its disk was replaced or its log was corrupt. In these cases, the metadata still has the id of
+  // a lost directory.
   const directories = new Map(canLead(state.image, partition, leaderId) ? [] : [[leaderId, directoryForNewReplicas(broker)]]);
   return changePartition(state, topic, partition, { designatedLeader: leaderId, directories })!;
 }

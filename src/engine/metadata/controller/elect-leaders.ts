@@ -21,8 +21,8 @@ const maxRebalancedPartitions = 1000;
 
 /**
  * ElectLeaders: runs a preferred or an unclean leader election. If a partition has no leader, an unclean election elects any live replica,
- * which can lose records. A request without partitions applies to all partitions. Its response omits partitions that need no election.
- * A preferred election responds when its handovers have ended.
+ * which can lose records. A request without partitions applies to all partitions, and its response omits those that need no election. The
+ * response to a preferred election waits until the current leaders have completed or cancelled their handovers.
  */
 export function electLeaders(state: ControllerState, request: ElectLeadersRequest): Decision<ElectLeadersResponseInput> {
   const { electionType } = request;
@@ -58,7 +58,10 @@ export function electLeaders(state: ControllerState, request: ElectLeadersReques
     : { records, response };
 }
 
-/** Adds an error for each cancelled handover. @returns undefined while a leader is still handing over to its preferred replica */
+/**
+ * Completes the response to a preferred election: adds an error for each leadership handover that was cancelled. @returns undefined while a
+ * leader is still handing over to its preferred replica
+ */
 function afterHandovers(response: ElectLeadersResponseInput, image: MetadataImage): ElectLeadersResponseInput | undefined {
   const replicaElectionResults: TopicResult[] = [];
   for (const { topic, partitionResult } of response.replicaElectionResults) {
@@ -99,8 +102,8 @@ function electPreferredLeader(view: MetadataView, topic: TopicImage, partition: 
 }
 
 /**
- * Elects a replica that may lack records. Prefers replicas that still have a log. If no live replica has a log, elects a live replica whose
- * log is lost or corrupt, and lets the replica start with an empty log.
+ * Elects a replica that may lack records. Prefers replicas that still have a log. If all live replicas have a lost or corrupt log, elects
+ * one of them, which then starts with an empty log.
  */
 function electUncleanLeader(view: MetadataView, topic: TopicImage, partition: PartitionImage): MetadataRecord | undefined {
   const targets: PartitionTarget[] = [{ election: 'unclean' }, { election: 'unclean', ...replaceLostDirectories(view, partition) }];

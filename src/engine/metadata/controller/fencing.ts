@@ -95,8 +95,9 @@ export function* directoryFailureRecords(view: MetadataView, broker: BrokerImage
 }
 
 /**
- * Stores the cordoned directories of a broker in the metadata: those with a full or hung disk (KIP-1066). If all directories are cordoned,
- * the broker also leaves every ISR in which another member still accepts records. Otherwise, producers would wait for this broker.
+ * Stores a broker's cordoned directories in the metadata. A directory is cordoned if its disk is full or hung (KIP-1066). If all
+ * directories are cordoned, the broker also leaves every ISR in which another member still accepts records. Otherwise, producers would wait
+ * for this broker.
  * @param cordoned null if the broker does not report cordoned directories
  */
 export function* cordonRecords(view: MetadataView, broker: BrokerImage, cordoned: readonly string[] | null): Steps<MetadataRecord[]> {

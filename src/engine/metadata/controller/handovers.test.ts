@@ -16,7 +16,7 @@ function reportDamage(cluster: TestCluster, brokerId: number, isDamaged = true):
 
 const cancel = (cluster: TestCluster) => cluster.alterPartition('orders', [], { successor: -1 });
 
-test('a preferred election names a successor, which survives a change of the ISR and of the controller (P17)', () => {
+test('a preferred election names the next leader, and this choice survives an ISR change and a controller failover (P17)', () => {
   const cluster = createCluster();
 
   cluster.elect('orders');
@@ -33,7 +33,7 @@ test.each([
   { end: cancel, leader: 1, errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE' },
   { end: (cluster: TestCluster) => cluster.heartbeat(3, { wantFence: true }), leader: 1, errorCode: 'PREFERRED_LEADER_NOT_AVAILABLE' },
   { end: (cluster: TestCluster) => cluster.heartbeat(1, { wantFence: true }), leader: 3, errorCode: 'NONE' },
-])('ElectLeaders responds with $errorCode when its handover has ended with leader $leader (%#)', ({ end, leader, errorCode }) => {
+])('ElectLeaders responds with $errorCode if broker $leader is the leader when the handover ends (%#)', ({ end, leader, errorCode }) => {
   const cluster = createCluster();
   cluster.balanceLeaders();
   const decision = electLeaders(cluster.controller, { electionType: 0, topicPartitions: null, timeoutMs: 1000 });
@@ -45,7 +45,7 @@ test.each([
   expect(decision.finalResponse!(cluster.image)!.replicaElectionResults[0]!.partitionResult).toMatchObject([{ errorCode }]);
 });
 
-test('a delayed duplicate of a request that ends a handover elects no leader, even if the original changed nothing', () => {
+test('a delayed duplicate of the request that ended a handover elects no leader, even if the first request changed nothing', () => {
   const cluster = createCluster();
   cluster.alterPartition('orders', [1, 2]);
   const request = cluster.alterPartitionRequest('orders', [1, 2], { successor: 3 });
@@ -55,7 +55,7 @@ test('a delayed duplicate of a request that ends a handover elects no leader, ev
   expect(cluster.partition('orders').leader).toBe(1);
 });
 
-test('the successor chosen by a reassignment stays if the handover is cancelled, but not if the reassignment is cancelled', () => {
+test("a reassignment's choice of the next leader survives a cancelled handover, but not a cancelled reassignment", () => {
   const cluster = createReplicatedCluster();
   cluster.reassign('orders', [3, 2]);
   cancel(cluster);
@@ -66,7 +66,7 @@ test('the successor chosen by a reassignment stays if the handover is cancelled,
   expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: -1, replicas: [1, 2, 3] });
 });
 
-test('a cancelled reassignment removes an added leader only after its handover (P17)', () => {
+test('if a newly added replica leads, cancelling the reassignment removes it only after it hands over the leadership (P17)', () => {
   const cluster = createReplicatedCluster().startBrokers(4, 5);
   cluster.reassign('orders', [4, 5, 1]);
   cluster.alterPartition('orders', [1, 2, 3, 4]);
@@ -93,7 +93,7 @@ test('a damaged leader hands over to an intact replica, and leads again only aft
   expect(cluster.elect('orders').errorCode).toBe('NONE');
 });
 
-test('a damaged leader stays if all replicas are damaged', () => {
+test('a leader with a damaged log stays the leader if all other replicas are damaged too', () => {
   const cluster = createReplicatedCluster();
 
   for (const id of [1, 2, 3]) reportDamage(cluster, id);

@@ -17,7 +17,7 @@ function replicasOf(cluster: TestCluster, topic: string) {
   return { replicas: [...replicas].sort(), addingReplicas, isr: [...isr].sort() };
 }
 
-test('when the last broker in --peers registers, topics with replicas on all other brokers also get a replica on this broker', () => {
+test('when the last broker in --peers registers, it gets a replica of each topic that has replicas on all other brokers', () => {
   const cluster = createClusterWithMissingBroker();
   expect(replicasOf(cluster, 'orders').replicas).toEqual([1, 2]);
 
@@ -36,7 +36,7 @@ test('the reassignment that adds a replica on a newly registered broker complete
   expect(replicasOf(cluster, 'orders')).toEqual({ replicas: [1, 2, 3], addingReplicas: [], isr: [1, 2, 3] });
 });
 
-test('topics that already have default.replication.factor replicas get no replica on a newly registered broker', () => {
+test('a newly registered broker gets no replica of topics that have already reached default.replication.factor', () => {
   const cluster = createClusterWithMissingBroker({ 'default.replication.factor': '2', 'offsets.topic.replication.factor': '3' });
 
   cluster.register(3);

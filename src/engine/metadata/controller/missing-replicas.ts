@@ -25,12 +25,13 @@ export function internalReplicationFactor({ configs, image }: MetadataView, topi
 
 /**
  * Adds replicas of existing topics to a broker in --peers that registers for the first time. Topics that were created before this broker
- * was running can have too few replicas. If such a topic already has replicas on all other brokers, the new broker also gets a replica,
- * unless the topic already has the default replication factor.
+ * was running can have too few replicas. The new broker gets a replica of each topic that is below the default replication factor and
+ * already has replicas on all other brokers.
  */
 export function* addMissingReplicas(state: ControllerState, added: BrokerImage): Steps<MetadataRecord[]> {
   const before = state.image.brokers.all().length;
-  // Count retired brokers too. After a retirement, the cluster already has the replicas that its operator has chosen.
+  // Count retired brokers too, so that no replicas are added after a retirement. The cluster then already has the replicas that its
+  // operator has chosen.
   if (before + readGoals(state.image).retired.size >= state.settings.expectedBrokers) return [];
   const view = applyToView(state, [brokerRecord(added)]);
   const factor = (topic: string) =>

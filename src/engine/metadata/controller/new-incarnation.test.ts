@@ -13,7 +13,7 @@ test.each([
     isStale: false,
     because: 'the last run crashed before it stored its epoch',
   },
-])('a data directory is stale: $isStale, because $because', ({ storedBrokerEpoch, laterIncarnationIds, isStale }) => {
+])('a data directory has isStale=$isStale if $because', ({ storedBrokerEpoch, laterIncarnationIds, isStale }) => {
   const known = { epoch: 20n, incarnationId: 'last', directories: ['disk'] } as unknown as BrokerImage;
   const request = { previousBrokerEpoch: -1n, storedBrokerEpoch, laterIncarnationIds, logDirs: ['disk'] } as BrokerRegistrationRequest;
 

@@ -32,7 +32,8 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
       lost.has(`${topic.name}-${partition.partition}`) ||
       (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode') === 'os');
     const isEmpty = isDirectoryReplaced(partition, brokerId, logDirs) && !isLastEligibleReplica(partition, brokerId);
-    // After a clean shutdown, the broker has already left the ISR of thousands of partitions.
+    // Skip partitions that need no change. After a clean shutdown, there can be thousands of them, because the broker has already left
+    // their ISRs.
     if (!partition.isr.includes(brokerId) && !mayLackRecords && !isEmpty) return undefined;
     return {
       isr: partition.isr.filter((id) => id !== brokerId),
@@ -42,13 +43,17 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
   });
 }
 
-/** Whether a broker registers with a data directory from before its last registration, such as a backup. */
+/**
+ * Whether a broker registers with a stale data directory: one whose contents predate the broker's last registration, such as a restored
+ * backup.
+ */
 export function hasStaleDirectory(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
   const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
   if (known === undefined || storedEpoch < 0n) return false;
-  // A new disk has the epoch 0, and is not stale.
+  // A new disk has the stored broker epoch 0, but does not count as stale.
   if (storedEpoch === 0n && !request.logDirs.some((id) => known.directories.includes(id))) return false;
-  // A broker can crash after its registration, before it has stored the epoch.
+  // An old stored epoch alone does not prove that the directory is stale. A broker can crash after it has registered, but before it has
+  // stored the new epoch.
   return storedEpoch < known.epoch && !request.laterIncarnationIds.includes(known.incarnationId);
 }
 

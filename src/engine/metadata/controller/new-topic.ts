@@ -110,8 +110,8 @@ export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, 
 }
 
 /**
- * Creates a warning for each stored config whose value is replaced, or that has no effect. The warning omits the value of a config without
- * effect, because it may be a secret.
+ * Creates a warning for each stored config that has no effect, or whose unsupported value is replaced. If a config has no effect, the
+ * warning omits its value, because the value may be a secret.
  */
 export function ineffectiveConfigWarnings(
   resource: ConfigResource,

@@ -38,8 +38,8 @@ export interface PartitionTarget {
   readonly leaderRecoveryState?: number;
   readonly damagedReplicas?: readonly number[];
   /**
-   * Set when the leader has ended its handover: the replica that has all the leader's records, or -1 if the leader has cancelled the
-   * handover.
+   * Set when the leader has ended its leadership handover. The value is the broker id of the replica that has all the leader's records, or
+   * -1 if the leader has cancelled the handover.
    */
   readonly handedOverTo?: number;
   /** New data directories of replicas, by broker id. */
@@ -53,9 +53,12 @@ export interface PartitionTarget {
   readonly emptyReplicas?: readonly number[];
   /** Default: `unclean` if unclean.leader.election.enable is true for the topic, else `online`. */
   readonly election?: Election;
-  /** The replica that an operator has chosen for an unclean election. It becomes the leader, whatever records it has. */
+  /** The replica that an operator has chosen for an unclean election. It becomes the leader even if it lacks records. */
   readonly designatedLeader?: number;
-  /** The replica with the most recent log, in an unclean recovery. Unlike with `designatedLeader`, nobody has accepted a loss. */
+  /**
+   * The replica to elect in an unclean recovery, because it has the most recent log. Unlike `designatedLeader`, it does not imply that an
+   * operator has accepted data loss.
+   */
   readonly recoveredLeader?: number;
 }
 
@@ -112,9 +115,8 @@ function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
 /**
  * Changes a partition: completes its reassignment, updates the ELR and elects a leader. All changes to replicas and ISRs use this function,
  * so that the same election rules always apply (P4, P5, P7).
- *
- * A working leader is never replaced here, because it may have acknowledged records that no follower has yet (P17). The winner of the
- * election becomes its `successor` instead, and the leader hands the partition over with AlterPartition.
+ * This function never replaces a working leader, because that leader may have acknowledged records that no follower has yet (P17). Instead,
+ * the winner of the election is stored as `successor`. The current leader then hands the partition over with AlterPartition.
  * @returns undefined if nothing changes
  */
 export function changePartition(
@@ -140,7 +142,7 @@ export function changePartition(
   const minInsyncReplicas = (factor: number) => configs.minInsyncReplicasWith(image, topic.name, factor);
   const damaged = target.damagedReplicas ?? partition.damagedReplicas;
   const rules: ElectionRules = {
-    // A preferred election stays in force until its handover has ended.
+    // Keep choosing the preferred replica while the leader is still handing the partition over to that replica.
     isPreferred: target.election === 'preferred' || (partition.successor === replicas[0] && handedOverTo === undefined),
     mayLead: (id) => canLead(image, requested, id),
     mayWrite: (id) => canWriteTo(topic.name, image.brokers.get(id)),
@@ -197,7 +199,8 @@ interface ElectionRules {
   readonly isIntact: (brokerId: number) => boolean;
   readonly mayLead: (brokerId: number) => boolean;
   /**
-   * True if the broker accepts records for this topic. A broker with a full disk does not, and becomes leader only if no other broker can.
+   * True if the broker accepts records for this topic. False for a broker with a full disk, which becomes leader only if no other broker
+   * can.
    */
   readonly mayWrite: (brokerId: number) => boolean;
   /** Like `mayWrite`, but false for a broker with a slow disk. */
@@ -210,8 +213,8 @@ interface ElectionRules {
 }
 
 /**
- * Chooses the best leader among the live replicas that have all committed records. A slow disk is preferred to a damaged log, because
- * damage stops readers.
+ * Chooses the best leader among the live replicas that have all committed records. A replica with a slow disk is preferred to a replica
+ * with a damaged log, because consumers cannot read past the damage.
  */
 function findBestLeader({ leader, isr, elr, replicas, lastKnownElr }: PartitionImage, rules: ElectionRules): number | undefined {
   const holdsAll = (id: number) => (isr.length === 0 ? elr : isr).includes(id) && rules.mayLead(id);
@@ -227,17 +230,17 @@ function electLeader(draft: MutablePartition, withElr: boolean, rules: ElectionR
   if (clean !== undefined) {
     draft.leader = clean;
     if (isr.length > 0) return;
-    // The live eligible replicas have all committed records, like the remaining ISR after a leader has crashed. So they join the new ISR
-    // immediately. During a reassignment they join it later, because the controller completes the reassignment when the leader expands the
-    // ISR.
+    // Add the other live ELR members to the new ISR immediately. They have all committed records, just like the remaining ISR after a
+    // leader crash. During a reassignment, let the leader add them later, because that ISR expansion makes the controller complete the
+    // reassignment.
     const isReassigning = draft.addingReplicas.length + draft.removingReplicas.length > 0;
     const others = isReassigning ? [] : elr.filter((id) => id !== clean && mayLead(id) && mayWrite(id));
     draft.isr = [clean, ...others];
     draft.elr = elr.filter((id) => !draft.isr.includes(id));
     return;
   }
-  // No replica is known to have all committed records. If the partition has only one replica, that replica has the most. Other partitions
-  // wait for unclean-recovery.ts.
+  // No replica is known to have all committed records. If the partition has only one replica, elect it, because no better log exists. Other
+  // partitions wait for an unclean recovery (unclean-recovery.ts), unless unclean elections are enabled.
   const isLossAccepted = isUncleanAllowed();
   const mayUseLastKnown = withElr && isr.length + elr.length === 0 && (isLossAccepted || replicas.length === 1);
   const lastKnown = mayUseLastKnown ? lastKnownElr.filter((id) => replicas.includes(id)) : [];
@@ -255,7 +258,7 @@ function electUncleanly(draft: MutablePartition, leader: number, { isLossAccepte
   draft.leaderRecoveryState = 1;
 }
 
-/** Remembers the last leader of a partition whose ISR is empty, until the next election. */
+/** Returns the last known leader of a partition whose ISR is empty. The metadata keeps this value until the next election. */
 function lastKnownLeader(before: PartitionImage, draft: MutablePartition, empty: readonly number[]): readonly number[] {
   if (draft.leader !== -1) return [];
   const known = draft.isr.length === 0 && before.leader !== -1 ? [before.leader] : before.lastKnownElr;

@@ -21,7 +21,7 @@ function quotaOf(limit: number): PartitionQuota {
   };
 }
 
-test('topics above the partition quota of the client are neither created, extended nor deleted', () => {
+test('a client that exceeds its partition quota can neither create topics, add partitions, nor delete topics', () => {
   const cluster = new TestCluster().startBrokers(1, 2, 3);
   const topics = ['a', 'b', 'c'].map((name) => createTopicRequest(name, { numPartitions: 2 }));
 

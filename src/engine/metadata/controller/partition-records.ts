@@ -13,7 +13,10 @@ import {
 import { isSlowReplicaNeeded } from './slow-replicas.ts';
 import { canWriteQuicklyTo, canWriteTo, isActive } from './state.ts';
 
-/** Gives a leader a successor, if there is a better replica. A later heartbeat removes the former leader from the ISR. */
+/**
+ * Asks the leader to hand the partition over, if there is a better replica. The controller removes the former leader from the ISR when it
+ * handles a later heartbeat.
+ */
 const handOverFirst: PartitionTarget = { election: 'online' };
 
 /**
@@ -93,7 +96,8 @@ export function relieveSlowBroker(view: MetadataView, brokerId: number): Steps<M
     const { isr, leader } = partition;
     if (!isr.includes(brokerId)) return undefined;
     if (leader === brokerId) return handOverFirst;
-    // Count only fast replicas. Otherwise the partition would lose a copy, and still be slow.
+    // Count only the in-sync replicas with fast disks. If a slow replica stayed in the ISR, removing this broker would cost a copy without
+    // making the partition faster.
     const othersInSync = isr.filter((id) => canWriteQuicklyTo(name, image.brokers.get(id))).length;
     if (othersInSync === 0) return undefined;
     const minInsyncReplicas = configs.minInsyncReplicas(image, name, partition.partition);
@@ -113,9 +117,10 @@ export function removeFailedReplicasFromIsrs(view: MetadataView, broker: BrokerI
 type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTarget | undefined;
 
 /**
- * Creates the change records of all partitions for which `targetOf` requests a change. Partitions of a topic that differ only in their id
- * and partition epoch get the same change, which is calculated only once. This is much faster for topics with thousands of partitions.
- * @param targetOf must not depend on the id or the epochs of the partition, except for `uncleanReplicas`
+ * Creates the change records of all partitions for which `targetOf` requests a change. If partitions of a topic differ only in their id and
+ * partition epoch, their change is calculated only once. This is much faster for topics with thousands of partitions.
+ * @param targetOf its result must not depend on the id or the epochs of the partition. Only the field `uncleanReplicas` of the result may
+ * depend on them
  */
 export function* changePartitions(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];
@@ -135,10 +140,10 @@ export function* changePartitions(view: MetadataView, targetOf: FindTarget): Ste
   return records;
 }
 
-/** Describes everything that a partition change depends on, except the topic. */
+/** Creates a cache key from everything that a partition change depends on, except the topic. */
 function describeState(partition: PartitionImage): string {
   const { leader, leaderRecoveryState, replicas, directories, isr, elr, lastKnownElr, addingReplicas, removingReplicas } = partition;
-  // The record of an unclean election contains a leader epoch.
+  // Include the leader epoch in the key, because the change record of an unclean election contains a leader epoch.
   const leadership = `${leader} ${partition.leaderEpoch} ${partition.uncleanLeaderEpoch} ${partition.successor} ${partition.damagedReplicas}`;
   return `${leadership} ${leaderRecoveryState} ${replicas} ${directories} ${isr} ${elr} ${lastKnownElr} ${addingReplicas} ${removingReplicas}`;
 }

@@ -3,10 +3,7 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { MaybeSteps, Steps } from '#util';
 import type { Controller } from './controller.ts';
 
-/**
- * Maximum delay of the check for expired broker sessions. A longer delay means that the process was stalled and could not receive
- * heartbeats.
- */
+/** How late the check for expired broker sessions may run. If it runs later, this process was stalled and could not receive heartbeats. */
 const stallThresholdMs = 250;
 
 export interface PeriodicTasksOptions {
@@ -94,8 +91,8 @@ export class PeriodicTasks {
   }
 
   /**
-   * Elects preferred leaders, but only on brokers to which the controller can connect. Being in sync shows only that a replica can reach
-   * its leader, not that it is reachable itself.
+   * Elects preferred leaders, but only on brokers to which the controller can connect. ISR membership is not enough: it shows that a
+   * replica can connect to its leader, but not that others can connect to the replica.
    */
   async electPreferredLeaders(): Promise<void> {
     const { nodeId, controller, change, log, canReach } = this.#options;

@@ -37,7 +37,7 @@ const placements = fc
     return { ...input, live, placed: [...placeReplicas({ ...input, existing }, input.brokers, existing)] };
   });
 
-test('in any cluster, leaders go round-robin in id order, and each partition has as many live brokers and racks as possible', () => {
+test('in any cluster, leaders go round-robin by broker id, and each partition uses the most live brokers and racks possible', () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, count, replicationFactor, old, placed }) => {
       const first = count % live.length === 0 ? old.length : live.indexOf(placed[0]![0]!);
@@ -54,7 +54,7 @@ test('in any cluster, leaders go round-robin in id order, and each partition has
   );
 });
 
-test('in any cluster, no sequence of follower moves spreads a topic more evenly without putting a partition in fewer racks', () => {
+test('in any cluster, a new topic is spread as evenly as moving followers allows while each partition keeps its rack count', () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, old, placed }) => {
       const counts = countReplicas([...old, ...placed]);
@@ -75,7 +75,7 @@ test('in any cluster, no sequence of follower moves spreads a topic more evenly 
   );
 });
 
-test('many small topics fill the brokers of equal racks evenly, however the brokers are numbered', () => {
+test('with racks of equal size, many small topics are spread evenly over the brokers, regardless of broker ids', () => {
   const layouts = fc
     .constantFrom('aaaaa', 'aabb', 'aaabbb', 'aabbcc', 'aaabbbccc', 'aabbccdd')
     .chain((racks) => fc.shuffledSubarray([...racks], { minLength: racks.length }));
@@ -106,13 +106,13 @@ test.each([
   expect(brokers.map(({ id }) => counts.replicasOf(id))).toEqual(expected);
 });
 
-test('in one rack, followers are the next brokers in id order, and equal lists are shared', () => {
+test('with a single rack, followers are the next brokers in id order, and equal replica lists share one array', () => {
   const placed = placeReplicas({ count: 400, replicationFactor: 3 }, inRacks('aaaa'), new ReplicaCounts());
 
   expect([...new Set(placed)].map(String)).toEqual(['1,2,3', '2,3,4', '3,4,1', '4,1,2']);
 });
 
-test('with too few live brokers, the fenced brokers in other racks take turns', () => {
+test('with too few live brokers, replicas are assigned round-robin to the fenced brokers in other racks', () => {
   const brokers = inRacks('aabb').map((broker) => ({ ...broker, live: broker.id === 1 }));
 
   const placed = placeReplicas({ count: 3, replicationFactor: 2 }, brokers, new ReplicaCounts());

@@ -1,6 +1,7 @@
 /**
- * Replica placement for new partitions. First decides how many replicas each broker gets, and then to which partitions they belong.
- * Choosing the emptiest broker for each partition is not enough, because the rack rule may leave no choice for the last partitions.
+ * Replica placement for new partitions. First decides how many replicas each broker gets, and then assigns these replicas to partitions.
+ * Greedily choosing the emptiest broker for each partition would not be enough. The need to spread each partition over racks may then leave
+ * no choice for the last partitions.
  */
 import assert from 'node:assert/strict';
 import { rotate } from '#text';
@@ -26,7 +27,7 @@ export interface NewPartitions {
 interface Rack {
   /** Number of replicas that must still be assigned to the brokers of this rack. */
   due: number;
-  /** Whether it has a replica of the current partition. */
+  /** Whether this rack has a replica of the partition that is being placed. */
   isChosen: boolean;
 }
 
@@ -35,10 +36,10 @@ interface Candidate {
   readonly rack: Rack;
   /** Number of replicas of the topic on this broker, including those that must still be assigned. */
   replicas: number;
-  /** Number of replicas that must still be assigned to this broker, and how many of them are followers. */
+  /** Number of replicas that must still be assigned to this broker. `dueFollowers` counts the followers among them. */
   due: number;
   dueFollowers: number;
-  /** Whether it has a replica of the current partition. */
+  /** Whether this rack has a replica of the partition that is being placed. */
   isChosen: boolean;
 }
 
@@ -86,8 +87,9 @@ export function* placeReplicas(
 }
 
 /**
- * Returns the index of the broker that leads the first new partition. If all brokers lead equally many new partitions, partition n gets
- * broker n. Otherwise, the round starts with the broker that is the preferred leader of the fewest partitions.
+ * Returns the index of the broker that leads the first new partition. If the new partitions divide evenly among the live brokers, partition
+ * n gets broker n, modulo the broker count. Otherwise, the round-robin starts with the broker that is the preferred leader of the fewest
+ * partitions.
  */
 function chooseFirstLeader(firstPartition: number, count: number, live: readonly Candidate[], cluster: ReplicaCounts): number {
   if (count % live.length === 0) return firstPartition % live.length;
@@ -95,7 +97,10 @@ function chooseFirstLeader(firstPartition: number, count: number, live: readonly
   return leaders.indexOf(Math.min(...leaders));
 }
 
-/** Decides how many followers each broker gets. Fills the brokers level by level, as far as their racks allow. */
+/**
+ * Decides how many follower replicas each broker gets. Each round gives one more replica to the brokers that have the fewest, unless their
+ * rack is full.
+ */
 function reserveFollowers(brokers: readonly Candidate[], partitions: number, replicationFactor: number): void {
   let followers = partitions * (replicationFactor - 1);
   // A rack holds at most one replica of each partition, unless there are fewer racks than replicas. Count the replicas that must share a
@@ -120,10 +125,10 @@ function reserveReplica(broker: Candidate): void {
 }
 
 /**
- * Chooses the replicas of one partition among the brokers that must still get replicas. Brokers and racks that need a replica of every
- * remaining partition come first, so that the later partitions can always be placed.
+ * Chooses the replicas of one partition, among the brokers that must still get replicas. Some brokers and racks reach their planned count
+ * only if they get a replica of every remaining partition. They are chosen first, so that the later partitions can always be placed.
  * @param round the leader, and then the other live brokers
- * @param remaining number of partitions without replicas, including this one
+ * @param remaining number of partitions without replicas, including the current partition
  */
 function chooseLiveReplicas(round: readonly Candidate[], remaining: number, replicationFactor: number): Candidate[] {
   let missing = replicationFactor;

@@ -88,9 +88,8 @@ function supportsFinalizedFeatures(state: ControllerState, request: BrokerRegist
 }
 
 /**
- * True if the new incarnation of the broker has the same data directory and address as the previous one. This proves that the previous
- * incarnation has stopped, because two processes cannot lock the same directory. So the broker can register before its old session times
- * out.
+ * True if the new incarnation of the broker has the same data directory and address as the previous incarnation. Two processes cannot lock
+ * the same directory, so the previous incarnation must have stopped. The broker can then register before its old session times out.
  */
 function replacesCrashedIncarnation(
   known: BrokerImage,

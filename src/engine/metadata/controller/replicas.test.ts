@@ -33,7 +33,7 @@ describe('fenced brokers', () => {
     expect(cluster.partition('orders')).toMatchObject({ leader: -1, isr: [], elr: [2, 3], lastKnownElr: [3] });
   });
 
-  test('brokers that are fenced in the same batch are not elected, and their in-sync replicas join the ELR (P7)', () => {
+  test('brokers that are fenced in the same batch do not become leaders, and their replicas move from the ISR to the ELR (P7)', () => {
     const cluster = createReplicatedCluster();
 
     cluster.advanceClock(3500);
@@ -266,7 +266,7 @@ describe('broker restarts', () => {
 });
 
 describe('changes to min.insync.replicas', () => {
-  test('lowering min.insync.replicas clears the ELR in the same batch if the ISR is now large enough (P4)', () => {
+  test('lowering min.insync.replicas clears the ELR in the same metadata batch, if the ISR is now large enough (P4)', () => {
     const cluster = createReplicatedCluster();
     cluster.advanceClock(3500, 2, 3);
     cluster.advanceClock(3500, 3);

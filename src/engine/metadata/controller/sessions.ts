@@ -1,6 +1,6 @@
 import type { BrokerHeartbeatRequest } from '#protocol/apis/broker-heartbeat.ts';
 
-/** A broker's log of a partition that needs an unclean recovery. */
+/** The position of a replica's log, as its broker reports it in heartbeats while the partition needs an unclean recovery. */
 export type ReportedLog = BrokerHeartbeatRequest['logPositions'][number];
 
 /** State change that a broker has requested with its last heartbeat. */
@@ -21,7 +21,7 @@ interface Session {
   intent: BrokerIntent;
   /** Monotonic time of the first heartbeat that requested a controlled shutdown. */
   stoppingSince: number | undefined;
-  /** The logs in the last heartbeat, by topic id and partition. */
+  /** The log positions that the last heartbeat has reported, by topic id and partition. */
   logs?: ReadonlyMap<string, ReportedLog>;
 }
 
@@ -44,7 +44,7 @@ export class BrokerSessions {
     this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, stoppingSince: undefined });
   }
 
-  /** Number of times that any broker has changed its intent. */
+  /** Number of times that the state change requested in a broker's heartbeats has changed, summed over all brokers. */
   get intentChanges(): number {
     return this.#intentChanges;
   }
@@ -57,19 +57,19 @@ export class BrokerSessions {
     this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, stoppingSince });
   }
 
-  /** Stores the logs of the heartbeat that has just renewed the session. */
+  /** Stores the log positions that a heartbeat has reported. Call this after the heartbeat has renewed the session. */
   reportLogs(brokerId: number, logs: readonly ReportedLog[]): void {
     if (logs.length > 0) this.#byBroker.get(brokerId)!.logs = new Map(logs.map((log) => [`${log.topicId}/${log.partition}`, log]));
   }
 
-  /** A log in the last heartbeat of a broker's current incarnation. */
+  /** Returns the log position of a partition, as reported in the last heartbeat of the broker's current incarnation. */
   reportedLog(brokerId: number, topicId: string, partition: number): ReportedLog | undefined {
     return this.#byBroker.get(brokerId)?.logs?.get(`${topicId}/${partition}`);
   }
 
   /**
-   * Keeps the session of the broker that runs in the same process as this controller. It is alive, even if its heartbeats are delayed because
-   * the process is overloaded. If its current registration has never sent a heartbeat, its session still expires.
+   * Extends the session of the broker that runs in the same process as this controller. That broker is alive, even if its heartbeats are
+   * delayed because the process is overloaded. The session is not extended if the broker has sent no heartbeat since it registered.
    */
   keep(brokerId: number, now: number): void {
     const session = this.#byBroker.get(brokerId);

@@ -12,15 +12,15 @@ export interface Decision<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
   /**
-   * Set if the records start an operation that ends later. Returns the response once the committed metadata shows that the operation has
-   * ended, and undefined until then.
+   * Set if the records start an operation that ends later. The function returns undefined until the committed metadata shows that the
+   * operation has ended. Then it returns the response.
    */
   readonly finalResponse?: (image: MetadataImage) => Response | undefined;
   /** Logged after the records are appended. */
   readonly warnings?: readonly Warning[];
 }
 
-/** A log line about a change that Apache Kafka accepts too, but that is probably a mistake. */
+/** A log line about a change that is probably a mistake. The change is still accepted, as in Apache Kafka. */
 export interface Warning {
   readonly fields: object;
   readonly message: string;
@@ -37,7 +37,10 @@ export interface ControllerSettings {
    * copied to another host.
    */
   readonly addressNow: (address: Address) => Address;
-  /** The rules of this node's data directory. The controller assumes that the disks of the other brokers are alike. */
+  /**
+   * The file name rules of this node's data directory, such as whether case is ignored. The controller assumes the same rules for the disks
+   * of the other brokers.
+   */
   readonly nameRules: NameRules;
   /** Whether a node is a voter. A node that is only a controller has no registration in the metadata. */
   readonly isVoter: (nodeId: number) => boolean;
@@ -61,7 +64,10 @@ export interface ControllerState {
   readonly settings: ControllerSettings;
   readonly sessions: BrokerSessions;
   readonly disks: DiskComparison;
-  /** Replicas and preferred leaders per broker in `image`. A request that creates partitions must count the new partitions in a copy. */
+  /**
+   * Number of replicas and preferred leaders of each broker in `image`. A request that creates partitions must copy these counts before it
+   * adds its new partitions.
+   */
   readonly replicaCounts: ReplicaCounts;
   readonly random: Random;
   /** Monotonic time when this node became the controller. */
@@ -74,7 +80,10 @@ export interface ControllerState {
    * partitions.
    */
   offsetToUnfence(brokerId: number): bigint;
-  /** Returns the existing topics whose names differ from this one only in '.' and '_', and in case if the disk ignores case. */
+  /**
+   * Returns the existing topics whose names collide with this name. Names collide if they differ only in '.' and '_'. On a case-insensitive
+   * disk, differences in case are ignored too.
+   */
   similarTopics(name: string): Iterable<string>;
 }
 

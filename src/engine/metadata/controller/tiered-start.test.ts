@@ -29,7 +29,7 @@ test.each([
   });
 });
 
-test('a tiered topic cannot become compacted, and stops tiering only with remote.log.delete.on.disable', () => {
+test('a tiered topic cannot become compacted, and its tiering can be disabled only with remote.log.delete.on.disable', () => {
   const { cluster, raise } = createTieredTopic({ 'local.retention.ms': '5', 'retention.ms': '-1' });
   raise(7n);
 
@@ -41,7 +41,7 @@ test('a tiered topic cannot become compacted, and stops tiering only with remote
   expect(cluster.partition('orders').tieredLogStartOffset).toBe(-1n);
 });
 
-test('an outdated cut does not start tiering, and a cut from before a leader election does not delete records', () => {
+test('a cut with an old partition epoch does not start tiering, and a cut with an old leader epoch deletes no records', () => {
   const { cluster, raise } = createTieredTopic();
   const first = cluster.partition('orders');
   cluster.alterPartition('orders', [1, 2]);

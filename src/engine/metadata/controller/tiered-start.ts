@@ -1,4 +1,4 @@
-/** The changes of `PartitionImage.tieredLogStartOffset`. See docs/internals/bucket.md. */
+/** Creates the metadata records that change `PartitionImage.tieredLogStartOffset`. See docs/internals/bucket.md. */
 import { KafkaError, maxOffset, type RequestOf, type ResponseInput } from '#protocol';
 import { raiseTieredStart as api } from '#protocol/extensions/tiering.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
@@ -14,15 +14,15 @@ export interface TieredStart {
   readonly topicId: string;
   readonly partition: number;
   readonly offset: bigint;
-  /** The epochs that the leader had in the cut. */
+  /** The leader epoch and partition epoch that the partition leader had at the time of the cut. */
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
 }
 
 /**
- * Marks a partition as tiered, or raises its log start offset. Returns undefined if the leader epoch has changed since the cut, because the
- * log may be shorter now. Marking also needs an unchanged partition epoch. Otherwise, it could bring back records that were deleted since
- * the cut.
+ * Creates the record that marks a partition as tiered, or raises its log start offset. Returns undefined if the leader epoch has changed
+ * since the cut, because the log may be shorter now. To mark a partition as tiered, the partition epoch must be unchanged too. Otherwise,
+ * records that were deleted since the cut could reappear.
  */
 export function tieredStartRecord(image: MetadataImage, start: TieredStart): MetadataRecord | undefined {
   const { topicId, offset, leaderEpoch, partitionEpoch } = start;

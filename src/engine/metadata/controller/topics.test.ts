@@ -50,7 +50,7 @@ test('topics with one partition are spread over all brokers, even if created by 
   expect(names.flatMap((name) => cluster.leaders(name))).toEqual([1, 2, 3, 4, 5, 1, 2, 3, 4, 5]);
 });
 
-test('new topics of a request with the same configs share one list of configs in the response', () => {
+test('in a CreateTopics response, new topics with the same configs share one config list', () => {
   const cluster = createClusterOfThree();
   const configs = [{ name: 'retention.ms', value: '1000' }];
   const topics = [createTopicRequest('one'), createTopicRequest('two'), createTopicRequest('three', { configs })];
@@ -166,7 +166,7 @@ test("two topics cannot have names that differ only in '.' and '_', unless one r
   expect(cluster.createTopics([createTopicRequest('a_b')])[0]).toMatchObject({ errorCode: 'NONE' });
 });
 
-test('the controller forgets a deleted topic in its check for colliding names', () => {
+test('the name of a deleted topic no longer collides with the names of new topics', () => {
   const cluster = createClusterOfThree();
   cluster.createTopics([createTopicRequest('a.b')]);
 
@@ -461,7 +461,10 @@ test('thousands of topics are created in steps, so that they do not block the ev
 test.each([
   { ignoresCase: false, expected: 'NONE' },
   { ignoresCase: true, expected: 'INVALID_TOPIC_EXCEPTION' },
-])('if ignoresCase is $ignoresCase, a name that differs from another only in case gets $expected', ({ ignoresCase, expected }) => {
+])('with ignoresCase=$ignoresCase, a topic name that differs from an existing name only in case gets $expected', ({
+  ignoresCase,
+  expected,
+}) => {
   const cluster = new TestCluster({ settings: { nameRules: { ignoresCase, canStore: () => true } } }).startBrokers(1);
   const create = (...names: string[]) => cluster.createTopics(names.map((name) => createTopicRequest(name))).map((row) => row.errorCode);
 
@@ -472,7 +475,7 @@ test.each([
   expect(create('A_b', '__consumer_offsets')).toEqual(['NONE', 'NONE']);
 });
 
-test('a topic whose directory the disk cannot store is refused with the reason', () => {
+test('a topic is rejected with an explanation if its name is not a valid directory name on the disk', () => {
   const nameRules = { ignoresCase: true, canStore: (name: string) => name !== 'con.x-0' };
   const cluster = new TestCluster({ settings: { nameRules } }).startBrokers(1);
 

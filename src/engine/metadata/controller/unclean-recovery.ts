@@ -1,6 +1,7 @@
 /**
  * Unclean recovery (KIP-966): elects a leader for a partition in which every eligible replica has lost records. Any replica may have the
- * most records, so the controller waits until all of them have described their logs. `topic recover` elects without waiting.
+ * most records, so the controller waits until all replicas have reported their log positions. The command `topic recover` elects a leader
+ * without waiting.
  */
 
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
@@ -18,8 +19,8 @@ export interface LogPosition {
 }
 
 /**
- * Compares two logs. The result is positive if `a` is more recent than `b`. A log that retention has emptied has no epoch, so only the end
- * offsets are compared then.
+ * Compares two logs. The result is positive if `a` is more recent than `b`. If retention has emptied one of the logs, that log has no
+ * epoch, and only the end offsets are compared.
  */
 export function compareLogPositions(a: LogPosition, b: LogPosition): number {
   const byEpoch = a.lastEpoch < 0 || b.lastEpoch < 0 ? 0 : a.lastEpoch - b.lastEpoch;
@@ -31,7 +32,10 @@ export function needsUncleanRecovery({ leader, isr, elr }: PartitionImage): bool
   return leader === -1 && isr.length + elr.length === 0;
 }
 
-/** Elects a leader for each reported partition, if all its other replicas have reported their logs too. */
+/**
+ * Runs an unclean recovery for the partitions in `reported`. Once every replica of a partition has reported its log position, elects the
+ * replica with the most recent log.
+ */
 export function* uncleanRecoveryRecords(state: ControllerState, reported: readonly ReportedLog[]): Steps<MetadataRecord[]> {
   const { image, sessions } = state;
   const records = new Map<PartitionImage, MetadataRecord>();

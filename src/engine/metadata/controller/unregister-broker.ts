@@ -11,8 +11,8 @@ import { removeBrokersFromIsrs } from './partition-records.ts';
 import type { ControllerState, Decision } from './state.ts';
 
 /**
- * UnregisterBroker: removes a broker from the cluster metadata. A running broker is fenced first, as if its session had expired. It then
- * registers again.
+ * UnregisterBroker: removes a broker from the cluster metadata. A running broker is fenced first, as if its session had expired. Such a
+ * broker then registers again by itself.
  */
 export function* unregisterBroker(
   state: ControllerState,

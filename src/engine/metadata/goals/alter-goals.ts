@@ -73,8 +73,8 @@ export function* changeGoals(view: MetadataView, request: Request, voterIds: rea
   };
   const fewerReplicas = isRetirement ? yield* findFewerReplicas(applyToView(view, goalRecords(image, goals)).image) : [];
   const [first] = fewerReplicas;
-  // An earlier consent to fewer replicas counts only if the same request is repeated. It may have been given for other brokers and other
-  // topics.
+  // Reuse the operator's earlier consent to a lower replication factor only if this request repeats the earlier request. For a different
+  // request, that consent may have covered other brokers and other topics.
   const hasConsent = retiring.length === before.retiring.length && staying >= (before.minReplicas ?? Number.POSITIVE_INFINITY);
   if (first === undefined || hasConsent) return { records: goalRecords(image, goals), fewerReplicas };
   if (!request.allowFewerReplicas && !request.validateOnly) {
@@ -96,8 +96,9 @@ function* findFewerReplicas(image: MetadataImage): Steps<GoalChange['fewerReplic
 }
 
 /**
- * Finds the broker configs that ask for more replicas than the retirements leave. Kafka does not lower these, and creates no such topic.
- * @returns whole sentences, each with its fix
+ * Warns about replication factor configs that exceed the number of brokers that remain after the retirements. As in Kafka, these values are
+ * not lowered automatically, so topics that use them cannot be created.
+ * @returns warnings as whole sentences, each with its fix
  */
 export function findGoalWarnings({ image, configs }: MetadataView): string[] {
   if (readGoals(image).retiring.length === 0) return [];
@@ -132,8 +133,8 @@ function* cancelGoals(view: MetadataView, request: Request, topicIds: ReadonlySe
   for (const topic of image.topics.all()) {
     for (const partition of topic.partitions) {
       if (!isReassigning(partition) || !servesGoals(before, topic, partition)) continue;
-      // Revert the moves of a cancelled retirement, because they may reduce the number of replicas or racks. The other goals then plan
-      // their own moves.
+      // Always revert the moves of a cancelled retirement, because they may reduce the number of replicas or racks. If other goals need to
+      // move these partitions, the next plan does so.
       const drainsStayingBroker = partition.removingReplicas.some((id) => before.retiring.includes(id) && !stays(id));
       if (drainsStayingBroker || !servesGoals(after, topic, partition)) records.push(...revertRecords(view, topic, partition));
     }

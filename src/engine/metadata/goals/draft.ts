@@ -12,7 +12,7 @@ export class DraftBroker {
   readonly partitions: DraftPartition[] = [];
   leaders = 0;
   bytes = 0;
-  /** Counts only the replicas that a repair adds. */
+  /** Free disk space of the broker. The planner subtracts only the replicas that it adds in its repair phase. */
   freeBytes: number;
   #cursor = 0;
 
@@ -25,8 +25,8 @@ export class DraftBroker {
   }
 
   /**
-   * Picks a suitable partition of this broker with a low rank. If the broker has many partitions, compares only a sample, to keep each move
-   * fast.
+   * Picks a suitable partition on this broker, and prefers a low rank. If the broker has many partitions, compares only a sample, so that
+   * planning each move stays fast.
    * @returns undefined only if no partition is suitable
    */
   pick(isSuitable: (partition: DraftPartition) => boolean, rank: (partition: DraftPartition) => Rank): DraftPartition | undefined {
@@ -43,12 +43,12 @@ export class DraftBroker {
 }
 
 /**
- * The stride for sampling partitions. It is a prime above any number of partitions, so it visits each index once, and mixes the topics in a
- * sample.
+ * The stride for sampling partitions. It is a prime that is larger than any partition count. So stepping by it visits each index once, and
+ * a sample contains partitions of different topics.
  */
 const primeStride = 15_485_863;
 
-/** The replicas and preferred leaders that each broker has of one topic, by {@link DraftBroker.index}. */
+/** For one topic, the number of replicas and preferred leaders on each broker, by {@link DraftBroker.index}. */
 interface TopicCounts {
   readonly replicas: number[];
   readonly leaders: number[];
@@ -99,7 +99,7 @@ export class Draft {
     setReplicas(partition, replicas);
   }
 
-  /** Moves one replica. If it was the preferred leader, the new replica is the preferred leader. */
+  /** Moves one replica to another broker. If `from` was the preferred leader, `to` becomes the preferred leader. */
   move(partition: DraftPartition, from: DraftBroker, to: DraftBroker): void {
     this.assign(partition, partition.replicas.with(partition.replicas.indexOf(from), to));
   }
@@ -144,7 +144,7 @@ function countLeader(broker: DraftBroker | undefined, topic: TopicCounts, change
   topic.leaders[broker.index]! += change;
 }
 
-/** True if `to` can replace the replica on `from` without lowering the rack spread. */
+/** True if the replica on `from` can move to `to` without reducing the number of racks that the partition spans. */
 export function canMove({ replicas }: DraftPartition, from: DraftBroker, to: DraftBroker): boolean {
   if (replicas.includes(to)) return false;
   return from.rack === to.rack || !hasRackMate(replicas, to) || hasRackMate(replicas, from);
@@ -155,20 +155,25 @@ export function hasRackMate(replicas: readonly DraftBroker[], broker: DraftBroke
   return replicas.some((other) => other !== broker && other.rack === broker.rack);
 }
 
-/** The copies that a move adds to the plan: 1, or 0 if it redirects a planned copy, or -1 if it cancels one. */
+/**
+ * How a move changes the number of replicas that the plan must copy. Returns 1 for an additional copy, 0 if the move redirects a planned
+ * copy, and -1 if it cancels a planned copy.
+ */
 export function addedCopies({ layout }: DraftPartition, from: DraftBroker, to: DraftBroker): number {
   return Number(layout.replicas.includes(from.id)) - Number(layout.replicas.includes(to.id));
 }
 
 /**
- * How many more replicas or leaders of the partition's topic `to` has than `from`. The lower the result, the better a transfer spreads the
- * topic.
+ * The count on `to` minus the count on `from`, for the replicas or leaders of the partition's topic. The lower the result, the more a
+ * transfer from `from` to `to` evens out the topic.
  */
 export function topicSkew({ topic }: DraftPartition, measure: keyof TopicCounts, from: DraftBroker, to: DraftBroker): number {
   return topic[measure][to.index]! - topic[measure][from.index]!;
 }
 
-/** Criteria in the order of their importance. Lower is better, and false is lower than true. */
+/**
+ * Sort key for choosing between candidates: a list of criteria, the most important first. Lower is better, and false is lower than true.
+ */
 export type Rank = readonly (number | boolean)[];
 
 /** The first item with the lowest rank. */

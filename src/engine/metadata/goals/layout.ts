@@ -6,13 +6,19 @@ export interface BrokerLayout {
   readonly rack: string | null;
   /** True if the broker must lose all its replicas. */
   readonly isRetiring: boolean;
-  /** False if the broker is down or its disk is full. It keeps its replicas, and gets new ones only if no other broker is suitable. */
+  /**
+   * False if the broker is down or its disk is full. An unavailable broker keeps its replicas, and gets new replicas only if no other
+   * broker is suitable.
+   */
   readonly isAvailable: boolean;
-  /** The free bytes that are left after the running reassignments; negative if these do not fit. Default: unlimited. */
+  /**
+   * The free disk space that remains when the running reassignments are complete; negative if their replicas do not fit. Default:
+   * unlimited.
+   */
   readonly freeBytes?: number;
 }
 
-/** True if a disk may get a replica. The margin is for the records that arrive during the move. */
+/** True if a disk has enough free space for a replica. Includes a margin for the records that are produced during the move. */
 export function hasRoom(freeBytes: number, replicaBytes: number): boolean {
   return replicaBytes * 1.2 <= freeBytes;
 }
@@ -26,7 +32,8 @@ export interface PartitionLayout {
    */
   readonly replicas: readonly number[];
   /**
-   * The in-sync replicas. If a partition must lose replicas, it loses the out-of-sync replicas first, unless that lowers its rack spread.
+   * The in-sync replicas. If a partition must lose replicas, the out-of-sync replicas are removed first, unless the partition would then
+   * span fewer racks.
    */
   readonly isr: readonly number[];
   /** The wanted number of replicas: at least 1, and at most the number of brokers that are not retiring. */

@@ -1,4 +1,4 @@
-/** Cheap measures of a layout, for reports and warnings. Each takes one pass over the partitions. */
+/** Load statistics of a replica layout, for reports and warnings. Each statistic takes only one pass over the partitions. */
 import { getOrInsert } from '#util';
 import type { BrokerLayout, Layout, Move } from './layout.ts';
 
@@ -10,8 +10,8 @@ export interface BrokerLoad {
 }
 
 /**
- * The load of each broker, also of unknown brokers that have replicas.
- * @param moves a plan for this layout, to get the loads after it
+ * The load of each broker. Includes brokers that have replicas but are not listed in the layout.
+ * @param moves a plan for this layout. If given, the result is the load after these moves
  */
 export function brokerLoads(layout: Layout, moves: readonly Move[] = []): Map<number, BrokerLoad> {
   const loads = new Map(layout.brokers.map(({ id }): [number, BrokerLoad] => [id, { replicas: 0, leaders: 0, bytes: 0 }]));
@@ -31,7 +31,10 @@ export function brokerLoads(layout: Layout, moves: readonly Move[] = []): Map<nu
   return loads;
 }
 
-/** Counts the partitions whose replicas could be in more racks. A balance repairs them. An unknown broker counts as a rack of its own. */
+/**
+ * Counts the partitions whose replicas could be spread over more racks. Balancing the cluster fixes these partitions. A broker that is not
+ * listed in the layout counts as a rack of its own.
+ */
 export function countPoorlySpread({ brokers, partitions }: Layout): number {
   const racks = new Set(brokers.filter((broker) => !broker.isRetiring).map((broker) => broker.rack)).size;
   if (racks < 2) return 0;

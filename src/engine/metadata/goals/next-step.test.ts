@@ -78,7 +78,7 @@ class GoalCluster extends TestCluster {
 
 const fourBrokers = () => new GoalCluster().startBrokers(1, 2, 3, 4);
 
-test('a retirement moves the replicas, unregisters the broker last, and leaves only the list of retired brokers (O2)', () => {
+test('a retirement moves the replicas, then unregisters the broker, and keeps only an entry in the retired list (O2)', () => {
   const cluster = fourBrokers().withTopic('orders', [4, 1, 2]);
 
   cluster.alter({ retire: [4], throttledRate: 5000n });
@@ -112,7 +112,7 @@ test('a retiring broker stays registered while it is a voter (O2)', () => {
   expect(cluster.goals.retiring).toEqual([4]);
 });
 
-test('a retirement waits for the only suitable broker instead of dropping a replica', () => {
+test('if the only suitable target broker is unavailable, a retirement waits instead of dropping a replica', () => {
   const cluster = fourBrokers().withTopic('orders', [4, 1, 2]);
   cluster.kill(3);
 
@@ -136,7 +136,7 @@ test('a dead broker with the last copy of a partition is not retired (O1)', () =
   expect([cluster.replicas(), cluster.obstacles, cluster.goals.retiring]).toEqual([['4'], ['no-leader 4'], [4]]);
 });
 
-test('a partition loses an in-sync replica only while its remaining replicas are in sync (O1)', () => {
+test("a move removes an in-sync replica only if the partition's remaining replicas are in sync (O1)", () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1, 2, 3]);
   cluster.kill(2);
 
@@ -146,7 +146,7 @@ test('a partition loses an in-sync replica only while its remaining replicas are
   expect([cluster.replicas(), cluster.obstacles]).toEqual([['1,2,3'], ['broker-down 2']]);
 });
 
-test("the operator's consent to fewer replicas covers only the replica count that the operator has seen (O4)", () => {
+test('allowFewerReplicas lets a retirement lower the replication factor only to the value that the operator has seen (O4)', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1, 2, 3]);
 
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
@@ -156,7 +156,7 @@ test("the operator's consent to fewer replicas covers only the replica count tha
   expect(() => cluster.alter({ retire: [1, 2], allowFewerReplicas: true })).toThrow('no broker would stay');
 });
 
-test('a retirement with fewer replicas also lowers a replication factor that is not reached yet (O6)', () => {
+test('a retirement with allowFewerReplicas also lowers the target of an unfinished replication factor goal (O6)', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2]);
   cluster.alter({ replicationFactors: [{ topic: 'orders', replicationFactor: 4 }] });
   cluster.advanceClock(3500, 1, 2, 4);
@@ -169,7 +169,7 @@ test('a retirement with fewer replicas also lowers a replication factor that is 
   expect([cluster.replicas(), hasOpenGoals(readGoals(cluster.image))]).toEqual([['1,2,3'], false]);
 });
 
-test('the consent to fewer replicas does not cover the retirement of another broker (O4)', () => {
+test('allowFewerReplicas for the retirement of one broker does not apply to the retirement of another broker (O4)', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2, 3]);
   cluster.alter({ retire: [2, 3, 4], allowFewerReplicas: true });
   cluster.alter({ retire: [2, 3], cancel: true });
@@ -177,7 +177,7 @@ test('the consent to fewer replicas does not cover the retirement of another bro
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
 });
 
-test('a retirement is blocked by a topic that is created later and needs the retiring broker (O4)', () => {
+test('a retirement is blocked if a topic that is created after its start needs the retiring broker (O4)', () => {
   const cluster = fourBrokers();
   cluster.alter({ retire: [4] });
 
@@ -201,7 +201,7 @@ test('if the target broker of a move is retired too, the replica moves to anothe
   expect([cluster.replicas(), hasOpenGoals(cluster.goals)]).toEqual([[`1,${7 - receiver!}`], false]);
 });
 
-test('cancelling reverts a running move, and no move of the old plan starts', () => {
+test('cancelling a goal reverts its running move, and no further move of the old plan starts', () => {
   const cluster = fourBrokers().withTopic('orders', [4, 1, 2]);
   cluster.alter({ retire: [4] });
   const plan = cluster.plan();
@@ -212,7 +212,7 @@ test('cancelling reverts a running move, and no move of the old plan starts', ()
   expect([cluster.step(plan), cluster.replicas(), cluster.partition('orders').leader]).toEqual([0, ['1,2,4'], 4]);
 });
 
-test('cancelling a retirement reverts its move to fewer replicas, even during a balance (O4)', () => {
+test('cancelling a retirement reverts a move that would lower the replica count, even while a balance is running (O4)', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2, 3]);
   cluster.alter({ retire: [2, 3], allowFewerReplicas: true, balance: true });
   cluster.step();
@@ -223,7 +223,7 @@ test('cancelling a retirement reverts its move to fewer replicas, even during a 
   expect(cluster.replicas()).toEqual(['1,2,3']);
 });
 
-test('cancelling keeps a new replica that the partition needs for min.insync.replicas (O1)', () => {
+test('cancelling a retirement keeps a newly added replica if the partition needs it for min.insync.replicas (O1)', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3, 4, 5).withTopic('orders', [1, 2, 3]);
   cluster.alter({ retire: [2, 3] });
   cluster.step();
@@ -234,7 +234,7 @@ test('cancelling keeps a new replica that the partition needs for min.insync.rep
   expect(cluster.partition('orders').isr).toEqual([1, 4]);
 });
 
-test('a retired broker can join again only with an empty directory, or after a cancel', () => {
+test('a retired broker can rejoin only with an empty data directory, or after its retirement is cancelled', () => {
   const cluster = fourBrokers();
   cluster.alter({ retire: [3, 4] });
   cluster.settle();
@@ -248,7 +248,7 @@ test('a retired broker can join again only with an empty directory, or after a c
   expect(() => cluster.alter({ retire: [9] })).toThrow('the cluster has no broker 9; its brokers are 1, 2, 3, 4');
 });
 
-test('a broker copies only a few large partitions at once, and none that its disk cannot hold', () => {
+test('a broker copies only a few large partitions at once, and never a partition that does not fit on its disk', () => {
   const cluster = new GoalCluster().startBrokers(1, 2).withTopic('orders', ...Array.from({ length: 10 }, () => [1]));
   cluster.partitionBytes = 2000;
   cluster.freeBytes = { 2: 2000 };
@@ -298,7 +298,7 @@ test.each([
   expect(cluster.replicas()[0]).toBe(expected);
 });
 
-test('a retirement warns about settings that need more brokers for new topics than will remain', () => {
+test('a retirement warns if a configured replication factor for new topics exceeds the number of remaining brokers', () => {
   const names = ['default', 'offsets.topic', 'transaction.state.log'].map((name) => `${name}.replication.factor`);
   const [configured, plain] = [Object.fromEntries(names.map((name) => [name, '3'])), {}].map((properties) => {
     const cluster = new GoalCluster({ properties }).startBrokers(1, 2, 3).withTopic('__transaction_state', [1]);
@@ -313,7 +313,7 @@ test('a retirement warns about settings that need more brokers for new topics th
   expect(plain).toEqual([]);
 });
 
-test('the number of voters cannot be set for one broker', () => {
+test('controller.quorum.target.voters cannot be set for a single broker', () => {
   const cluster = fourBrokers();
   const configs = [{ name: 'controller.quorum.target.voters', configOperation: 0, value: '1' }];
   const request = { resources: ['1', ''].map((resourceName) => ({ resourceType: 4, resourceName, configs })), validateOnly: false };

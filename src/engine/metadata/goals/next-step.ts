@@ -15,14 +15,14 @@ import { measureProgress, type OpenMove, type Progress, revertRecords, servesGoa
 const maxMovesInBatch = 500;
 const maxMovesPerBroker = 100;
 /**
- * Limits concurrent moves: a broker receives only as many partitions as it can copy in this time. Each move then ends soon, and frees the
- * space of the old replica.
+ * Limits concurrent moves: a broker receives only as many partitions at once as it can copy in this many seconds. So each move ends soon,
+ * and frees the disk space of the old replica.
  */
 const copySecondsPerBroker = 5;
 
 export interface Step {
   readonly records: readonly MetadataRecord[];
-  /** The progress before the records of this step are applied; undefined if the plan is no longer valid. */
+  /** The progress of the plan before the records of this step are applied; undefined if the plan is no longer valid. */
   readonly progress: Progress | undefined;
   /** The moves that the records start. */
   readonly started: readonly OpenMove[];
@@ -31,7 +31,8 @@ export interface Step {
 }
 
 /**
- * Decides on the next step. It depends only on the metadata and the plan, so it can be repeated at any time.
+ * Decides on the next step towards the goals. The result depends only on the metadata and the plan, so the call can be repeated at any
+ * time.
  * @param withoutVote the retiring brokers that are not voters, and whose replacements are already voters
  */
 export function* nextStep(state: ControllerState, plan: Plan, withoutVote: readonly number[]): Steps<Step> {
@@ -41,12 +42,14 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
   const progress = yield* measureProgress(state, plan);
   const done = (records: MetadataRecord[], reached?: string) => ({ records, progress, started: [], reached });
 
-  // O2: a broker is unregistered in the same batch in which it is known to have neither replicas nor a vote.
+  // Unregister a retiring broker once it has no replicas and is not a voter. The check and the unregistration belong to the same metadata
+  // batch (O2).
   const brokerId = goals.retiring.find((id) => !progress.brokersWithReplicas.has(id) && withoutVote.includes(id));
   if (brokerId !== undefined) {
     const retired = new Map(goals.retired).set(brokerId, image.brokers.get(brokerId)?.directories[0] ?? '');
     const retiring = goals.retiring.filter((id) => id !== brokerId);
-    // Lower the replication factors of the open goals now, because the consent to fewer replicas ends with the last retirement.
+    // Lower the targets of the unfinished replication factor goals now. The operator's consent to fewer replicas expires when the last
+    // retirement ends.
     const limit = retiring.length === 0 ? replicaLimit(image) : Number.POSITIVE_INFINITY;
     const replicationFactors = new Map([...goals.replicationFactors].map(([topicId, factor]) => [topicId, Math.min(factor, limit)]));
     const ended = goalRecords(image, { retiring, retired, replicationFactors });
@@ -76,8 +79,8 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
 }
 
 /**
- * Reverts the moves that have run into a full disk. The broker gets its space back and accepts records again, and the next plan can choose
- * another broker. Moves to a hung disk continue, because that disk is cordoned but has room.
+ * Reverts the moves whose target broker has a full disk. That broker gets its space back and accepts records again, and the next plan can
+ * choose another broker. Moves to a hung disk continue: such a disk is cordoned too, but still has free space.
  */
 function revertMovesToFullDisks(state: ControllerState, { layout }: Plan, { running }: Progress): MetadataRecord[] {
   const { image } = state;
@@ -92,7 +95,7 @@ function revertMovesToFullDisks(state: ControllerState, { layout }: Plan, { runn
     .flatMap(({ topic, partition }) => revertRecords(state, topic, partition));
 }
 
-/** Chooses the ready moves for which the receiving brokers have capacity. */
+/** Chooses which of the ready moves start now, without exceeding the copy capacity of the receiving brokers. */
 function admitMoves({ running, ready }: Progress, bytesPerSecond: number): OpenMove[] {
   const loads = new Map<number, { moves: number; bytes: number }>();
   const count = ({ receivers, bytes }: OpenMove) => {
@@ -112,7 +115,7 @@ function admitMoves({ running, ready }: Progress, bytesPerSecond: number): OpenM
   return admitted;
 }
 
-/** The goals for replication factors, without those that are reached or whose topic is deleted. */
+/** The replication factor goals that are still open. Omits goals that are reached, and goals whose topic was deleted. */
 function openReplicationFactors({ image }: ControllerState, { replicationFactors }: Goals): Map<string, number> {
   const limit = replicaLimit(image);
   const isOpen = ([topicId, factor]: [string, number]) =>
@@ -120,7 +123,7 @@ function openReplicationFactors({ image }: ControllerState, { replicationFactors
   return new Map([...replicationFactors].filter(isOpen));
 }
 
-/** True if a preferred leader can lead, but does not lead yet. */
+/** True if some partition is not led by its preferred replica yet, although that replica could lead. */
 function awaitsPreferredLeader({ image }: ControllerState): boolean {
   return image.topics
     .all()

@@ -114,7 +114,7 @@ function bruteForce(layout: Layout): { squares: number; copies: number } {
 }
 
 describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('each partition ends with its replication factor on staying brokers, and a second plan is empty', () => {
+  test('after a plan, each partition has its replication factor on brokers that are not retiring, and a second plan is empty', () => {
     forAll(layouts({ hasOutages: true }), (layout) => {
       const moves = plan(layout, balancing);
 
@@ -150,7 +150,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
 });
 
 describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('racks are spread, preferred leaders differ by at most one, and so do the replicas within a rack', () => {
+  test('after a balance, partitions span the racks, and leader counts and replica counts within a rack differ by at most one', () => {
     forAll(layouts({}), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 
@@ -163,7 +163,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     });
   });
 
-  test('the replica counts are the most even ones that brute force finds', () => {
+  test('the replica counts of the brokers are as even as the best result of a brute-force search', () => {
     forAll(layouts({ maxBrokers: 4, maxPartitions: 6 }), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 
@@ -186,7 +186,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     expect(sum(moves.map(copiesOf))).toBe((180 * factor) / (used + 1));
   });
 
-  test.each([1, 3])('the replicas of a large topic are spread evenly, even beside 50 empty partitions with %i replicas', (factor) => {
+  test.each([1, 3])('a large topic is spread evenly, even if the cluster also has 50 empty partitions with %i replicas', (factor) => {
     const hot = { partitions: 10, factor, bytes: () => 100 * mebibyte };
     const layout = cluster('aaaaa', factor, { offsets: { partitions: 50, factor }, hot });
 
@@ -199,7 +199,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
 });
 
 describe('balancing nothing', () => {
-  test('a plan keeps the staying replicas and their leader, and adds as many racks as it can', () => {
+  test('a plan keeps the replicas and the leader on brokers that are not retiring, and uses as many new racks as possible', () => {
     forAll(layouts({ hasOutages: true }), (layout) => {
       const staying = stayingOf(layout).map(({ id }) => id);
 
@@ -225,7 +225,7 @@ describe('balancing nothing', () => {
     { racks: 'aaa', isr: [1, 3], expected: [1, 3] },
     { racks: 'aaa', isr: [2, 3], expected: [2, 3] },
     { racks: 'aab', isr: [1, 2], expected: [1, 3] },
-  ])('in racks $racks with ISR $isr, a lower replication factor keeps $expected', ({ racks, isr, expected }) => {
+  ])('with racks $racks and ISR $isr, lowering the replication factor keeps the replicas $expected', ({ racks, isr, expected }) => {
     const partitions = [{ topic: 'orders', partition: 0, replicas: [1, 2, 3], isr, replicationFactor: 2, bytes: 0 }];
 
     expect(plan({ ...cluster(racks, 3, {}), partitions }, 'nothing')[0]!.to).toEqual(expected);
@@ -262,7 +262,7 @@ test('balancing by counts copies at most 3 % more replicas than a brute-force so
 describe('balancing bytes', () => {
   const twoBrokers = (bytes: (index: number) => number) => cluster('aa', 2, { orders: { partitions: 40, factor: 1, bytes } });
 
-  test('after a balance, the bytes of brokers with many partitions differ by at most 10 %', () => {
+  test("with many partitions per broker, a balance brings the brokers' disk usage within 10 % of each other", () => {
     const sizes = fc.array(fc.integer({ min: 10, max: 100 }), { minLength: 60, maxLength: 60 });
     const shapes = fc.tuple(
       fc.constantFrom('aaaaa', 'abcabc', 'abcd'),
@@ -296,7 +296,7 @@ describe('balancing bytes', () => {
     expect(plan(twoBrokers(bytes), 'bytes')).toEqual([]);
   });
 
-  test('a balance that cannot bring brokers within 10 % of each other does not start again while the partitions grow', () => {
+  test('if a balance cannot bring disk usage within 10 % between brokers, growing partitions do not trigger another balance', () => {
     const hot = { partitions: 12, factor: 3, bytes: () => 100 * mebibyte };
     const layout = cluster('aaaaa', 3, { offsets: { partitions: 50, factor: 3 }, hot });
     const balanced = applied(layout, plan(layout, 'bytes'));
@@ -310,7 +310,7 @@ describe('balancing bytes', () => {
 describe('measures', () => {
   const grown = cluster('aaaa', 3, { orders: { partitions: 12, factor: 3, bytes: () => 10 } });
 
-  test('brokerLoads gives the loads before and after a plan, also of an unknown broker', () => {
+  test('brokerLoads returns the loads before and after a plan, including for a broker that is not listed in the layout', () => {
     const layout = { ...grown, brokers: grown.brokers.slice(1) };
 
     expect(brokerLoads(layout).get(1)).toEqual({ replicas: 12, leaders: 4, bytes: 120 });
@@ -318,7 +318,7 @@ describe('measures', () => {
     expect(brokerLoads(layout, plan(layout, 'nothing')).get(4)).toMatchObject({ replicas: 12, bytes: 120 });
   });
 
-  test('countPoorlySpread counts only racks with a staying broker', () => {
+  test('countPoorlySpread ignores racks in which all brokers are retiring', () => {
     const layout = cluster('aabc', 3, { orders: { partitions: 3, factor: 3 } });
 
     expect(countPoorlySpread(layout)).toBe(3);

@@ -7,13 +7,13 @@ import { spreadBytes } from './spread-bytes.ts';
 import { leaderMove, reordering, replicaMove, spread } from './spread-counts.ts';
 
 /**
- * Plans the moves that empty the retiring brokers, give each partition its replication factor, and spread what `balancing` names.
- * The same layout always gives the same plan, and the layout after all moves gives an empty plan.
+ * Plans the moves that empty the retiring brokers and give each partition its replication factor. Depending on `balancing`, the moves also
+ * even out replica counts or bytes. The same layout always gives the same plan. Planning again after all moves gives an empty plan.
  * @returns at most one move for each partition, in the order of the layout
  */
 export function* planMoves(layout: Layout, balancing: Balancing): Steps<Move[]> {
-  // Repeat until a round changes nothing. That last round equals a new plan for the result, so the planner is idempotent, whatever its
-  // heuristics miss.
+  // Repeat until a round changes nothing. The last round does exactly what a new plan for the resulting layout would do. So the planner is
+  // idempotent, even if its heuristics miss improvements.
   let planned = layout.partitions;
   for (let hasChanged = true; hasChanged; ) {
     const draft = yield* Draft.of({ brokers: layout.brokers, partitions: planned });
@@ -38,7 +38,7 @@ export function* planMoves(layout: Layout, balancing: Balancing): Steps<Move[]> 
   return moves;
 }
 
-/** No step makes the result of an earlier step worse, so the rounds end. */
+/** Runs one round of planning steps. No step worsens the result of an earlier step, so repeating the rounds always terminates. */
 function* improve(draft: Draft, balancing: Balancing): Steps<void> {
   yield* repair(draft, balancing !== 'nothing');
   if (balancing === 'nothing') return yield* spread(draft, reordering(draft, hasLostLeader));
@@ -48,7 +48,10 @@ function* improve(draft: Draft, balancing: Balancing): Steps<void> {
   if (balancing === 'bytes') yield* spreadBytes(draft);
 }
 
-/** Gives each partition its replication factor, and in a balance its rack spread. All removals come first, so that the additions see the true loads. */
+/**
+ * Gives each partition its replication factor. When balancing, also spreads each partition over as many racks as possible. Removes replicas
+ * before it adds any, so that new replicas are placed according to the true broker loads.
+ */
 function* repair(draft: Draft, isBalancing: boolean): Steps<void> {
   const racks = new Set(draft.brokers.map((broker) => broker.rack)).size;
   const countOf = ({ layout }: DraftPartition) => Math.min(layout.replicationFactor, draft.brokers.length);
@@ -60,7 +63,8 @@ function* repair(draft: Draft, isBalancing: boolean): Steps<void> {
     }
     yield;
   }
-  // Handle the partitions that have lost their leader first, so that their new replicas give all brokers a chance to lead.
+  // Start with the partitions that have lost their preferred leader. Their new replicas can then go to any broker, so every broker has a
+  // chance to become their leader.
   for (const needsLeader of [true, false]) {
     for (const partition of draft.partitions) {
       yield;
@@ -107,7 +111,7 @@ function addReplica(draft: Draft, partition: DraftPartition): void {
   draft.assign(partition, [...replicas, added]);
 }
 
-/** The number of replicas that add no rack. */
+/** The number of replicas minus the number of different racks that they are in. */
 function countRackMates(replicas: readonly DraftBroker[]): number {
   return replicas.filter((broker, index) => replicas.findIndex(({ rack }) => rack === broker.rack) < index).length;
 }

@@ -13,7 +13,7 @@ import { planMoves } from './plan-moves.ts';
 export interface DiskUse {
   /** Bytes of each replica, by topic, partition and broker. */
   readonly sizes: ReadonlyMap<string, ReadonlyMap<number, ReadonlyMap<number, number>>>;
-  /** Bytes that each broker that has responded can still store; Infinity if it does not know. */
+  /** Free disk space in bytes of each broker that has responded; Infinity if the broker does not know its free space. */
   readonly freeBytes: ReadonlyMap<number, number>;
 }
 
@@ -25,15 +25,15 @@ export function partitionBytes({ sizes }: DiskUse, topic: string, partition: num
 }
 
 /**
- * The moves for the goals at one moment. Only the controller's memory has the plan. The metadata shows how far each move is, so a new
- * controller simply plans again.
+ * The replica moves that reach the goals, as planned at one moment. The plan exists only in the controller's memory. The metadata shows the
+ * progress of each move, so a new controller simply plans again.
  */
 export interface Plan {
   /** The metadata for which the plan was made. */
   readonly image: MetadataImage;
   readonly disks: DiskUse;
   readonly layout: Layout;
-  /** `nothing` if the cluster cannot be balanced at the moment, or need not be. */
+  /** What the plan balances. `nothing` if no balance is needed, or none is possible at the moment. */
   readonly balancing: Balancing;
   /** The moves away from retiring brokers come first. */
   readonly moves: readonly Move[];
@@ -55,15 +55,17 @@ export function requestedReplicationFactor(image: MetadataImage, topic: TopicIma
 }
 
 /**
- * The maximum number of replicas of a partition: the number of staying brokers if the operator has accepted that few replicas, otherwise
- * Infinity.
+ * The maximum number of replicas of a partition. If the operator has allowed retirements to lower replication factors to the number of
+ * remaining brokers, returns that number. Otherwise, returns Infinity.
  */
 export function replicaLimit(image: MetadataImage): number {
   const staying = stayingBrokers(image).length;
   return staying >= (readGoals(image).minReplicas ?? Number.POSITIVE_INFINITY) ? staying : Number.POSITIVE_INFINITY;
 }
 
-/** Plans the moves for all goals. @param balancing applies if the goals include a balance, and all staying brokers are up */
+/**
+ * Plans the moves for all goals. @param balancing used only if the goals include a balance, and all brokers are up except retiring brokers
+ */
 export function* createPlan(view: MetadataView, disks: DiskUse, balancing: Exclude<Balancing, 'nothing'>): Steps<Plan> {
   const { image } = view;
   const goals = readGoals(image);
@@ -75,7 +77,8 @@ export function* createPlan(view: MetadataView, disks: DiskUse, balancing: Exclu
   let isMoving = false;
   const freeBytes = new Map(disks.freeBytes);
   for (const topic of image.topics.all()) {
-    // The internal topics of a cluster that has grown still have the replication factor of the small cluster.
+    // A balance also raises the replication factor of internal topics. After a cluster has grown, these topics still have the replication
+    // factor from when it was small.
     const mayGrow = canBalance && !goals.replicationFactors.has(topic.id);
     const atLeast = mayGrow ? Math.min(internalReplicationFactor(view, topic.name) ?? 0, staying.length) : 0;
     for (const partition of topic.partitions) {
@@ -122,7 +125,10 @@ export function isPlanValid(plan: Plan, image: MetadataImage): boolean {
   return plan.image === image || inputsOf(plan.image) === inputsOf(image);
 }
 
-/** The layout of a plan without its running reassignments. A broker has a replica until the move is complete. */
+/**
+ * The layout of a plan, but with the original replicas of each partition that is being reassigned. A broker keeps its replica until the
+ * move is complete.
+ */
 export function layoutBeforeMoves({ image, layout }: Plan): Layout {
   const partitions = layout.partitions.map((each) => {
     const partition = image.topics.byName(each.topic)!.partitions[each.partition]!;
@@ -131,7 +137,7 @@ export function layoutBeforeMoves({ image, layout }: Plan): Layout {
   return { ...layout, partitions };
 }
 
-/** The layout after all running reassignments, without sizes. */
+/** The replica layout that results when all running reassignments are complete. It does not include partition sizes. */
 export function currentLayout(image: MetadataImage): Layout {
   const partitions = image.topics.all().flatMap(({ name: topic, partitions: images }) =>
     images.map((each): PartitionLayout => {

@@ -23,7 +23,7 @@ export interface OpenMove {
 }
 
 export interface Progress {
-  /** All reassignments, whoever has started them. */
+  /** All running reassignments, including those that the goals did not start. */
   readonly running: readonly OpenMove[];
   /** The moves that have yet to start, including those in `ready`. */
   readonly pending: readonly OpenMove[];
@@ -86,7 +86,7 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
     }
     const move = createMove(topic, partition, to);
     pending.push(move);
-    // A running reassignment is replaced only if it leads to a retiring broker, or to the wrong number of replicas.
+    // Replace a running reassignment only if its target contains a retiring broker, or has the wrong number of replicas.
     const isUseless =
       planned.replicas.length !== to.length || planned.replicas.some((id) => !image.brokers.get(id) || goals.retiring.includes(id));
     if (!isReassigning(partition) || isUseless) waiting.push(move);
@@ -94,7 +94,7 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
   for (const move of waiting) {
     yield;
     const { topic, partition, to, receivers, bytes } = move;
-    // A running reassignment has already reserved its space.
+    // Count only replicas that the partition does not have yet. The disk space for a running reassignment is already reserved.
     const added = receivers.filter((id) => !partition.replicas.includes(id));
     const tooFull = added.find((id) => !hasRoom(freeBytes.get(id) ?? Number.POSITIVE_INFINITY, bytes));
     const obstacle =
@@ -111,10 +111,9 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
 }
 
 /**
- * Whether a partition can get new target replicas without giving up a copy that it needs (O1). There are two ways to lose in-sync replicas.
- * First, a reassignment to fewer replicas removes replicas without replacement, so all remaining replicas must be in sync. Second, a new
- * target immediately removes the replicas that an earlier reassignment has added, so the remaining replicas must still reach
- * min.insync.replicas.
+ * Whether a partition keeps enough in-sync replicas if it gets new target replicas (O1). There are two cases to check. First, a
+ * reassignment to fewer replicas removes replicas without replacement, so all remaining replicas must be in sync. Second, a new target
+ * immediately removes the replicas that an earlier reassignment has added, so the remaining replicas must still reach min.insync.replicas.
  */
 function keepsEnoughCopies({ image, configs }: MetadataView, topic: TopicImage, partition: PartitionImage, to: readonly number[]): boolean {
   const { isr, elr, addingReplicas, leader } = partition;
@@ -127,7 +126,10 @@ function keepsEnoughCopies({ image, configs }: MetadataView, topic: TopicImage, 
   return !losesCopies || to.every((id) => isr.includes(id) || !original.includes(id));
 }
 
-/** True if the goals need a running reassignment. The metadata does not say who has started it. */
+/**
+ * True if a running reassignment helps to reach the goals. This must be inferred, because the metadata does not say who started a
+ * reassignment.
+ */
 export function servesGoals(
   { retiring, balance, replicationFactors }: Goals,
   topic: TopicImage,
@@ -136,7 +138,10 @@ export function servesGoals(
   return balance || replicationFactors.has(topic.id) || removingReplicas.some((id) => retiring.includes(id));
 }
 
-/** Creates the record that reverts a running reassignment, unless the partition needs its new copies (O1). */
+/**
+ * Creates the record that reverts a running reassignment. Returns no record if the partition needs the replicas that the reassignment has
+ * added (O1).
+ */
 export function revertRecords(view: MetadataView, topic: TopicImage, partition: PartitionImage): MetadataRecord[] {
   const original = originalReplicas(partition);
   const record = keepsEnoughCopies(view, topic, partition, original) ? reassignmentRecord(view, topic, partition, original) : undefined;
@@ -155,7 +160,9 @@ function findCopyObstacle({ image }: MetadataView, move: OpenMove): Obstacle | u
   return undefined;
 }
 
-/** The obstacle of a move that needs more replicas in sync. */
+/**
+ * Creates the obstacle for a move that must wait until more replicas are in sync. The obstacle names a broker that is down or out of sync.
+ */
 function awaitStayingReplica({ image }: MetadataView, move: OpenMove): Obstacle {
   const { isr, replicas } = move.partition;
   const id = [...move.to, ...replicas].find((each) => replicas.includes(each) && !isr.includes(each)) ?? move.to[0]!;

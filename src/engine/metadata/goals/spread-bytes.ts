@@ -1,21 +1,27 @@
-/** Spreads bytes by swapping a large replica of a heavy broker for a small one of a light broker. The counts stay as even as they are. */
+/**
+ * Evens out disk usage by swapping a large replica on a fuller ("heavy") broker for a small replica on an emptier ("light") broker. The
+ * replica counts stay as even as they were.
+ */
 import { firstIndexWhere, type Steps } from '#util';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest } from './draft.ts';
 import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 
 /**
- * A balance starts at this ratio between two brokers. It is above the target ratio, so that growing partitions do not start the next
- * balance at once.
+ * Balancing by bytes starts if one broker has this many times the bytes of another broker. The value is above the target ratio, so that
+ * growing partitions do not start the next balance at once.
  */
 const startRatio = 1.08;
 const goalRatio = 1.04;
-/** Minimum gain for which a swap is worth the copying, as a share of both the large replica and the average replica of the heavy broker. */
+/**
+ * Minimum gain that makes a swap worth the copying. It is a fraction of the larger of two sizes: the large replica in the swap, and the
+ * average replica on the fuller broker.
+ */
 const minGainShare = 0.02;
 const maxCandidates = 4;
 
 /**
- * Swaps replicas until the brokers are within 4 % of each other, or no swap helps. Starts only if a swap helps two brokers that differ by
- * more than 8 %.
+ * Swaps replicas until the disk usage of all brokers is within 4 % of each other, or until no swap helps. Does nothing unless a swap can
+ * help two brokers whose usage differs by more than 8 %.
  */
 export function* spreadBytes(draft: Draft): Steps<void> {
   const meanBytes = draft.available.reduce((sum, broker) => sum + broker.bytes, 0) / draft.available.length;
@@ -24,7 +30,8 @@ export function* spreadBytes(draft: Draft): Steps<void> {
     const pair = findWidestPair(draft, ratio, stuck);
     if (pair === undefined) return;
     const [heavy, light] = pair;
-    // Stop at the mean. A broker that crossed it would need further swaps with other brokers.
+    // Stop swapping when one of the two brokers reaches the mean disk usage. A broker that crossed the mean would need further swaps with
+    // other brokers.
     const level = light.bytes < meanBytes && meanBytes < heavy.bytes ? meanBytes : (heavy.bytes + light.bytes) / 2;
     if (yield* shiftBytes(draft, heavy, light, level)) ratio = goalRatio;
     else stuck.get(heavy)!.add(light);
@@ -49,13 +56,13 @@ interface Offer {
 interface Swap {
   readonly offer: Offer;
   readonly large: DraftPartition;
-  /** Undefined for a plain move. */
+  /** The partition whose replica moves in the opposite direction. Undefined if only `large` moves. */
   readonly small: DraftPartition | undefined;
-  /** Half of the amount by which the difference between the brokers shrinks. */
+  /** The net bytes that the swap gains: half of the amount by which the difference in disk usage between the two brokers shrinks. */
   readonly gainBytes: number;
 }
 
-/** Swaps until one of the brokers reaches `level`. Returns false if no swap helps. */
+/** Swaps replicas between two brokers until one of them holds `level` bytes. Returns false if no swap helps. */
 function* shiftBytes(draft: Draft, heavy: DraftBroker, light: DraftBroker, level: number): Steps<boolean> {
   const larges = yield* listMovable(heavy, light);
   const smalls = yield* listMovable(light, heavy);
@@ -67,7 +74,8 @@ function* shiftBytes(draft: Draft, heavy: DraftBroker, light: DraftBroker, level
       swaps.push(...findSwaps(offer, heavy, light));
       yield;
     }
-    // Choose the swap with the highest gain for its cost. A swap adds between -2 and 2 copies to the plan.
+    // Choose the swap with the highest gain relative to its cost. The cost is the change in the number of replicas that the plan must copy,
+    // from -2 to 2.
     const swap = lowest(swaps, ({ large, small, gainBytes }) => {
       const copies = addedCopies(large, heavy, light) + (small === undefined ? 0 : addedCopies(small, light, heavy));
       const needsReordering = (large.replicas[0] === heavy) !== (small?.replicas[0] === light);
@@ -84,7 +92,10 @@ function* shiftBytes(draft: Draft, heavy: DraftBroker, light: DraftBroker, level
   return hasSwapped;
 }
 
-/** Lists followers and preferred leaders apart, because a swap of a leader for a follower can be impossible to compensate. */
+/**
+ * Lists the replicas that can move from `from` to `to`, in two lists: followers and preferred leaders. They are kept separate because
+ * swapping a leader for a follower changes the leader counts, which cannot always be evened out again.
+ */
 function* listMovable(from: DraftBroker, to: DraftBroker): Steps<DraftPartition[][]> {
   const movable = from.partitions.filter((partition) => canMove(partition, from, to));
   const lists: DraftPartition[][] = [];
@@ -95,7 +106,10 @@ function* listMovable(from: DraftBroker, to: DraftBroker): Steps<DraftPartition[
   return lists;
 }
 
-/** Pairs the smallest replicas of `light` with the replicas of `heavy` that come closest to closing the gap. */
+/**
+ * Finds candidate swaps. Pairs each of the smallest replicas on `light` with the replicas on `heavy` that best even out the bytes of the
+ * two brokers.
+ */
 function findSwaps(offer: Offer, heavy: DraftBroker, light: DraftBroker): Swap[] {
   const gap = heavy.bytes - light.bytes;
   const averageBytes = heavy.bytes / heavy.partitions.length;

@@ -1,6 +1,6 @@
 /**
- * Spreads replicas and preferred leaders with augmenting paths: each broker on a path passes a replica or leadership to the next, until it
- * reaches a broker that has too few.
+ * Evens out the counts of replicas and preferred leaders, using augmenting paths. Each broker on a path passes one replica or leadership to
+ * the next broker. The path ends at a broker that has too few.
  */
 import { getOrInsert, type Steps } from '#util';
 import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition, lowest, topicSkew } from './draft.ts';
@@ -8,16 +8,19 @@ import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition
 /** A way to pass one replica or one preferred leader from a broker to another. */
 export interface Transfer {
   count(broker: DraftBroker): number;
-  /** The partition to pass on, if there is one. */
+  /** Chooses the partition whose replica or leadership `from` passes to `to`. Returns undefined if no partition is suitable. */
   pick(from: DraftBroker, to: DraftBroker): DraftPartition | undefined;
   /** @returns false if the caller must undo the changes */
   apply(partition: DraftPartition, from: DraftBroker, to: DraftBroker): Steps<boolean>;
 }
 
-/** Differences below this size are noise. */
+/** Size differences below this number of bytes are ignored as noise. */
 export const negligibleBytes = 64 * 1024;
 
-/** Moves a replica. With `weighsBytes`, prefers a replica of such a size that both brokers have equal bytes once they have equal counts. */
+/**
+ * Creates a transfer that moves a replica. With `weighsBytes`, it prefers a replica size that gives both brokers equal bytes by the time
+ * their replica counts are equal.
+ */
 export function replicaMove(draft: Draft, { weighsBytes = false, movesLeaders = true }): Transfer {
   return {
     count: (broker) => broker.partitions.length,
@@ -46,7 +49,7 @@ export function replicaMove(draft: Draft, { weighsBytes = false, movesLeaders = 
   };
 }
 
-/** Changes the preferred leader to another replica, which copies nothing. */
+/** Creates a transfer that makes another existing replica the preferred leader. No records are copied. */
 export function reordering(draft: Draft, mayReorder: (partition: DraftPartition) => boolean = () => true): Transfer {
   return {
     count: (broker) => broker.leaders,
@@ -66,7 +69,10 @@ export function reordering(draft: Draft, mayReorder: (partition: DraftPartition)
   };
 }
 
-/** Moves a replica to the new preferred leader, and moves followers back to keep the replica counts. Topics with one replica need this. */
+/**
+ * Creates a transfer that changes the preferred leader by moving a replica to the new leader's broker. Followers move in the opposite
+ * direction, so that the replica counts stay the same. This is needed for topics with one replica.
+ */
 export function leaderMove(draft: Draft): Transfer {
   const followerMove = replicaMove(draft, { movesLeaders: false });
   const giversOf = (partition: DraftPartition, to: DraftBroker) =>
@@ -93,10 +99,13 @@ export function leaderMove(draft: Draft): Transfer {
   };
 }
 
-/** Transfers until no broker has a path to a broker whose count is lower by two or more. */
+/**
+ * Evens out the brokers' counts of replicas or leaders. Stops when no path of transfers leads from a broker to another broker whose count
+ * is lower by two or more.
+ */
 export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
-  // A pass remembers dead ends, although later transfers can make them usable again. So only a pass without a transfer proves that no path
-  // is left.
+  // Repeat until a pass makes no transfer. Each pass skips the dead ends that it has found, although its later transfers can make them
+  // usable again. So only a pass without a transfer proves that no path is left.
   for (let hasTransferred = true; hasTransferred; ) {
     hasTransferred = false;
     const paths = new Paths(draft, transfer);
@@ -110,8 +119,8 @@ export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
 }
 
 /**
- * Makes the counts as even as they were before `giver` passed a replica or preferred leader to `taker`.
- * @returns false if that is not possible
+ * Evens out the counts again, after `giver` has passed a replica or a preferred leadership to `taker`.
+ * @returns false if the counts cannot be made as even as before
  */
 export function* compensate(draft: Draft, transfer: Transfer, giver: DraftBroker, taker: DraftBroker): Steps<boolean> {
   if (transfer.count(taker) <= transfer.count(giver) + 1) return true;
@@ -130,7 +139,10 @@ class Paths {
     this.#transfer = transfer;
   }
 
-  /** Transfers along a shortest path from `source` to a broker with at most `maxCount`. Returns false if there is no such path. */
+  /**
+   * Makes transfers along a shortest path from `source` to a broker whose count is at most `maxCount`. Returns false if there is no such
+   * path.
+   */
   *transfer(source: DraftBroker, maxCount: number): Steps<boolean> {
     const { count } = this.#transfer;
     const brokers = this.#draft.available.filter((broker) => broker !== source).sort((a, b) => count(a) - count(b));

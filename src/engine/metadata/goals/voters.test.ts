@@ -52,7 +52,7 @@ test.each([
   expect(converge(layoutOf(members, changes as Partial<QuorumLayout>)).map(({ change }) => change)).toEqual(expected);
 });
 
-test('the voters settle, and a majority is up after every change (O3)', () => {
+test('voter changes end in a stable voter set, and a majority of the voters is up after every change (O3)', () => {
   const member = fc.record({
     rack: fc.constantFrom('a', 'b', 'c'),
     isVoter: fc.boolean(),

@@ -6,7 +6,7 @@ export interface QuorumMember {
   readonly id: number;
   readonly rack: string | null;
   readonly isVoter: boolean;
-  /** `down` may return soon. `lost` has been down for so long that another broker should get its vote. */
+  /** A `down` broker may return soon. A `lost` broker has been down for so long that another broker should replace it as a voter. */
   readonly state: 'up' | 'down' | 'lost';
   /** True if the node is retiring or retired. */
   readonly isLeaving: boolean;
@@ -18,7 +18,7 @@ export interface QuorumLayout {
   /** In id order. */
   readonly members: readonly QuorumMember[];
   readonly leaderId: number;
-  /** controller.quorum.target.voters; 0 changes the voters only for a retirement. */
+  /** Value of controller.quorum.target.voters. With 0, the voters change only when a voter is retired. */
   readonly target: number;
   /** True if a third node belongs to the cluster, although it cannot vote at the moment. */
   readonly expectsThird: boolean;
@@ -27,9 +27,9 @@ export interface QuorumLayout {
 export type VoterChange = { readonly type: 'add' | 'remove'; readonly id: number };
 
 /**
- * Chooses the voters. It prefers brokers that are not lost, then racks without a voter, then the current voters.
- * The number of voters is odd, in a new cluster and after it has grown or shrunk. Two voters survive no failure, while a single voter
- * survives the failure of the other broker. A quorum keeps two voters only while it waits for a third.
+ * Chooses the voters. In order of priority, prefers brokers that are not lost, brokers in racks without a voter, and current voters. The
+ * number of voters is odd, both in a new cluster and after the cluster has grown or shrunk. So two brokers get a single voter, which
+ * survives the failure of the other broker; two voters would survive no failure. A quorum keeps two voters only while it waits for a third.
  * @returns ids in ascending order; empty if no node can take over
  */
 export function chooseVoters({ members, leaderId, target, expectsThird }: QuorumLayout): number[] {
@@ -45,7 +45,8 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
       chosen.some((other) => other.rack === rack),
       !isVoter,
       state !== 'up',
-      // Prefer the leader, except for a single voter. That one is the lowest id, because clusters usually shrink from the highest id.
+      // Prefer the current leader, unless there will be only one voter. A single voter should have the lowest id, because operators usually
+      // remove the highest ids first.
       id !== leaderId || count === 1,
     ];
     const penalty = (member: QuorumMember) => rank(member).reduce((sum, isWorse) => sum * 2 + Number(isWorse), 0);
@@ -55,8 +56,9 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
 }
 
 /**
- * Finds the next voter change towards {@link chooseVoters} that keeps a majority of the voters up (O3). A voter that is down leaves before
- * its replacement joins, so that the quorum does not depend on the replacement. A voter that is up leaves after its replacement has joined.
+ * Finds the next voter change towards the result of {@link chooseVoters}. Each change keeps a majority of the voters up (O3). A voter that
+ * is down is removed before its replacement is added, so that the quorum does not depend on the replacement. A voter that is up is removed
+ * after its replacement was added.
  */
 export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const wanted = chooseVoters(layout);
@@ -68,7 +70,7 @@ export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const down = followers.find((voter) => !isUp(voter));
   const next = down ?? followers[0] ?? unwanted[0];
   const rest = voters.filter((voter) => voter !== next);
-  // Check this also before removing a voter that counts as down, because a fenced broker may still vote.
+  // Check that a majority stays up, even if the voter to remove counts as down. A fenced broker counts as down, but may still be voting.
   const keepsMajority = rest.filter(isUp).length > rest.length / 2;
   if (next !== undefined && keepsMajority && (next === down || rest.length >= wanted.length)) return { type: 'remove', id: next.id };
   const missing = wanted.find((id) => !voters.some((voter) => voter.id === id));

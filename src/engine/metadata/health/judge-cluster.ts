@@ -1,4 +1,7 @@
-/** The rules that detect problems of a whole cluster. A broker gets the input from its metadata, and a client gets it from Kafka's APIs. */
+/**
+ * The rules that detect problems of a whole cluster. Brokers run them on their own metadata, and clients run them on data from Kafka's
+ * APIs.
+ */
 
 import { formatBrokerIds, pluralize } from '#text';
 import { commandLine } from '#util';
@@ -24,13 +27,13 @@ export class AffectedPartitions {
   }
 }
 
-/** Sorts partitions by what they lack. */
+/** Collects the partitions that have no leader, are below min.insync.replicas, or are under-replicated. */
 export class PartitionHealth {
   readonly withoutLeader = new AffectedPartitions();
   readonly belowMinIsr = new AffectedPartitions();
   readonly underReplicated = new AffectedPartitions();
 
-  /** @param readMinIsr called only for an under-replicated partition, because it is slow */
+  /** @param readMinIsr this function is slow, so it is called only for an under-replicated partition */
   add(
     topic: string,
     { partition, leader, isr }: { partition: number; leader: number; isr: readonly number[] },
@@ -38,7 +41,7 @@ export class PartitionHealth {
     readMinIsr: () => number,
   ): void {
     if (leader < 0) this.withoutLeader.add(topic, partition);
-    // As in Apache Kafka, a replica that a move is still adding does not count.
+    // As in Apache Kafka, a replica that a reassignment is still adding does not make the partition under-replicated.
     if (isr.length >= replicationFactor) return;
     this.underReplicated.add(topic, partition);
     if (leader >= 0 && isr.length < readMinIsr()) this.belowMinIsr.add(topic, partition);
@@ -57,7 +60,7 @@ export interface ClusterFacts {
   readonly brokers: readonly BrokerFacts[];
   /** Why the cluster has no controller; undefined if it has one. */
   readonly noController: string | undefined;
-  /** Undefined if the cluster does not report them. */
+  /** The number of voters, and which of them are down. Undefined if the cluster does not report its voters. */
   readonly voters: { readonly count: number; readonly down: readonly number[] } | undefined;
   readonly partitions: PartitionHealth;
   /** See {@link judgeLayout}. */
@@ -70,7 +73,10 @@ const withoutController =
   'Until then, no leader is elected, and topics, users and settings cannot change. ' +
   'Partitions with an in-sync replica on a missing broker accept no writes with acks=all. The state of partitions and groups is unknown.';
 
-/** Finds the problems of a cluster. Without a controller, the metadata is stale, so only the missing brokers are known. */
+/**
+ * Finds the problems of a cluster. If there is no controller, the metadata is stale, so partitions are not judged and only missing brokers
+ * are known.
+ */
 export function judgeCluster({ brokers, noController, voters, partitions, layout, lacksGoals = false }: ClusterFacts): Problem[] {
   const down = brokers
     .filter(({ state }) => state !== 'running')
@@ -125,7 +131,7 @@ function judgePartitions({ withoutLeader, belowMinIsr, underReplicated }: Partit
   return problems;
 }
 
-/** Finds the problems that a balance repairs. It visits all partitions. */
+/** Finds the problems that `cluster balance` can fix. Iterates over all partitions. */
 export function judgeLayout(layout: Layout): Problem[] {
   const problems: Problem[] = [];
   const advice = 'Run `kafka-lite-cluster cluster balance --bootstrap-server=HOST:PORT`.';
@@ -144,14 +150,17 @@ export function countSpareVoters(voters: number, down: number): number {
   return voters - down - (Math.floor(voters / 2) + 1);
 }
 
-/** Says how a quorum gets a spare voter again. @param down the voters that are down */
+/** Returns advice on how to make the quorum tolerate the failure of a voter again. @param down the voters that are down */
 export function adviseOnVoters(down: readonly number[], lacksGoals: boolean): string {
   if (down.length > 0) return `Start ${formatBrokerIds(down)}.`;
   if (lacksGoals) return 'Run three or five controllers. To add one, use `kafka-metadata-quorum.sh add-controller`.';
   return 'Run at least three brokers. If you have them, run `kafka-lite-cluster config set broker default controller.quorum.target.voters=3 --bootstrap-server=HOST:PORT`.';
 }
 
-/** Warns if the failure of one voter would stop all metadata changes. That is normal in a cluster of one broker, which gets no warning. */
+/**
+ * Warns if the failure of one voter would stop all metadata changes. A cluster of one broker gets no warning, because this risk is normal
+ * there.
+ */
 function judgeQuorum({ count, down }: NonNullable<ClusterFacts['voters']>, brokers: number, lacksGoals: boolean): Problem[] {
   if (count === 0 || (count === 1 && brokers <= 1) || countSpareVoters(count, down.length) > 0) return [];
   const cause = down.length === 0 ? `it has ${pluralize(count, 'voter')}` : `${count - down.length} of its ${count} voters are up`;

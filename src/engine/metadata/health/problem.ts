@@ -1,4 +1,7 @@
-/** What can be wrong with a cluster, a broker or a group, and how badly. /readyz, `doctor`, the console and the metrics show only this. */
+/**
+ * The kinds of problems that a cluster, a broker or a group can have, and their severity. /readyz, `doctor`, the console and the metrics
+ * all report problems only in this form.
+ */
 
 /** `fail`: something has stopped working. `warn`: it works, but needs attention. */
 export const healthLevels = ['ok', 'warn', 'fail'] as const;
@@ -7,17 +10,20 @@ export type HealthLevel = (typeof healthLevels)[number];
 interface KindOfProblem {
   readonly level: Exclude<HealthLevel, 'ok'>;
   /**
-   * The field of /readyz that also reports the problem. Scripts wait until `trouble` is null, so `trouble` has only problems that can go
-   * away by waiting.
+   * The field of /readyz that also reports the problem. Use `trouble` only for problems that can go away by themselves, because scripts
+   * wait until `trouble` is null.
    */
   readonly field?: 'trouble' | 'warnings';
-  /** The affected part, without the broker or group. */
+  /** Names the part of the system that has the problem. Does not include the broker or the group. */
   readonly subject: string;
-  /** Replaces a text that can name topics, groups or paths, for users who may not describe the cluster. */
+  /**
+   * Shown instead of the problem's text to users who may not describe the cluster. Set if the text can contain topic names, group names or
+   * paths.
+   */
   readonly summary?: string;
 }
 
-/** The worst come first. Each kind has an alert in deploy/prometheus/alerts.yml. */
+/** All kinds of problems, the most severe first. Each kind has an alert in deploy/prometheus/alerts.yml. */
 const kinds = {
   'no-controller': { level: 'fail', field: 'trouble', subject: 'Controller' },
   'offline-partitions': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions have no leader' },
@@ -66,7 +72,10 @@ export function levelOf(problems: readonly Problem[]): HealthLevel {
   return healthLevels.findLast((level) => problems.some(({ kind }) => describeKind(kind).level === level)) ?? 'ok';
 }
 
-/** Joins the problems of several sources, the worst first. If several sources report the same problem, the first one describes it. */
+/**
+ * Merges the problems from several sources, and sorts the most severe first. If several sources report the same problem, keeps the
+ * description from the first source.
+ */
 export function mergeProblems(sources: readonly (readonly Problem[])[]): Problem[] {
   const merged: Problem[] = [];
   const keyOf = ({ kind, broker, group }: Problem) => `${kind} ${broker} ${group}`;

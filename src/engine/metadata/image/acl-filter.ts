@@ -31,7 +31,7 @@ export function findAcls(acls: AclImage, filter: AclFilter): readonly AccessCont
   );
 }
 
-/** @throws KafkaError INVALID_REQUEST if a filter has an unknown code. Otherwise a deletion would silently do nothing. */
+/** @throws KafkaError INVALID_REQUEST if a filter has an unknown code. Without this error, DeleteAcls would silently delete nothing. */
 export function checkAclFilter({ resourceTypeFilter, patternTypeFilter, operation, permissionType }: AclFilter): void {
   const check = (what: string, code: number, known: boolean) => {
     if (!known) throw new KafkaError('INVALID_REQUEST', `the filter contains the unknown ${what} ${code}`);

@@ -17,7 +17,7 @@ function ids(acls: readonly AccessControlEntry[]): string[] {
 
 const names = fc.constantFrom('*', 'o', 'or', 'orders', 'orders-eu', 'payments', 'constructor');
 
-test('the ACLs that match a topic are the same as in a scan over all ACLs', () => {
+test('an indexed lookup of the ACLs for a topic finds the same ACLs as a scan over all ACLs', () => {
   const changes = fc.array(
     fc.record({
       id: fc.nat({ max: 12 }),

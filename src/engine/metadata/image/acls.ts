@@ -50,7 +50,10 @@ export const aclNameOf = {
   permission: namesOfCodes(aclPermissionCodes),
 };
 
-/** Converts an ACL with Kafka's codes. Returns undefined if a newer version of Kafka wrote it, with a code that this version does not know. */
+/**
+ * Converts the numeric codes in an ACL to names. Returns undefined if the ACL has an unknown code, because a newer version of Kafka wrote
+ * it.
+ */
 export function decodeAcl(acl: ReturnType<typeof encodeAcl>): Omit<AccessControlEntry, 'id'> | undefined {
   const { resourceName, principal, host } = acl;
   const resourceType = aclNameOf.resourceType(acl.resourceType);
@@ -89,7 +92,7 @@ type AclsByName = PersistentMap<string, readonly AccessControlEntry[]>;
 /** The ACLs of one resource type and pattern type. */
 interface PatternIndex {
   readonly byName: AclsByName;
-  /** Number of resource names per length. A search for prefixes tries only these lengths. */
+  /** For each name length, the number of resource names with this length. A search for prefixed ACLs tries only these lengths. */
   readonly lengths: ReadonlyMap<number, number>;
 }
 

@@ -55,7 +55,10 @@ export function quotaEntityParts(entity: QuotaEntity): { entityType: string; ent
   });
 }
 
-/** Removes repeated types from an entity, and orders its parts as in Kafka's responses. The last name of a type counts, as in Kafka. */
+/**
+ * Removes repeated types from an entity, and orders its parts as in Kafka's responses. If a type is repeated, its last name wins, as in
+ * Kafka.
+ */
 export function normalizeQuotaEntity(parts: readonly QuotaEntityPart[]): QuotaEntityPart[] {
   const distinct = [...new Map(parts.map((part) => [part.entityType, part])).values()];
   return inJavaMapOrder(distinct, ({ entityType }) => javaHashCode(entityType));

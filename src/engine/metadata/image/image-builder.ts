@@ -35,7 +35,10 @@ interface ChangedTopic {
   readonly name: string;
   readonly id: string;
   readonly partitions: PartitionImage[];
-  /** Number of partitions in the list. Lower than its length while partitions with lower numbers are missing. */
+  /**
+   * Number of partitions that the list actually contains. Lower than the list's length while it has gaps, because a partition was added
+   * before those with lower numbers.
+   */
   count: number;
 }
 
@@ -58,7 +61,7 @@ export class ImageBuilder {
   #scramCredentials: ScramCredentials;
   #clientQuotas: ClientQuotasMap;
   #kept: MetadataImage['unusedRecords'];
-  /** Result of {@link calculateDelta}; undefined if records were applied since. */
+  /** Cached result of {@link calculateDelta}; undefined if more records were applied after that call. */
   #delta: MetadataDelta | undefined;
 
   constructor(before: MetadataImage = emptyImage) {
@@ -197,8 +200,8 @@ export class ImageBuilder {
   }
 
   /**
-   * Compares the result of all records applied so far with the previous image, in steps. Call this before {@link finish} if there are many
-   * changes. Otherwise, {@link finish} compares the images without a pause.
+   * Compares the result of all records applied so far with the previous image. Works in steps, so call this before {@link finish} if there
+   * are many changes. Otherwise, {@link finish} compares the images without yielding to the event loop.
    * @throws AssertionError if a topic lacks partitions
    */
   *calculateDelta(): Steps<MetadataDelta> {

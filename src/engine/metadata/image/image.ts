@@ -21,7 +21,7 @@ export interface PartitionImage {
   readonly leader: number;
   /** The in-sync replica to which the leader should hand the partition over; -1 if no change of the leader is planned. */
   readonly successor: number;
-  /** The replicas with damaged offsets. They lead only if no intact replica can. */
+  /** The replicas whose log has damaged records. Such a replica leads only if no intact replica can. */
   readonly damagedReplicas: readonly number[];
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
@@ -29,7 +29,7 @@ export interface PartitionImage {
   readonly leaderRecoveryState: number;
   /**
    * The leader epoch that began with the last unclean election that an operator has allowed. Followers may truncate committed records of
-   * earlier epochs. -1 if there was no such election, or if all replicas have been in sync since.
+   * earlier epochs. -1 if there was no such election, or if all replicas have caught up after that election.
    */
   readonly uncleanLeaderEpoch: number;
   /** The log start offset of a partition whose oldest records may be only in the bucket; otherwise {@link notTiered}. */
@@ -43,7 +43,10 @@ export function replicationFactorOf({ replicas, addingReplicas }: Pick<Partition
   return replicas.length - addingReplicas.length;
 }
 
-/** True if fewer replicas are in sync than the replication factor. As in Apache Kafka, a running reassignment alone does not cause that. */
+/**
+ * True if the ISR is smaller than the replication factor. As in Apache Kafka, replicas that a reassignment is still adding do not make a
+ * partition under-replicated.
+ */
 export function isUnderReplicated(partition: Pick<PartitionImage, 'replicas' | 'addingReplicas' | 'isr'>): boolean {
   return partition.isr.length < replicationFactorOf(partition);
 }
@@ -85,7 +88,10 @@ export interface BrokerImage {
   readonly directories: readonly string[];
   /** Ids of directories with a full or hung disk (KIP-1066); null if the broker does not report them. */
   readonly cordonedDirectories: readonly string[] | null;
-  /** True if the disk is much slower than those of the other brokers. The broker then leads, and is in an ISR, only where it is needed. */
+  /**
+   * True if the broker's disk is much slower than those of the other brokers. Such a broker is a leader or an ISR member only for
+   * partitions that need it.
+   */
   readonly hasSlowDisk: boolean;
 }
 

@@ -48,7 +48,10 @@ export function recordVersion(name: MetadataRecord['name'], level: number): numb
   }
 }
 
-/** Whether the metadata log has the same records at two levels of metadata.version. Only then can the higher level be lowered. */
+/**
+ * Whether two levels of metadata.version have the same record formats. A downgrade from the higher level to the lower level is possible
+ * only in this case.
+ */
 export function hasSameRecords(lower: number, higher: number): boolean {
   const changes = [
     directoryIdsVersion,

@@ -3,7 +3,10 @@ import { idKey } from '#util';
 
 const minBucketCount = 8;
 const entriesPerBucket = 16;
-/** Only this many characters at the end of a key are hashed. The key of a long id ends with a digest, so few long keys share a bucket. */
+/**
+ * Only this many characters at the end of a key are hashed. Long keys still rarely share a hash bucket, because the key for a long id ends
+ * with a digest of the id.
+ */
 const maxHashedLength = 256;
 
 function hashOf(key: string | number): number {

@@ -41,8 +41,8 @@ export function isSharedPassword({ salt }: Pick<ScramCredential, 'salt'>): boole
 }
 
 /**
- * Marks a salt to show that the user has the same password for all mechanisms. If the password of only one mechanism is changed later, the
- * controller removes the other marked credentials. Otherwise, the old password would stay valid unnoticed.
+ * Marks a salt to show that the user has the same password for all mechanisms. If the password is later changed for only one mechanism, the
+ * controller removes the other marked credentials. Otherwise, the old password would silently stay valid for the other mechanisms.
  */
 export function markAsSharedPassword(salt: Buffer): Buffer<ArrayBuffer> {
   return Buffer.concat([sharedPasswordMark, salt]);

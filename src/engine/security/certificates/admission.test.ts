@@ -90,7 +90,7 @@ test('a new broker with a token gets an unused id and a certificate for it, but 
   expect(audit.join.mock.calls).toEqual([[{ brokerId: 5, host: 'client', tokenId: expect.stringMatching(/^[0-9a-f]{16}$/) }]]);
 });
 
-test('after a join with the highest possible id, new brokers get the lowest unused ids', async () => {
+test('after a broker has joined with the highest possible id, new brokers get the lowest unused ids', async () => {
   const token = createToken({ maxJoins: 3 });
   await join(token, { brokerId: 2 ** 31 - 1 });
 
@@ -111,7 +111,7 @@ test('neither the login of a super user nor the certificate of another CA proves
   await expect(assertIdentity(1, connect(foreign))).rejects.toThrow('it has no broker certificate of the current CA');
 });
 
-test('a token works for its number of joins, even if they arrive at the same time or after a restart', async () => {
+test('a join token admits exactly its allowed number of brokers, even if they join concurrently or after a restart', async () => {
   const token = createToken({ maxJoins: 2 });
 
   const results = await Promise.allSettled([join(token), join(token), join(token)]);

@@ -7,7 +7,7 @@ import type { IssuedCertificate } from './security-files.ts';
 
 const maxBrokerId = 2 ** 31 - 1;
 
-/** A new broker asks for a certificate and the addresses of the cluster. */
+/** The request with which a new broker asks for a certificate and the addresses of the cluster. */
 export interface JoinRequest {
   readonly joinToken: string;
   /** The id of the new broker; undefined if the cluster chooses it. */
@@ -44,13 +44,13 @@ export interface AdmissionOptions {
 
 /** The content of the file `joins.json`. */
 interface Joins {
-  /** The ids that have joined here. These brokers may not have registered yet. */
+  /** The ids of the brokers that have joined through this broker. They may not have registered yet. */
   readonly brokerIds: readonly number[];
   /** The tokens that were used and have not expired, by id. */
   readonly tokens: Readonly<Record<string, { readonly expiresAt: number; readonly joins: number }>>;
 }
 
-/** Admits new brokers that have a join token of this broker. */
+/** Admits new brokers that have a join token that this broker has created. */
 export class Admission {
   readonly #options: AdmissionOptions;
 
@@ -108,7 +108,7 @@ export class Admission {
   }
 }
 
-/** The id after the highest one. If a broker has the highest possible id, the lowest unused one. */
+/** Returns the highest used broker id plus one. If the highest possible id is already in use, returns the lowest unused id. */
 function chooseBrokerId(used: ReadonlySet<number>): number {
   let id = Math.max(0, ...used) + 1;
   while (id > maxBrokerId || used.has(id)) id = id > maxBrokerId ? 1 : id + 1;

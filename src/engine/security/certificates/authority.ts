@@ -34,7 +34,10 @@ export interface CertificateRequest {
   readonly hosts: readonly string[];
   /** The public key of the broker, as PEM. Its private key never leaves the broker. */
   readonly publicKey: string;
-  /** Whether the certificate is valid as long as the CA, because no broker can renew it. Default: it is valid for one year. */
+  /**
+   * Whether the certificate stays valid until the CA expires. Set this if no broker can renew the certificate. Default: the certificate is
+   * valid for one year.
+   */
   readonly isPermanent?: boolean;
 }
 
@@ -69,7 +72,7 @@ export async function createAuthority(now: number): Promise<KeyPair> {
     notBefore: new Date(now - clockToleranceMs),
     notAfter: new Date(now + authorityValidityMs),
     signingAlgorithm,
-    // The path length allows one CA below this one: its successor, which it cross-signs.
+    // The path length allows one more CA below this CA, so that this CA can cross-sign its successor.
     extensions: [...authorityExtensions(1), keyId],
   });
   return { certificate: toPem(certificate), key: privateKey };
@@ -103,7 +106,7 @@ export async function issueBrokerCertificate(authority: KeyPair, request: Certif
     ...hosts.map((host) => ({ type: isIpAddress(host) ? 'ip' : 'dns', value: host }) as const),
   ]);
   const content = {
-    // A certificate stores the name in the reverse order.
+    // Reverse the parts of the distinguished name, because a certificate stores them in reverse order.
     subject: brokerDistinguishedName.split(',').reverse().join(','),
     publicKey: new PublicKey(publicKey),
     validityMs: isPermanent ? authorityValidityMs : leafValidityMs,
@@ -129,7 +132,8 @@ async function sign(authority: KeyPair, { subject, publicKey, validityMs, extens
     publicKey,
     signingKey: await importKey(authority.key),
     notBefore: new Date(now - clockToleranceMs),
-    // Expire with the CA at the latest. The certificate is useless after that, and with the same date the broker warns in time.
+    // The certificate must not expire later than its CA, because it is useless without the CA. With the same expiry date, the broker's
+    // expiry warning also comes in time.
     notAfter: new Date(Math.min(now + validityMs, issuer.notAfter.getTime())),
     signingAlgorithm,
     extensions: [

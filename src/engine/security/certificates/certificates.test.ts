@@ -88,7 +88,7 @@ test('a permanent certificate expires with its CA', async () => {
   expect([brokerIdIn(certificate!), certificate!.validTo]).toEqual([2, issuer!.validTo]);
 });
 
-test('only the broker that has created a join token accepts it, and no bit of it can be changed', async () => {
+test('a join token is accepted only by the broker that has created it, and is rejected if any bit was changed', async () => {
   const issuer = files.tokenIssuer()!;
   const token = createJoinToken(issuer, { maxJoins: 2, now, random: new SeededRandom(1) });
   const bytes = Buffer.from(token, 'base64url');

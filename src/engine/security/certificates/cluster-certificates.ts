@@ -11,7 +11,7 @@ import type { Authority, IssuedCertificate, SecurityFiles } from './security-fil
 
 type Change = RequestOf<typeof alterCertificates>;
 
-/** Time for the requests in progress on a connection whose CA is retired. */
+/** How long running requests may take to finish before a connection is closed because its CA was retired. */
 const drainTimeoutMs = 2_000;
 
 export interface ClusterCertificatesOptions {
@@ -33,7 +33,7 @@ export class ClusterCertificates {
   /** The connections of other brokers, with the id of the CA that has issued their certificate. */
   readonly #connections = new Map<ClientConnection, string>();
   #authorities: readonly Authority[];
-  /** The key for the next certificate. It exists only in memory until then. */
+  /** The private key for this broker's next certificate. The key exists only in memory until that certificate is installed. */
   #nextKey: NewKey | undefined;
   readonly #changes = new Semaphore(1);
 
@@ -49,7 +49,8 @@ export class ClusterCertificates {
   }
 
   /**
-   * Accepts a connection as that of a broker, until its CA is retired. Neither a login nor `super.users` can replace the certificate.
+   * Accepts a connection as the connection of a broker, until the CA of its certificate is retired. Neither a login nor `super.users` can
+   * replace the certificate.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED unless a trusted CA has issued the certificate of the connection for this broker id
    */
   acceptBroker(brokerId: number, connection: ClientConnection): void {
@@ -107,7 +108,7 @@ export class ClusterCertificates {
   }
 
   /**
-   * Gets a new certificate from the same CA. The broker issues it itself if it has the key.
+   * Gets a new certificate from the CA that issued the current one. If this broker has the key of the CA, it issues the certificate itself.
    * @param ask asks another broker for the certificate; returns undefined if no broker can issue it
    * @returns whether the certificate was replaced
    */
@@ -138,8 +139,9 @@ export class ClusterCertificates {
   }
 
   /**
-   * Closes a connection after its pending responses, or after a timeout. A waiting Fetch request must not outlive the rotation, because it
-   * would return later records. That includes fetches in an Envelope and for the metadata log.
+   * Closes a connection after its pending responses are sent, or after a timeout. A waiting Fetch request must not outlive the CA rotation,
+   * because it would return records that were written after the rotation. This also applies to fetches inside an Envelope request and to
+   * fetches of the metadata log.
    */
   async #close(connection: ClientConnection): Promise<void> {
     connection.principal = anonymous;
@@ -155,7 +157,7 @@ export class ClusterCertificates {
     return { brokerId: this.#options.brokerId, hosts: this.#options.hosts(), publicKey: this.#nextKey.publicKey };
   }
 
-  /** Makes a CA the newest one. */
+  /** Trusts a CA as the newest CA of the cluster. */
   async #trust({ certificates, secret }: Change, authorities: readonly Authority[]): Promise<void> {
     const x509 = parsed(() => new X509Certificate(certificates));
     const [key] = parsed(() => parseKeys(secret));
@@ -182,7 +184,7 @@ export class ClusterCertificates {
     await this.files.install(privateKey, { ...issued, chain: `${this.files.chain()[0]}${certificate}` });
   }
 
-  /** Returns the newest CA. @throws KafkaError INVALID_REQUEST if the certificate of this broker is from an older one */
+  /** Returns the newest CA. @throws KafkaError INVALID_REQUEST if an older CA has issued the certificate of this broker */
   #requireNewest(authorities: readonly Authority[]): Authority {
     const newest = authorities.at(-1)!;
     if (this.files.issuerOf()?.id !== newest.id) throw invalidStep('this broker has no certificate of the new CA yet');

@@ -11,7 +11,7 @@ export const maxJoinsPerToken = 100;
 export interface JoinToken {
   /** The CA of the cluster. A new broker sends the token only to a broker that has a certificate of this CA. */
   readonly authorityId: string;
-  /** Random. The audit log contains it. */
+  /** A random id, which identifies the token in the audit log. */
   readonly id: string;
   /** Milliseconds since 1970. */
   readonly expiresAt: number;
@@ -25,8 +25,8 @@ export interface TokenIssuer {
 }
 
 /**
- * Creates a token with which `maxJoins` brokers can join the cluster within 30 minutes. A MAC with the CA's key protects it, so a command
- * can create it without the running broker.
+ * Creates a token with which `maxJoins` brokers can join the cluster within 30 minutes. The token is protected by a MAC that is based on
+ * the CA's key. So a CLI command can create a token without contacting the running broker.
  * @param options.now milliseconds since 1970
  */
 export function createJoinToken(issuer: TokenIssuer, options: { maxJoins: number; now: number; random: Random }): string {

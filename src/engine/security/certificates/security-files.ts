@@ -14,13 +14,13 @@ const renewalPeriodMs = 90 * 86_400_000;
 const fileNames = {
   /** The CAs that this broker trusts, oldest first. During a rotation, there are several. */
   authority: 'ca.pem',
-  /** The keys of these CAs. Most brokers have none. */
+  /** The private keys of the trusted CAs. Most brokers have none of these keys. */
   authorityKey: 'ca-key.pem',
   /** The ids of the CAs that this broker has trusted before, one per line. */
   formerAuthorities: 'former-cas',
   /** The broker's private key and its certificate chain. One file, so that they always match. */
   keyStore: 'broker.pem',
-  /** Encrypts the tickets of the HTTP API. It changes with the CA. */
+  /** The secret that encrypts the tickets of the HTTP API. The secret changes when the CA is rotated. */
   ticketSecret: 'ticket-secret',
   /** The join tokens that were used at this broker. */
   joins: 'joins.json',
@@ -30,13 +30,16 @@ const fileNames = {
   address: 'address',
   /** Client settings of the admin user. */
   clientSettings: 'client.properties',
-  /** The admin user, until it exists in the cluster. */
+  /** The admin user that must still be created. The file exists only until the cluster has this user. */
   newAdmin: 'new-admin.json',
 } as const;
 
 type FileName = keyof typeof fileNames;
 
-/** While Apache Kafka uses the data directory, the files are here. Kafka does not start if it finds an unknown directory elsewhere. */
+/**
+ * The directory of the security files while Apache Kafka uses the data directory. Kafka does not start if it finds an unknown directory
+ * anywhere else.
+ */
 const directoryNameForKafka = '__cluster_metadata-0/security';
 
 export interface Credentials {
@@ -79,7 +82,7 @@ export class SecurityFiles {
   readonly #disk: Disk;
   readonly #clock: Pick<Clock, 'now'>;
 
-  /** The same files in a directory that belongs to no broker, such as the output of `cluster certificates`. */
+  /** Returns the security files in a directory that belongs to no broker, such as the output of `cluster certificates`. */
   static inDirectory(directory: string, options: Omit<SecurityFilesOptions, 'dataDirectory'>): SecurityFiles {
     const files = new SecurityFiles({ ...options, dataDirectory: directory });
     files.#directory = directory;
@@ -129,7 +132,7 @@ export class SecurityFiles {
     });
   }
 
-  /** The certificate of this broker, and the certificates above it. Empty if it has none. */
+  /** The certificate chain of this broker: its own certificate, then the CA certificates. Empty if the broker has no certificate. */
   chain(): X509Certificate[] {
     return parseCertificates(this.find('keyStore') ?? '');
   }
@@ -139,7 +142,10 @@ export class SecurityFiles {
     return this.authorities().find(({ x509 }) => certificate?.verify(x509.publicKey));
   }
 
-  /** This broker as the issuer of join tokens; undefined if it does not have the key of the CA that its certificate comes from. */
+  /**
+   * Returns what this broker needs to create join tokens. Returns undefined if this broker lacks the key of the CA that issued its
+   * certificate.
+   */
   tokenIssuer(): TokenIssuer | undefined {
     const [own] = this.chain();
     const { id, key } = this.issuerOf(own) ?? {};
@@ -152,7 +158,10 @@ export class SecurityFiles {
     return this.#trustedIds().includes(authorityId);
   }
 
-  /** Whether this broker has never trusted the given CA, or the CA is newer than the issuer of this broker's certificate. */
+  /**
+   * Whether this broker has missed a CA rotation. True if it has never trusted the given CA, or if that CA is newer than the issuer of this
+   * broker's certificate.
+   */
   isBehind(authorityId: string): boolean {
     const ids = this.authorities().map(({ id }) => id);
     return !this.hasTrusted(authorityId) || ids.indexOf(authorityId) > ids.indexOf(this.issuerOf()?.id ?? '');
@@ -170,7 +179,8 @@ export class SecurityFiles {
 
   /** Names a file that is missing or not valid, as a sentence without a period. Returns undefined if there is none. */
   explainDamage(): string | undefined {
-    // A broker writes its address after its first start, when all other files are complete.
+    // If the address file exists, the CA file must exist too. A broker writes the address file only after its first start, when all other
+    // files are complete.
     if (!this.exists) return this.find('address') === undefined ? undefined : `${this.path('authority')} is missing`;
     for (const file of ['authority', 'authorityKey', 'keyStore'] as const) {
       const pem = this.find(file) ?? '';
@@ -184,15 +194,15 @@ export class SecurityFiles {
     return undefined;
   }
 
-  /** Creates a CA, as the first or the next one. */
+  /** Creates a CA: either the first CA of the cluster, or the next CA in a rotation. */
   async createAuthority(): Promise<void> {
     const { certificate, key } = await (await import('./authority.ts')).createAuthority(this.#clock.now());
     await this.trust([...this.authorities(), { certificate, key }]);
   }
 
   /**
-   * Replaces the trusted CAs, and deletes the keys of all other CAs. Write the other files of a new broker first, because {@link exists} is
-   * true afterwards.
+   * Replaces the trusted CAs, and deletes the keys of all other CAs. For a new broker, write all other files before this call, because this
+   * call makes {@link exists} true.
    */
   async trust(authorities: readonly Pick<Authority, 'certificate' | 'key'>[]): Promise<void> {
     const formerIds = this.#trustedIds();
@@ -203,8 +213,8 @@ export class SecurityFiles {
   }
 
   /**
-   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, the chain has the new CA cross-signed by the
-   * oldest CA.
+   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, the oldest CA cross-signs the new CA's certificate
+   * in the returned chain.
    * @throws KafkaError INVALID_REQUEST if this broker does not have the key of the CA, or if the request is not valid
    */
   async issue(authorityId: string, request: CertificateRequest): Promise<IssuedCertificate> {
@@ -247,13 +257,13 @@ export class SecurityFiles {
     if (brokerIdIn(own) !== brokerId) return `its certificate belongs to broker ${brokerIdIn(own) ?? 'without id'}`;
     const missing = hosts.filter((host) => (isIpAddress(host) ? own.checkIP(host) : own.checkHost(host)) === undefined);
     if (missing.length > 0) return `its certificate does not contain ${missing.join(', ')}`;
-    // The clock of the issuer may have been ahead.
+    // Renew a certificate that is not valid yet. The clock of its issuer may have been ahead.
     if (own.validFromDate.getTime() > this.#clock.now()) return `its certificate is not valid before ${own.validFromDate.toISOString()}`;
     const isFresh = own.validToDate.getTime() - this.#clock.now() > renewalPeriodMs;
     return isFresh ? undefined : `its certificate expires on ${own.validToDate.toISOString().slice(0, 10)}`;
   }
 
-  /** Issues a certificate for this broker. Returns false if it does not have the key of its CA. */
+  /** Issues a new certificate for this broker. Returns false if this broker does not have the private key of the CA. */
   async renewCertificate(brokerId: number, hosts: readonly string[]): Promise<boolean> {
     const authority = this.issuerOf() ?? this.authorities()[0];
     if (authority?.key === undefined) return false;

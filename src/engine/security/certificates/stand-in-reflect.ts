@@ -1,6 +1,7 @@
 /**
- * Replaces the global `Reflect` until {@link restoreReflect}, so that a polyfill changes only the stand-in. An embedded cluster must not
- * change the globals of its host. No code of the host runs in between, because modules are evaluated synchronously.
+ * Replaces the global `Reflect` with a temporary object until {@link restoreReflect} is called. A polyfill then changes only the temporary
+ * object. An embedded cluster must not change the globals of its host program. No code of the host program runs in between, because modules
+ * are evaluated synchronously.
  */
 const original = Reflect;
 globalThis.Reflect = Object.create(original) as typeof Reflect;

@@ -1,4 +1,4 @@
-/** The login module of each SASL mechanism, below org.apache.kafka.common.security. */
+/** The login module class of each SASL mechanism, relative to the package org.apache.kafka.common.security. */
 export const loginModules = {
   PLAIN: 'plain.PlainLoginModule',
   'SCRAM-SHA-256': 'scram.ScramLoginModule',

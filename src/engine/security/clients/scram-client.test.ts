@@ -25,7 +25,7 @@ test('a SCRAM login sends the messages of the example in RFC 7677', async () => 
   expect(await send(exchange, 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')).toBeUndefined();
 });
 
-test('a broker that does not know the user is rejected', async () => {
+test('the SCRAM client rejects a broker that cannot prove that it has the user’s credential', async () => {
   const exchange = startExample();
   await send(exchange, serverFirst);
 

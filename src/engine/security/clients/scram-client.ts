@@ -10,7 +10,7 @@ const nonceBytes = 24;
 const minIterations = 4096;
 /** Maximum number of iterations, so that a malicious broker cannot block the client. */
 const maxIterations = 1_000_000;
-/** The GS2 header `n,,`: no channel binding, and no other user to act as. */
+/** The GS2 header `n,,`: no channel binding, and no authorization id. */
 const header = 'n,,';
 
 export interface ScramClientOptions {

@@ -113,7 +113,7 @@ test('before its login, a client may only send ApiVersions, SaslHandshake and Sa
   expect(connection).toMatchObject({ principal: { type: 'User', name: 'alice' }, restricted: false, hasLoggedIn: true });
 });
 
-test('a wrong password gets its error after 100 ms, and then the connection is closed', async () => {
+test('a login with a wrong password gets its error after 100 ms, and then the connection is closed', async () => {
   const [logins, connection] = [createLogins(), connect()];
   logins.selectMechanism('PLAIN', 1, connection);
   let error: Error | undefined;
@@ -129,7 +129,7 @@ test('a wrong password gets its error after 100 ms, and then the connection is c
   expect(audited).toEqual(['alice: Authentication failed: Invalid username or password']);
 });
 
-test('an unsupported mechanism gets the list of the enabled ones', () => {
+test('a client that requests an unsupported SASL mechanism gets the list of enabled mechanisms', () => {
   const connection = connect();
 
   expect(createLogins().selectMechanism('GSSAPI', 1, connection)).toEqual({
@@ -139,7 +139,7 @@ test('an unsupported mechanism gets the list of the enabled ones', () => {
   expect(connection.isEnding).toBe(true);
 });
 
-test('SASL on a listener without SASL gets an error that says so', async () => {
+test('a SASL request on a listener without SASL gets an error that says that the listener has no SASL', async () => {
   const logins = createLogins();
   const connection = { ...connect(), listener: { name: 'CLIENTS', protocol: 'PLAINTEXT' as const }, restricted: false };
 
@@ -249,7 +249,7 @@ test('a login that is queued behind too many wrong passwords gets a retriable er
   expect(audited.at(-1)).toContain('Too many logins are waiting');
 });
 
-test('a re-authentication skips the queue of wrong passwords, but only for the user of the session', async () => {
+test('a re-authentication does not wait behind logins with wrong passwords, but only if it is for the user of the session', async () => {
   const logins = createLogins({ maxReauthMs: new Map([['PLAIN', 60_000]]) });
   const [alice, mallory] = [connect(), connect()];
   await logIn(logins, alice);
@@ -266,7 +266,7 @@ test('a re-authentication skips the queue of wrong passwords, but only for the u
 test.each([
   { sender: { host: '10.0.0.1', port: 9093 }, status: 'fulfilled' },
   { sender: undefined, status: 'rejected' },
-])('behind guesses, the login of a broker that $sender confirms is $status', async ({ sender, status }) => {
+])('while password guesses fill the queue, the login of a broker (confirmed by: $sender) is $status', async ({ sender, status }) => {
   const login = { mechanism: 'PLAIN', accept: () => brokerPrincipal(2), findSender: async () => sender };
   const authenticate = async () => ({ authBytes: Buffer.alloc(0), login });
   const [logins, connection] = [createLogins({}, { ...noBrokers, hasSelectedMechanism: () => true, authenticate }), connect()];

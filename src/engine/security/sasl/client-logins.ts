@@ -25,7 +25,10 @@ import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
 const minRenewalIntervalMs = 1_000;
-/** Maximum number of key derivations at the same time. The thread pool allows no more by default, and its queue is not fair. */
+/**
+ * Maximum number of concurrent key derivations. By default, the thread pool runs no more than this number at once. Further derivations wait
+ * here instead, because the queue of the thread pool is not fair.
+ */
 const maxDerivations = 2;
 
 export interface ClientLoginsOptions {
@@ -114,11 +117,13 @@ export class ClientLogins {
     connection: ClientConnection,
   ): { errorCode: ErrorName; mechanisms: readonly string[] } {
     const { brokers, listeners } = this.#options;
-    // During a migration to TLS, a listener with SASL also has plaintext connections, which must not carry passwords.
+    // Offer no SASL mechanisms on a plaintext connection of a TLS listener, because it must not carry passwords. A listener has such
+    // connections during a migration to TLS.
     const listener = usesSasl(connection.listener) ? listeners.get(connection.listener.name) : undefined;
     const session = this.#sessions.get(connection);
     if (this.#logins.delete(connection)) {
-      // Never mix two logins. The result of the first one could belong to another user (CVE-2017-12610).
+      // Close the connection if a second login starts during the first. Otherwise, the second login could get the result of the first,
+      // which may belong to another user (CVE-2017-12610).
       connection.closeAfterResponses();
       return { errorCode: 'ILLEGAL_SASL_STATE', mechanisms: [] };
     }
@@ -149,7 +154,7 @@ export class ClientLogins {
     try {
       return { authBytes: await this.#authenticateBroker(bytes, connection), sessionLifetimeMs: 0n };
     } catch (error) {
-      // Close the connection, so that each attempt needs a new one. Checking a join token takes a millisecond.
+      // Close the connection to slow down guessing: each attempt then needs a new connection. Checking a join token takes a millisecond.
       connection.closeAfterResponses();
       if (error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED' && connection.listener.protocol !== 'PLAINTEXT')
         this.#options.audit.failedLogin({ host: connection.remote.host, mechanism: 'broker', reason: error.message });
@@ -208,7 +213,8 @@ export class ClientLogins {
       run: async (attempt, check) => {
         const isRenewal = session?.principal.name === attempt.user;
         const network = networkOf(connection.remote.host);
-        // A known broker gets its own queue, so that unauthenticated clients at its address cannot keep it out of the cluster.
+        // A known broker gets its own login queue. Otherwise, unauthenticated clients at the same address could fill the queue and keep the
+        // broker out of the cluster.
         const sender = !isRenewal && this.#limiter.delays(attempt.user, network) ? await kind.ofBroker?.findSender() : undefined;
         const source = sender === undefined ? network : `${sender.host}:${sender.port}`;
         return this.#limit({ ...attempt, source, isRenewal, signal: connection.signal }, check);
@@ -222,7 +228,7 @@ export class ClientLogins {
     this.#logins.set(connection, login);
   }
 
-  /** Handles a message of the mechanism of brokers. Starts a login if the asserted identity needs one. */
+  /** Handles a message of the inter-broker SASL mechanism. Starts a login if the asserted identity must be proven by a login. */
   async #authenticateBroker(bytes: Buffer, connection: ClientConnection): Promise<Buffer> {
     const { brokers, listeners } = this.#options;
     const { authBytes, login } = await brokers.authenticate(bytes, connection);
@@ -308,7 +314,10 @@ export class ClientLogins {
     return error;
   }
 
-  /** Checks a password within the limits for guesses and for key derivations. @throws TooManyLoginsError */
+  /**
+   * Checks a password, subject to the rate limit for password guesses and the concurrency limit for key derivations. @throws
+   * TooManyLoginsError
+   */
   #limit(attempt: LoginAttempt, check: Parameters<LoginLimits['run']>[1]): Promise<VerifiedUser | undefined> {
     return this.#limiter.run(attempt, () => check((derive) => this.#derivations.run(attempt, derive)));
   }

@@ -38,7 +38,7 @@ async function outcomeOf<T>(logins: Promise<T>): Promise<T> {
   return logins;
 }
 
-test('of 1,000 parallel guesses, 10 are checked at once, and then one every 250 ms', async () => {
+test('of 1,000 parallel password guesses, 10 are checked immediately, and then one every 250 ms', async () => {
   const outcomes = await outcomeOf(Promise.all(Array.from({ length: 1_000 }, () => logIn())));
 
   expect(checks).toEqual([...Array(10).fill(0), 250, 500, 750, 1_000, 1_250, 1_500, 1_750, 2_000, 2_250, 2_500]);
@@ -48,19 +48,19 @@ test('of 1,000 parallel guesses, 10 are checked at once, and then one every 250 
 test.each([
   ['secret', 'accepted after 750 ms'],
   ['other', 'wrong after 750 ms'],
-])('the wait does not depend on the password: %s is %s', async (password, expected) => {
+])('a login waits equally long with a correct and a wrong password: the password "%s" is %s', async (password, expected) => {
   await guess(12);
 
   expect(await outcomeOf(logIn({ password }))).toBe(expected);
 });
 
-test('an attempt is refused immediately if 1,000 others wait', async () => {
+test('a login attempt is rejected immediately if 1,000 other attempts are waiting', async () => {
   await guess(1_010);
 
   expect(await logIn({ password: 'secret' })).toBe('overflow after 0 ms');
 });
 
-test('right passwords do not delay the attempts behind them', async () => {
+test('logins with the correct password do not delay the logins that are queued behind them', async () => {
   await guess(10);
 
   const outcomes = Promise.all(Array.from({ length: 3 }, () => logIn({ password: 'secret' })));
@@ -68,7 +68,7 @@ test('right passwords do not delay the attempts behind them', async () => {
   expect(await outcomeOf(outcomes)).toEqual(Array(3).fill('accepted after 250 ms'));
 });
 
-test('wrong passwords do not delay other users at the address, the same user at other addresses, or renewals', async () => {
+test('wrong passwords do not delay other users at the same address, the same user at other addresses, or re-authentications', async () => {
   await guess(1_010);
 
   for (const changed of [{ user: 'bob' }, { source: '10.0.0.2' }, { isRenewal: true }])
@@ -81,7 +81,7 @@ test('a client that repeats an old password delays nobody', async () => {
   expect(await logIn({ password: 'secret' })).toBe('accepted after 0 ms');
 });
 
-test('12 SCRAM clients that retry an old password after 1 s do not lock out the right one', async () => {
+test('12 SCRAM clients that retry an old password after 1 s do not lock out a client with the correct password', async () => {
   const retry = () => void limiter.run({ user: 'alice', source: '10.0.0.1' }, () => undefined).then(backOff, backOff);
   const backOff = () => clock.after(1_000, retry);
   for (let client = 0; client < 12; client++) retry();
@@ -89,7 +89,7 @@ test('12 SCRAM clients that retry an old password after 1 s do not lock out the 
   for (let round = 0; round < 20; round++) expect(await outcomeOf(logIn({ password: 'secret' }))).toMatch(/^accepted/);
 });
 
-test('a check that ends with an error counts as a guess', async () => {
+test('a password check that throws an error counts as a wrong password', async () => {
   const timeOut = () => Promise.reject(new Error('timeout'));
   for (let index = 0; index < 10; index++) await limiter.run({ user: 'alice', source: '10.0.0.1' }, timeOut).catch(() => {});
 
@@ -106,7 +106,7 @@ test('a connection that repeats its accepted password does not wait, until it se
   expect(await outcomeOf(logIn({ password: 'secret', connection }))).toBe('accepted after 750 ms');
 });
 
-test('invented users do not evict the queue of another user, and are forgotten after 250 ms', async () => {
+test('logins with invented user names do not evict the queue of another user, and their queues are removed after 250 ms', async () => {
   await guess(10);
   for (let index = 0; index < 2_000; index++) await logIn({ user: `invented ${index}` });
   const next = logIn();
@@ -122,7 +122,7 @@ test('invented users do not evict the queue of another user, and are forgotten a
 test.each([
   { firstCheckMs: 12_000, accepted: 5_000 },
   { firstCheckMs: 16_000, accepted: 10 },
-])('of 5,000 clients that start together, $accepted log in if the first check takes $firstCheckMs ms', async ({
+])('of 5,000 clients that start together, $accepted can log in if the first password check takes $firstCheckMs ms', async ({
   firstCheckMs,
   accepted,
 }) => {
@@ -136,7 +136,7 @@ test.each([
   expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength(accepted);
 });
 
-test('guesses whose connections close leave the queue at once, and are never checked', async () => {
+test('login attempts leave the queue immediately when their connections close, and their passwords are never checked', async () => {
   const closing = new AbortController();
   await guess(100, { signal: closing.signal });
 

@@ -13,8 +13,8 @@ const intervalMs = 250;
  */
 const throttledLimits = { maxWaitMs: 2_500, maxLength: 1_000 };
 /**
- * Limits of a queue that is not throttled, as when many clients start together. The maximum wait is longer than a check that must wait for
- * the users to load and for a slot.
+ * Limits of a login queue that is not throttled, for example when many clients start together. The maximum wait is longer than the slowest
+ * password check. That check must wait until the users are loaded, and until a key derivation can start.
  */
 const ordinaryLimits = { maxWaitMs: 15_000, maxLength: 10_000 };
 
@@ -28,17 +28,22 @@ export class TooManyLoginsError extends KafkaError {
 /** An attempt to log in with a password. */
 export interface LoginAttempt {
   readonly user: string;
-  /** Undefined with SCRAM, where the client does not send it. */
+  /** The password. Undefined with SCRAM, where the client does not send the password. */
   readonly password?: string;
   /** The client's network, usually from `networkOf`. */
   readonly source: string;
-  /** The connection of an HTTP request. Its next request does not wait if it repeats an accepted password. */
+  /**
+   * The connection of an HTTP request. If the next request on this connection repeats the accepted password, that request does not wait.
+   */
   readonly connection?: object;
-  /** Whether the client has logged in as this user before, and cannot use this attempt to try further passwords. It does not wait. */
+  /**
+   * Whether this attempt is a re-authentication: the client has logged in as this user before, and cannot use the attempt to guess other
+   * passwords. Such an attempt does not wait.
+   */
   readonly isRenewal?: boolean;
   /**
-   * Aborts when the client's connection is closed. The attempt then leaves its queues, because its memory no longer counts against any
-   * budget.
+   * Aborts when the client's connection is closed. The login attempt then leaves its queues, because no memory limit covers the attempts of
+   * closed connections.
    */
   readonly signal?: AbortSignal;
 }
@@ -47,10 +52,11 @@ export interface LoginAttempt {
 export type PasswordCheck<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
- * Limits how fast passwords can be guessed, in brokers and gateways. Each user has one FIFO queue per source. Attempts wait before they are
- * checked, so the wait says nothing about their password. Caches of valid passwords therefore belong inside the check.
- *
- * Queues are never evicted. A failure keeps its queue for only {@link intervalMs}, so invented user names cannot accumulate.
+ * Limits how fast passwords can be guessed, in brokers and gateways. Each user has one FIFO queue per source network. An attempt waits
+ * before its password is checked, so the length of the wait does not reveal whether the password is correct. For the same reason, a cache
+ * of valid passwords must be used only inside the check.
+ * Queues are never evicted. A failed attempt keeps its queue in memory for only {@link intervalMs}, so queues for invented user names
+ * cannot accumulate.
  */
 export class LoginLimiter {
   readonly #clock: Clock;
@@ -68,14 +74,14 @@ export class LoginLimiter {
   }
 
   /**
-   * Calls `check` when it is the turn of this attempt, and returns its result.
+   * Waits until this attempt reaches the front of its queue, then calls `check` and returns the result.
    * @throws TooManyLoginsError if the queue is full, or the wait is too long
    */
   async run<T>({ user, password, source, connection, isRenewal, signal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
     const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
     const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
-    // Forget the accepted password after any other attempt. Clients that share a proxy's connection could otherwise test guesses against it
-    // without waiting.
+    // Forget the accepted password of this connection when an attempt uses any other password. Otherwise, clients that share the connection
+    // of a proxy could test guesses against the accepted password without waiting.
     if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
     let result: T | undefined;
     try {
@@ -98,7 +104,7 @@ export class LoginLimiter {
   }
 }
 
-/** The key contains only a hash of the name, because a client may send 512 KiB. */
+/** The queue key contains only a hash of the user name, because a client may send a name of 512 KiB. */
 function keyOf(user: string, source: string): string {
   return `${source} ${hash('sha256', user)}`;
 }
@@ -110,15 +116,21 @@ interface Waiter {
   reject(error: Error): void;
 }
 
-/** The attempts of one user from one source, behind a token bucket. A check takes a token, and returns it if the password is right. */
+/**
+ * The login attempts of one user from one source, rate-limited by a token bucket. Each password check takes a token, and gives the token
+ * back if the password is correct.
+ */
 class LoginQueue {
   readonly #clock: Clock;
   readonly #onIdle: () => void;
   readonly #waiting: Waiter[] = [];
-  /** Hashes of the latest wrong passwords. A client that repeats an old password guesses nothing, so it takes only one token. */
+  /**
+   * Hashes of the latest wrong passwords. A client that repeats the same outdated password is not guessing, so all its repetitions together
+   * take only one token.
+   */
   readonly #wrong = new BoundedMap<string, true>(burst);
   #running = 0;
-  /** Monotonic time at which the bucket has regained the tokens of all failures. */
+  /** Monotonic time at which the token bucket has regained all tokens that failed attempts have taken. */
   #fullAt = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -139,7 +151,8 @@ class LoginQueue {
       return result;
     } finally {
       this.#running -= 1;
-      // Count every error as a wrong guess. Even a timeout tells the client that its password is in no cache.
+      // Count every error as a wrong guess. Even a timeout gives the client information: it shows that the password is not in a cache of
+      // valid passwords.
       if (result === undefined) this.#countFailure(guess);
       this.#advance();
     }
@@ -197,7 +210,7 @@ class LoginQueue {
     else this.#timer = this.#clock.after(wakeAt - now, () => this.#advance());
   }
 
-  /** Monotonic time at which the next check may start; infinite while running checks have all tokens. */
+  /** Monotonic time at which the next password check may start. Infinity while the running checks hold all tokens. */
   #nextTokenAt(): number {
     return this.#running >= burst ? Number.POSITIVE_INFINITY : this.#fullAt - (burst - 1 - this.#running) * intervalMs;
   }

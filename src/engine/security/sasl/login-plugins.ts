@@ -1,7 +1,10 @@
 /** Classifies the Java classes that a listener names for its logins: callback handlers, login modules and their options. */
 import type { JaasConfig } from './jaas-config.ts';
 
-/** What a value of `sasl.server.callback.handler.class` does. `plugin` is Java code whose rules this broker cannot know. */
+/**
+ * The kind of handler that `sasl.server.callback.handler.class` names. `plugin` means custom Java code, whose rules this broker cannot
+ * know.
+ */
 export type CallbackHandler = 'default' | 'unsigned tokens' | 'signed tokens' | 'plugin';
 
 const kafkaHandlers: ReadonlyMap<string, CallbackHandler> = new Map([
@@ -22,7 +25,7 @@ export function isPluginModule({ module }: JaasConfig): boolean {
   return module.includes('.') && !kafkaPackage.test(module);
 }
 
-/** The options that this broker reads, and those that only describe its own login. */
+/** The JAAS options that need no warning: those that this broker reads, and those that only describe the broker's own login. */
 const harmlessOptions =
   /^(user_.*|username|password|clientId|clientSecret|scope|serviceName|extension_.*|unsecuredLogin.*|ssl\.(keystore\..*|truststore\..*|key\.password|endpoint\.identification\.algorithm))$/;
 const validatorOptions = /^unsecuredValidator(PrincipalClaimName|ScopeClaimName|RequiredScope|AllowableClockSkewMs)$/;

@@ -22,19 +22,19 @@ async function startsOf(limits: { slots: number; slotsPerUser: number }, logins:
   return starts;
 }
 
-test('sources take turns, and so do the users of a source', async () => {
+test('waiting logins start round-robin across sources, and round-robin across the users of each source', async () => {
   const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, ['A x', 'A x', 'A x', 'A y', 'B z']);
 
   expect(starts).toEqual(['0: A x', '1: A x', '2: B z', '3: A y', '4: A x']);
 });
 
-test('a user name gets only its own slots, and its sources take turns', async () => {
+test('one user name runs at most slotsPerUser logins at a time, and its logins start round-robin across sources', async () => {
   const starts = await startsOf({ slots: 5, slotsPerUser: 1 }, ['A x', 'A x', 'A x', 'B x', 'A y']);
 
   expect(starts).toEqual(['0: A x', '0: A y', '1: A x', '2: B x', '3: A x']);
 });
 
-test('a login that gets no slot within 10 s is refused', async () => {
+test('a login is rejected if the concurrency limit keeps it from starting within 10 s', async () => {
   const starts = await startsOf({ slots: 1, slotsPerUser: 1 }, Array(12).fill('A x'));
 
   expect(starts.slice(9)).toEqual(['9: A x', 'refused: A x', 'refused: A x']);

@@ -3,13 +3,15 @@ import type { Clock } from '#platform';
 import { getOrInsert } from '#util';
 import { type LoginAttempt, TooManyLoginsError } from './login-limiter.ts';
 
-/** Maximum wait for a slot. kafkajs and the Java client wait as long for their first login. */
+/**
+ * Maximum time that a login waits because of the concurrency limit. kafkajs and the Java client wait equally long for their first login.
+ */
 const maxWaitMs = 10_000;
 
 export interface LoginSlotsOptions {
   readonly clock: Clock;
   readonly slots: number;
-  /** Maximum number of slots for one user name, from all sources together. */
+  /** Maximum number of concurrent logins for one user name, from all sources together. */
   readonly slotsPerUser: number;
 }
 
@@ -18,24 +20,24 @@ interface Waiter {
 }
 
 /**
- * Limits how many logins do expensive work at the same time. Free slots go round-robin to the sources, and within a source to its users. A
- * flood of invented user names therefore gets only the share of one source. A `Semaphore` cannot do this, because it serves in the order of
- * arrival.
+ * Limits how many logins do expensive work at the same time. Waiting logins start round-robin across their sources, and round-robin across
+ * the users of each source. So a flood of invented user names from one source gets no more capacity than any other source. A `Semaphore`
+ * cannot do this, because it serves in the order of arrival.
  */
 export class LoginSlots {
   readonly #options: LoginSlotsOptions;
-  /** Waiting logins by source and user. The order of each map is the order of their next turns. */
+  /** Waiting logins by source and user. The order of each map is the round-robin order in which the logins start. */
   readonly #waiting = new Map<string, Map<string, Set<Waiter>>>();
-  /** The user of each slot that is in use. */
+  /** The user of each login that is currently running. */
   readonly #running: string[] = [];
 
   constructor(options: LoginSlotsOptions) {
     this.#options = options;
   }
 
-  /** Runs `work` in a slot. @throws TooManyLoginsError if no slot is free in time */
+  /** Runs `work` as soon as the concurrency limit allows it. @throws TooManyLoginsError if `work` cannot start in time */
   async run<T>({ source, user: name, signal }: Pick<LoginAttempt, 'source' | 'user' | 'signal'>, work: () => Promise<T>): Promise<T> {
-    // A client may send a name of 512 KiB.
+    // Keep only a hash of the user name, because a client may send a name of 512 KiB.
     const user = hash('sha256', name);
     if (this.#hasSlotFor(user)) this.#running.push(user);
     else await this.#wait(source, user, signal);

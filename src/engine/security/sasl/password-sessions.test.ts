@@ -24,7 +24,7 @@ function verified(name: string, credentials?: ScramCredentialsImage) {
   return credentials === undefined ? { principal } : { principal, storedKey: credentials.get(name, 'SCRAM-SHA-256')!.storedKey };
 }
 
-test('sessions end when their user is removed or gets a new password, and others stay', async () => {
+test('a session ends when its user is removed or gets a new password, and the sessions of other users continue', async () => {
   const sessions = new PasswordSessions();
   const before = await scramUsers({ alice: 'secret', bob: 'secret', carol: 'secret' });
   sessions.apply(before);
@@ -37,7 +37,7 @@ test('sessions end when their user is removed or gets a new password, and others
   expect([alice, bob, carol, staticAlice].map(({ state }) => state.isEnding)).toEqual([true, true, false, false]);
 });
 
-test('a login does not complete with a password that was changed in the meantime', async () => {
+test("a login fails if the user's password is changed while the login is in progress", async () => {
   const sessions = new PasswordSessions();
   const before = await scramUsers({ alice: 'secret' });
   sessions.apply(await scramUsers({ alice: 'changed' }));
@@ -45,7 +45,7 @@ test('a login does not complete with a password that was changed in the meantime
   expect(sessions.start(connect().connection, verified('alice', before))).toBe(false);
 });
 
-test('closed connections and those that have logged in again with a static password are forgotten', async () => {
+test('a connection is no longer tracked after it has closed, or has logged in again with a static password', async () => {
   const sessions = new PasswordSessions();
   const users = await scramUsers({ alice: 'secret' });
   sessions.apply(users);

@@ -8,7 +8,9 @@ import type { VerifiedUser } from './sasl-server.ts';
  * are still sent.
  */
 export class PasswordSessions {
-  /** By user: the connections that have logged in with a stored password, with the SCRAM stored key of this password. */
+  /**
+   * The connections that have logged in with a stored password, by user name. Each connection maps to the SCRAM StoredKey of its password.
+   */
   readonly #byUser = new Map<string, Map<ClientConnection, Buffer>>();
   #credentials: ScramCredentialsImage = emptyImage.scramCredentials;
 

@@ -15,7 +15,7 @@ function createVerifier(credentials: () => Promise<ScramCredentialsImage>, stati
   return new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)), credentialsOf });
 }
 
-test('users of the JAAS settings and SCRAM users log in with their passwords only', async () => {
+test('users from the JAAS settings and SCRAM users can log in, but only with the correct password', async () => {
   const credentials = await scramUsers({ alice: 'secret' });
   const verifier = createVerifier(async () => credentials, { bob: 'static', empty: '' });
 
@@ -31,7 +31,7 @@ test('users of the JAAS settings and SCRAM users log in with their passwords onl
     expect(await verifier.verify(user, password, unlimited)).toBeUndefined();
 });
 
-test('a valid password needs one key derivation, until it changes', async () => {
+test('repeated logins with a valid password need only one key derivation, until the password changes', async () => {
   const derivations = vi.spyOn(scramProof, 'isScramPassword');
   let credentials = await scramUsers({ alice: 'old' });
   const verifier = createVerifier(async () => credentials);
@@ -46,7 +46,7 @@ test('a valid password needs one key derivation, until it changes', async () => 
   expect(await verifier.verify('alice', 'new', unlimited)).toMatchObject({ principal: alice });
 });
 
-test('a deleted user cannot log in with a remembered password', async () => {
+test('a deleted user cannot log in, even if the verifier has cached the password', async () => {
   let credentials = await scramUsers({ alice: 'secret' });
   const verifier = createVerifier(async () => credentials);
   await verifier.verify('alice', 'secret', unlimited);
@@ -56,7 +56,7 @@ test('a deleted user cannot log in with a remembered password', async () => {
   expect(await verifier.verify('alice', 'secret', unlimited)).toBeUndefined();
 });
 
-test('a password that gets no slot costs no key derivation', async () => {
+test('no key is derived from a password if the login throttle rejects the attempt', async () => {
   const derivations = vi.spyOn(scramProof, 'isScramPassword').mockClear();
   const verifier = createVerifier(async () => scramUsers({}));
   const refused = new Error('no slot');

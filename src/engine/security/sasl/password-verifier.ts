@@ -11,7 +11,7 @@ const maxRememberedPasswords = 10_000;
 export interface Candidate {
   readonly mechanism: ScramMechanism;
   readonly credential: ScramCredential;
-  /** Whether the credential is from the settings of the broker, so that changes to the cluster's users do not end the login. */
+  /** Whether the credential comes from the broker's settings. If so, changes to the cluster's users do not end the login. */
   readonly isStatic: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface PasswordVerifierOptions {
   readonly random: Random;
   /** Users and passwords in the JAAS settings of the listener. */
   readonly staticUsers: ReadonlyMap<string, string>;
-  /** The SCRAM credentials of a user that the listener accepts, as soon as this broker has read them. */
+  /** Returns those SCRAM credentials of a user that the listener accepts. Resolves as soon as this broker has read the credentials. */
   credentialsOf(user: string): Promise<readonly Candidate[]>;
 }
 
@@ -32,7 +32,7 @@ export interface PasswordVerifierOptions {
 export class PasswordVerifier {
   readonly #options: PasswordVerifierOptions;
   readonly #hashKey: Buffer;
-  /** The stored key to which a password belongs, by the hash of user and password. */
+  /** Cache of valid passwords. Maps the hash of a user name and password to the StoredKey of the matching SCRAM credential. */
   readonly #remembered = new BoundedMap<string, Buffer>(maxRememberedPasswords);
 
   constructor(options: PasswordVerifierOptions) {
@@ -48,14 +48,14 @@ export class PasswordVerifier {
     const key = hash.toString('base64');
     const candidates = await this.#options.credentialsOf(user);
     const recall = () => candidates.find(({ credential }) => this.#remembered.get(key)?.equals(credential.storedKey));
-    // Another login with this password may derive the keys while this one waits for its turn.
+    // Check the cache again after waiting in the queue. Another login with the same password may have derived the keys in the meantime.
     const found = recall() ?? (await schedule(async () => recall() ?? this.#derive(password, key, candidates)));
     return found && { principal: userPrincipal(user), ...(!found.isStatic && { storedKey: found.credential.storedKey }) };
   }
 
-  /** Returns the credential with this password, and remembers it. */
+  /** Finds the credential that matches the password, and caches the match. */
   async #derive(password: string, key: string, candidates: readonly Candidate[]): Promise<Candidate | undefined> {
-    // For an unknown user, take as long as for a known one.
+    // Derive keys for an unknown user too, so that the check takes as long as for a known user.
     for (const candidate of candidates.length > 0 ? candidates : [unknownUser]) {
       if (!(await isScramPassword(password, candidate.mechanism, candidate.credential))) continue;
       this.#remembered.set(key, candidate.credential.storedKey);

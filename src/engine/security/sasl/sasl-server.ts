@@ -5,7 +5,10 @@ import type { LoginAttempt, PasswordCheck } from './login-limiter.ts';
 /** A client that has proven who it is. */
 export interface VerifiedUser {
   readonly principal: Principal;
-  /** The stored key of the SCRAM credential that has verified the password. Undefined if it was something else, such as a token. */
+  /**
+   * The StoredKey of the SCRAM credential that matched the password. Undefined if the client was verified in another way, such as with a
+   * token.
+   */
   readonly storedKey?: Buffer;
 }
 
@@ -24,15 +27,15 @@ export interface SaslServer {
   step(bytes: Buffer): Promise<SaslStep>;
 }
 
-/** Runs a key derivation when it is the turn of its client. @throws TooManyLoginsError */
+/** Queues a key derivation, and runs it when the client's login limits allow it. @throws TooManyLoginsError */
 export type ScheduleDerivation = <T>(derive: () => Promise<T>) => Promise<T>;
 
-/** Connects a password mechanism to the limits of its client. */
+/** Lets a password mechanism apply the login limits of the client that is logging in. */
 export interface LoginLimits {
-  /** Called with the user name that the client claims, as soon as it is known. */
+  /** Called with the user name that the client has sent, as soon as the name is known. The name is not verified yet. */
   onUser(user: string): void;
   /**
-   * Runs `check` when it is the turn of this login. Nothing outside of `check` may depend on whether the password is right.
+   * Runs the password check `check` when the login limits allow it. No code outside of `check` may depend on whether the password is right.
    * @throws TooManyLoginsError
    */
   run(

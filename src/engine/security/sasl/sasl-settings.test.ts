@@ -65,14 +65,14 @@ test.each([
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
 });
 
-test("without Kafka's handler and any issuer or audience setting, a listener starts, but warns that it refuses such claims", () => {
+test("without Kafka's handler or an expected issuer or audience, a listener warns that it refuses tokens with either claim", () => {
   const warnings: string[] = [];
 
   expect(read(signed, warnings).tokens).toMatchObject({ refusesClaims: true });
   expect(warnings).toEqual([expect.stringContaining('Set sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience')]);
 });
 
-test('a listener accepts any issuer and audience only on request, and warns', () => {
+test('a listener accepts any issuer and audience only if the settings explicitly allow it, and then logs a warning', () => {
   const warnings: string[] = [];
 
   expect(read({ ...signed, ...anyIssuer, ...anyAudience }, warnings).tokens).toMatchObject({
@@ -82,7 +82,7 @@ test('a listener accepts any issuer and audience only on request, and warns', ()
   expect(warnings).toEqual([expect.stringContaining('any issuer'), expect.stringContaining('any audience')]);
 });
 
-test('an expected issuer and audience apply even if unverified ones are allowed, as in Kafka', () => {
+test('an expected issuer and audience are enforced even if the settings allow unverified values, as in Kafka', () => {
   const warnings: string[] = [];
 
   const { tokens } = read({ ...signed, ...issuer, ...audience, ...anyIssuer, ...anyAudience }, warnings);
@@ -91,11 +91,11 @@ test('an expected issuer and audience apply even if unverified ones are allowed,
   expect(warnings).toEqual([]);
 });
 
-test('the Java class of a mechanism that is not enabled does not stop a broker', () => {
+test('a broker starts although a Java class is configured for a SASL mechanism, if that mechanism is not enabled', () => {
   expect(read({ 'listener.name.clients.oauthbearer.sasl.server.callback.handler.class': 'org.example.Tokens' }).tokens).toBeUndefined();
 });
 
-test("the options of Kafka's handler for unsigned tokens apply", () => {
+test("the JAAS options of Kafka's callback handler for unsigned tokens take effect", () => {
   const options = 'RequiredScope="read write" ScopeClaimName=scp PrincipalClaimName=name AllowableClockSkewMs=2000';
   const warnings: string[] = [];
   const settings = {
@@ -110,7 +110,7 @@ test("the options of Kafka's handler for unsigned tokens apply", () => {
   expect(warnings).toEqual([]);
 });
 
-test('a login module and JAAS options without effect cause one warning, which omits the values', () => {
+test('an ignored login module and ignored JAAS options cause one warning, which does not show the option values', () => {
   const warnings: string[] = [];
 
   read({ 'sasl.jaas.config': 'org.example.Module required user_a="b" oauth.custom.claim.check="secret" ssl.protocol=TLSv1.3;' }, warnings);

@@ -3,7 +3,7 @@ import { KafkaError } from '#protocol';
 import { type JaasConfig, parseJaasConfig } from './jaas-config.ts';
 import { classifyCallbackHandler, findIgnoredJaasParts, hasValidatorOptions } from './login-plugins.ts';
 
-/** The SASL mechanisms of logins. Brokers wrap their login in the mechanism KAFKA-LITE-BROKER. */
+/** The SASL mechanisms with which a client can log in. A broker that logs in wraps its login in the mechanism KAFKA-LITE-BROKER. */
 export type SaslMechanism = (typeof saslMechanisms)[number];
 
 /** Settings of OAUTHBEARER (`sasl.oauthbearer.*`). */
@@ -11,13 +11,13 @@ export interface TokenSettings {
   /** URL of the signing keys (JWKS): http, https or file. Undefined if unsigned tokens are accepted. */
   readonly keysUrl: URL | undefined;
   readonly keysRefreshMs: number;
-  /** The options of `sasl.jaas.config`. Those named `ssl.*` apply to the requests for keys. */
+  /** The options of `sasl.jaas.config`. The `ssl.*` options apply to the requests that fetch the signing keys. */
   readonly jaasOptions: ReadonlyMap<string, string>;
   /** Undefined if any issuer is accepted. */
   readonly expectedIssuer: string | undefined;
   /** Empty if any audience is accepted. */
   readonly expectedAudience: readonly string[];
-  /** Whether tokens must have neither an issuer nor an audience, because the settings name none. */
+  /** Whether tokens with an issuer or an audience are rejected. Set if the settings name no expected issuer and no expected audience. */
   readonly refusesClaims?: true;
   /** Name of the claim that contains the user name. */
   readonly subjectClaim: string;
@@ -66,7 +66,10 @@ export function readSaslSettings(listener: string, configs: ListenerConfigs, war
   };
 }
 
-/** Refuses Java code that verifies logins, because it may reject users whom this broker would accept. */
+/**
+ * Rejects settings that name Java classes for verifying logins. This broker cannot run such a class, and might accept users whom the class
+ * would reject.
+ */
 function checkPlugins(listener: string, mechanisms: readonly SaslMechanism[], configs: ListenerConfigs, warn: Warn): void {
   const ignored = mechanisms.flatMap((mechanism) => {
     const className = configs.get('sasl.server.callback.handler.class', mechanism);
@@ -123,8 +126,8 @@ function readTokenSettings(listener: string, configs: ListenerConfigs, warn: War
     ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
   if (settings.keysUrl === undefined) return settings;
-  // Start without an expected issuer and audience, as Kafka does unless it uses its handler for signed tokens. Tokens that users sign
-  // themselves need neither claim.
+  // Let the listener start even if no expected issuer and no expected audience are set. Kafka also starts then, unless it uses its callback
+  // handler for signed tokens. Tokens that users sign themselves need no issuer and no audience.
   const saysNothing = expectedClaims.every(({ isSet, waiver }) => !isSet(settings) && !configs.isSet(waiver, 'OAUTHBEARER'));
   if (saysNothing && handler !== 'signed tokens') {
     const names = expectedClaims.map(({ setting }) => setting).join(' and ');
@@ -168,7 +171,10 @@ function checkExpectedClaims(listener: string, settings: TokenSettings, configs:
   for (const { claim, setting } of missing) warn(`listener ${listener} accepts access tokens with any ${claim}. Set ${setting}`);
 }
 
-/** @param allowed list of allowed URLs. Without it, every URL is allowed, because only the operator of the broker can set the URL */
+/**
+ * Parses the URL of the signing keys.
+ * @param allowed list of allowed URLs. If there is no list, every URL is allowed, because only the operator of the broker can set the URL
+ */
 function parseKeysUrl(listener: string, text: string, allowed: readonly string[] | undefined): URL {
   const url = URL.parse(text);
   if (url === null || !['http:', 'https:', 'file:'].includes(url.protocol))

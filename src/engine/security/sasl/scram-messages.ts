@@ -30,8 +30,8 @@ export function parseClientFirst(bytes: Buffer): ClientFirstMessage | undefined 
 }
 
 /**
- * Returns undefined if the message is invalid. The value of `c` is not checked separately, because the proof covers it and there is no
- * channel binding.
+ * Parses the final message of a SCRAM client. Returns undefined if the message is invalid. The channel binding attribute `c` is not checked
+ * separately, because the client's proof covers it and channel binding is not used.
  */
 export function parseClientFinal(bytes: Buffer): ClientFinalMessage | undefined {
   const text = bytes.toString();

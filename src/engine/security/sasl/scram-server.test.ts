@@ -29,7 +29,7 @@ async function send(server: ScramServer, text: string): Promise<string> {
   return (await server.step(Buffer.from(text))).response.toString();
 }
 
-test('the exchange of RFC 7677 has exactly the messages of its example', async () => {
+test('the SCRAM server produces exactly the messages of the example in RFC 7677', async () => {
   const server = await createServer({ serverNonce: '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0' });
 
   const serverFirst = await send(server, 'n,,n=user,r=rOprNGfwEbeRWgbNEkqO');
@@ -42,7 +42,10 @@ test('the exchange of RFC 7677 has exactly the messages of its example', async (
   expect(last.user?.principal).toEqual({ type: 'User', name: 'user' });
 });
 
-test.each(['user', 'nobody'])('user %s with a wrong password gets a salt and then the same error', async (user) => {
+test.each([
+  'user',
+  'nobody',
+])('user %s with a wrong password gets a salt and then the generic error for invalid credentials', async (user) => {
   const server = await createServer();
   const first = `n,,n=${user},r=abc`;
 
@@ -62,7 +65,7 @@ test('an unknown user gets the same salt from every broker', async () => {
 test.each([
   { salt: Buffer.alloc(24, 200), iterations: 8192, tool: 'kafka-lite-cluster', pattern: /,s=[\w+/]{32},i=8192$/ },
   { salt: Buffer.from('1d2tl0t8ce1ljvqsxv1kjt0dt4'), iterations: 4096, tool: "Kafka's tools", pattern: /,s=[\w+/]{35}=,i=4096$/ },
-])('the salt of an unknown user looks like one of $tool', async ({ pattern, ...example }) => {
+])('the fake salt of an unknown user looks like a salt created by $tool', async ({ pattern, ...example }) => {
   const salts = ['user', 'nobody'].map(async (user) => send(await createServer(example), `n,,n=${user},r=abc`));
 
   const [known, unknown] = await Promise.all(salts);

@@ -19,7 +19,7 @@ export interface ScramServerOptions {
   readonly mechanism: ScramMechanism;
   readonly random: Random;
   readonly limits: LoginLimits;
-  /** The SCRAM credentials of the cluster, as soon as this broker has read them. */
+  /** Returns the SCRAM credentials of the cluster. Resolves as soon as this broker has read them. */
   credentials(): Promise<ScramCredentialsImage>;
   /** The credential of a user in the settings of the broker. It overrides the credential of the cluster. */
   staticCredential?(user: string): Promise<ScramCredential> | undefined;
@@ -31,7 +31,7 @@ interface Exchange {
   readonly nonce: string;
   /** Undefined for an unknown user. */
   readonly credential: ScramCredential | undefined;
-  /** Whether the credential is from the settings of the broker, so that changes to the cluster's users do not end the session. */
+  /** Whether the credential comes from the broker's settings. If so, changes to the cluster's users do not end the session. */
   readonly isStatic: boolean;
 }
 
@@ -83,7 +83,8 @@ export class ScramServer implements SaslServer {
     // Compare the whole nonce. Otherwise a recorded exchange could be replayed (CVE-2024-56128).
     if (final === undefined || final.nonce !== nonce) throw invalidCredentials(mechanism);
     const authMessage = `${first.bare},${serverFirst},${final.withoutProof}`;
-    // Throttle the proof, not the first message. Otherwise a client could prepare thousands of exchanges, and complete them at once.
+    // Apply the login limits to the message with the proof, not to the first message. Otherwise a client could start thousands of
+    // exchanges, and then send all their proofs at once.
     const user = await limits.run({ user: first.user }, () =>
       credential !== undefined && isClientProof(final.proof, mechanism, credential.storedKey, authMessage)
         ? { principal: userPrincipal(first.user), ...(!isStatic && { storedKey: credential.storedKey }) }

@@ -63,7 +63,7 @@ test.each([
   { status: 503, body: '{"keys":[]}' },
   { status: 200, body: '<html>' },
   { status: 200, body: '{}' },
-])('the broker keeps its keys after the response $status $body, and logins do not repeat the request', async (answer) => {
+])('the broker keeps its signing keys if a refresh returns $status $body, and logins do not repeat the request', async (answer) => {
   const { provider, clock, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   provider.answer = answer;
@@ -102,7 +102,10 @@ test('after a long time without logins, a withdrawn key is rejected even if the 
   expect(await isAccepted).toBe(false);
 });
 
-test.each([[[next.jwk]], [[]]])('a withdrawn key stops working at the first refresh after an outage', async (remaining) => {
+test.each([
+  [[next.jwk]],
+  [[]],
+])('a key that the identity provider has withdrawn stops working at the first refresh after an outage of the provider', async (remaining) => {
   const { provider, clock, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   provider.answer = { status: 503, body: '' };
@@ -115,7 +118,7 @@ test.each([[[next.jwk]], [[]]])('a withdrawn key stops working at the first refr
   expect(await accepts(current.sign())).toBe(false);
 });
 
-test('a new key works at once, but unknown keys cause at most one request in 5 s', async () => {
+test('a new signing key works at once, but tokens with unknown keys cause at most one key request in 5 s', async () => {
   const { provider, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   provider.answer = keySet(current.jwk, next.jwk);
@@ -136,7 +139,7 @@ test('logins get a retriable error until the identity provider has responded onc
   expect(await accepts(current.sign())).toBe(true);
 });
 
-test('a token without a key id is checked against all signing keys, and other members of the key set are ignored', async () => {
+test('a token without a key id is checked against all signing keys, and key set entries of other kinds are ignored', async () => {
   const [edwards, encrypting] = [createKey(undefined, 'EdDSA'), createKey('encrypting')];
   const { accepts } = await start(keySet({ kty: 'new' }, null, { ...encrypting.jwk, use: 'enc' }, edwards.jwk, current.jwk, next.jwk));
 

@@ -8,8 +8,8 @@ import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
 /**
- * Time between two requests. It is short only while the broker has no keys, and all logins fail. Any unauthenticated client can cause a
- * request, with a token that has an unknown key.
+ * Delays between two requests for the signing keys. They limit the load, because any unauthenticated client can cause a request by sending
+ * a token with an unknown key. The delay is short only while the broker has no keys, because all logins fail in that state.
  */
 const retryDelays = backoffs.external;
 /** How long logins wait for a scheduled refresh before they use the keys that the broker has. */
@@ -41,7 +41,7 @@ export class SigningKeys {
   readonly #options: SigningKeysOptions;
   /** Undefined until the first key set was read. */
   #keys: readonly SigningKey[] | undefined;
-  /** Monotonic times of the next scheduled refresh, and of the earliest request for an unknown key. */
+  /** Two monotonic times: when the next scheduled refresh is due, and when a token with an unknown key may next cause a request. */
   #refreshAt = Number.NEGATIVE_INFINITY;
   #retryAt = Number.NEGATIVE_INFINITY;
   readonly #refresh = new InFlight<void>();
@@ -55,8 +55,9 @@ export class SigningKeys {
   }
 
   /**
-   * Yields the keys that may have signed a token. The caller stops at the right key. A key or a token without an id matches every id.
-   * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, so that it cannot tell whether a token is valid
+   * Yields the keys that may have signed a token. The caller stops iterating when a key verifies the token. A key without an id matches
+   * every token, and a token without an id matches every key.
+   * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, and therefore cannot tell whether a token is valid
    */
   async *candidates(id: string | undefined): AsyncGenerator<KeyObject> {
     const { url, clock, refreshMs } = this.#options;

@@ -34,7 +34,7 @@ function sign(changed: Record<string, unknown> = {}, key: KeyObject = keys.priva
   return new SignJWT({ ...claims, ...changed }).setProtectedHeader({ alg: 'RS256' }).sign(key);
 }
 
-test('a valid token identifies its user and expires', async () => {
+test('a valid token yields its user name and its expiry time', async () => {
   const { validator } = await createValidator();
 
   expect(await validator.validate(await sign())).toEqual({ subject: 'alice', expiresAt: 2_000_000 });
@@ -79,7 +79,7 @@ test('a token may have any audience or none if no audience is expected, as in Ka
   expect(await validator.validate(await sign({ aud: undefined }))).toMatchObject({ subject: 'alice' });
 });
 
-test('if the settings name no issuer and no audience, only a token without both is valid', async () => {
+test('if the settings name no issuer and no audience, a token is valid only if it has neither claim', async () => {
   const { validator } = await createValidator({ expectedIssuer: undefined, expectedAudience: [], refusesClaims: true });
   const isValid = async (changed: Record<string, unknown>) => (await validator.validate(await sign(changed))) !== undefined;
 
@@ -98,7 +98,7 @@ test('a changed key file is read again', async () => {
   expect(await validator.validate(await sign())).toMatchObject({ subject: 'alice' });
 });
 
-test('tokens without a signature are accepted only without keys', async () => {
+test('unsigned tokens are accepted only if no URL for signing keys is set', async () => {
   const { validator } = await createValidator({ keysUrl: undefined });
 
   expect(await validator.validate(new UnsecuredJWT(claims).encode())).toMatchObject({ subject: 'alice' });

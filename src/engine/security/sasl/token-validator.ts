@@ -58,7 +58,8 @@ export class TokenValidator {
       try {
         return (await jwtVerify(token, key, options)).payload;
       } catch (error) {
-        // jose checks the claims only after the signature. All other errors mean that this is not the key of the token.
+        // The library jose checks the claims only after it has verified the signature. So an error about a claim shows that this key has
+        // signed the token. Any other error means that this is the wrong key.
         if (error instanceof errors.JWTClaimValidationFailed || error instanceof errors.JWTExpired) throw error;
       }
     }

@@ -12,13 +12,13 @@ export interface JksContent {
   /** The first private key, and its certificate chain. */
   readonly key: string | undefined;
   readonly chain: readonly string[];
-  /** As in Java: the trusted entries, and the first certificate of each key. */
+  /** The trusted certificates. As in Java, these are the trusted entries, and the first certificate in the chain of each key. */
   readonly trusted: readonly string[];
 }
 
 /**
- * Reads a JKS file, the default of keytool before Java 9.
- * @param password verifies the file. As in Java, certificates can be read without it
+ * Reads a JKS file, the default format of keytool before Java 9.
+ * @param password used to verify the file. As in Java, certificates can be read without this password
  * @param keyPassword undefined to skip the private key
  * @throws Error if the file is invalid or a password is wrong
  */
@@ -50,7 +50,10 @@ export function readJks(bytes: Buffer, password: string | undefined, keyPassword
   return content;
 }
 
-/** The key is XORed with a chain of SHA-1 hashes. It follows a salt, and is followed by a checksum. */
+/**
+ * Decrypts the private key of a JKS file. The stored bytes are a salt, the encrypted key and a checksum. The key is encrypted by XOR with a
+ * chain of SHA-1 hashes.
+ */
 function decryptKey(encryptedPrivateKeyInfo: Buffer, password: string): string {
   const [sequence] = splitDer(encryptedPrivateKeyInfo);
   const [data] = splitDer(splitDer(sequence)[1]);

@@ -67,7 +67,7 @@ test('PEM and PKCS12 files contain the same certificates and key', async () => {
   }
 });
 
-test('a PKCS12 truststore with keys contains the trusted entries and the certificates of the keys, but not their issuers, as in Java', async () => {
+test('a PKCS12 truststore trusts its trusted entries and the certificates of its keys, but not their issuers, as in Java', async () => {
   // Written by keytool: the key `leaf` of the CA `ca`, the key `second`, and the trusted entry `third`.
   const location = join(import.meta.dirname, 'keys-and-trusted-entry.p12');
   const subjects = (pem: string) => pem.split(/(?=-----BEGIN)/).map((each) => new X509Certificate(each).subject);
@@ -83,7 +83,7 @@ test('a PKCS12 truststore with keys contains the trusted entries and the certifi
   expect(subjects(ca!).sort()).toEqual(['CN=leaf', 'CN=second', 'CN=third']);
 });
 
-test('a JKS file gives the key with its chain, and as a truststore the same certificates as in Java', async () => {
+test('a JKS keystore yields the key with its chain, and a JKS truststore yields the same certificates as in Java', async () => {
   // Written by keytool: the key `leaf` of the CA `ca`, and the trusted entry `third`.
   const location = join(import.meta.dirname, 'key-and-trusted-entry.jks');
   const subjects = (pem: string) => pem.split(/(?=-----BEGIN)/).map((each) => new X509Certificate(each).subject);
@@ -200,7 +200,7 @@ test.each([
   expect(await readServerTls((name) => all[name], 'none', platform)).toMatchObject(expected);
 });
 
-test('old TLS versions and unknown ciphers are ignored with a warning, unless nothing else is left', async () => {
+test('old TLS versions and unknown ciphers are ignored with a warning, unless no usable version or cipher remains', async () => {
   const warn = vi.fn();
   const readWith = (settings: Record<string, string>) =>
     readServerTls((name: string) => ({ 'ssl.keystore.location': path('broker.pem'), ...settings })[name], 'none', {
@@ -225,7 +225,7 @@ test('client certificates need a truststore, because public authorities issue ce
   expect((await readServerTls((name) => settings[name], 'optional', platform))!.clientAuth).toBe('none');
 });
 
-test('the key for tls.crt is read from tls.key, and a change of this file is noticed', async () => {
+test('the private key for tls.crt is read from tls.key, and a change of tls.key is detected', async () => {
   const settings: Record<string, string> = { 'ssl.keystore.location': path('tls.crt') };
   const versions = () => keyStoreVersions((name) => settings[name], disk);
   writeFileSync(path('tls.crt'), broker.cert);

@@ -68,7 +68,7 @@ export async function readProviderTls(jaasOptions: ReadonlyMap<string, string>, 
     : undefined;
 }
 
-/** Decrypts a PEM key whose cipher OpenSSL lacks. Returns other keys unchanged. */
+/** Decrypts a PEM key if OpenSSL does not support its cipher. Returns other keys unchanged. */
 async function toReadableKey(key: string, passphrase: string | undefined): Promise<string> {
   const base64 = /BEGIN ENCRYPTED PRIVATE KEY-+([^-]+)/.exec(key)?.[1];
   if (base64 === undefined || passphrase === undefined) return key;

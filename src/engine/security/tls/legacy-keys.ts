@@ -14,7 +14,10 @@ const ciphers: Readonly<Record<string, Decrypt>> = {
   '1.2.840.113549.1.12.1.6': sha1Rc2(40),
 };
 
-/** Limits the time for which a key blocks the event loop. OpenSSL writes 2048 iterations, and Java 10,000. */
+/**
+ * Maximum iteration count of a key derivation, so that decrypting a key cannot block the event loop for long. OpenSSL writes keys with 2048
+ * iterations, and Java with 10,000.
+ */
 const maxIterations = 100_000;
 
 /**
@@ -57,7 +60,7 @@ function sha1Rc2(keyBits: number): Decrypt {
   };
 }
 
-/** Neither Node nor node-forge has RC4. */
+/** Implements RC4 decryption here, because neither Node nor node-forge provides it. */
 function sha1Rc4(keyBits: number): Decrypt {
   return (encrypted, derivation) => {
     const key = derivePkcs12Bytes(derivation, 'key', keyBits / 8);

@@ -69,7 +69,7 @@ forge.pki.oids['2.16.840.1.113894.746875.1.1'] = trustedAttribute;
 export interface Pkcs12Content {
   /** The first private key; undefined for a truststore. */
   readonly key: string | undefined;
-  /** The certificate of this key, followed by its issuers. */
+  /** The certificate of the first private key, followed by the certificates of its issuers. */
   readonly chain: readonly string[];
   /**
    * The certificates that Java trusts if the file is a truststore: the trusted entries, and the certificate of each key without its

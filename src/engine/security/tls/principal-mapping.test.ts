@@ -38,7 +38,7 @@ test.each([
   expect(() => parsePrincipalMapping(rules)).toThrow('ssl.principal.mapping.rules=');
 });
 
-test('a name that a client has chosen cannot make a rule slow', () => {
+test('a certificate name chosen by a client cannot make a mapping rule slow to evaluate', () => {
   const mapping = parsePrincipalMapping('RULE:^CN=(a+)+$/$1/');
 
   expect(mapping(`CN=${'a'.repeat(5000)}!`)).toBeUndefined();

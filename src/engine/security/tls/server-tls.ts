@@ -18,7 +18,7 @@ export async function readServerTls(
 ): Promise<ServerTls | undefined> {
   const { cert, key, passphrase, ca } = await readKeyStores(read, disk);
   if (cert === undefined || key === undefined) return undefined;
-  // Without this check, everyone with a certificate of a public authority could log in.
+  // Require a truststore for client certificates. Otherwise everyone with a certificate from a public authority could log in.
   if (ca === undefined && (clientAuth === 'requested' || clientAuth === 'required'))
     throw new KafkaError('INVALID_CONFIG', `ssl.client.auth=${clientAuth}: ssl.truststore.location is missing`);
   const readSupported = (name: ListenerConfigName, isSupported: (value: string) => boolean): string[] => {
@@ -48,7 +48,7 @@ export async function readServerTls(
   };
 }
 
-/** Ciphers of TLS 1.3 have the same names in Java and OpenSSL, without a key exchange. */
+/** Whether this is the name of a TLS 1.3 cipher. Such a name contains no key exchange, and is the same in Java and OpenSSL. */
 function isNewestCipher(name: string): boolean {
   return name.startsWith('TLS_') && !name.includes('_WITH_');
 }

@@ -29,7 +29,7 @@ export interface CleaningRules {
   /** compression.gzip.level or compression.zstd.level, if the topic sets one. */
   readonly compressionLevel: number | undefined;
   readonly memory: DecompressionAccount | undefined;
-  /** Called for each record. Throws an error to stop, for example if the broker is stopping. */
+  /** Called for each record. Throws an error to abort the compaction, for example if the broker is stopping. */
   assertWanted(): void;
 }
 
@@ -64,7 +64,10 @@ export function removeAllRecords(batch: RecordBatch): Buffer {
   return batch.isControl ? batch.buffer : withoutRecords(batch);
 }
 
-/** Returns what remains of a batch whose records are all removed. */
+/**
+ * Returns what remains of a batch when all its records are removed. The last batch of a producer remains as an empty batch. For any other
+ * batch, the result is undefined.
+ */
 function remainderOf(batch: RecordBatch, rules: CleaningRules): Buffer | undefined {
   return isLastBatchOfProducer(batch, rules) ? withoutRecords(batch) : undefined;
 }

@@ -67,7 +67,8 @@ export class Cleaning {
     const log = this.#log;
     const { config } = log;
     const firstOffset = this.#view.segments[0]!.baseOffset;
-    // Before compaction creates the first offset gap, save that this log may have gaps. Otherwise recovery would report them.
+    // Save on disk that this log may have offset gaps, before compaction creates the first gap. Otherwise recovery would report the gaps as
+    // lost records.
     await this.#wait(() => log.compaction.allowOffsetGaps());
     const { keys, mappedUpTo } = await this.#wait(() => this.#buildOffsetMap());
     const transactions = new TransactionTracker(log.segments.abortedTransactions(firstOffset, this.#section.to));
@@ -170,8 +171,8 @@ export class Cleaning {
         return { originals, size };
       }
       await this.#wait(() => copy.finish(originals.at(-1)!.createdMs));
-      // Save the offset below which tombstones were removed, before followers can read the new segments.
-      // A follower that never received the tombstones must copy the log again.
+      // Save the offset below which tombstones were removed. Do this before followers can read the new segments, because a follower that
+      // never received these tombstones must copy the log again.
       if (purgedBefore > 0n) await this.#wait(() => log.compaction.saveTombstonePurge(purgedBefore));
       const { rest, synced } = log.replaceSegments(view, count, copy.segment);
       isInUse = true;

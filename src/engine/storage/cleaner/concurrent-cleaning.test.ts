@@ -126,7 +126,7 @@ describe('other operations during a compaction', () => {
     });
   });
 
-  test('a truncation aborts a compaction of the same records, but fails while the compaction is replacing segment files', async () => {
+  test('a truncation aborts a compaction of the same records, but the truncation fails while segment files are being replaced', async () => {
     let rejected = 0;
     await sweepMicrotasks(7, async (runPartly) => {
       const { world, log, directory } = await createDirtyLog();
@@ -295,7 +295,7 @@ describe('logs with offset gaps after a compaction', () => {
     expect(restarted.partition('orders', 0)!.logEndOffset).toBe(1n);
   });
 
-  test('a leader epoch whose first records were removed by compaction starts at the end offset of the previous epoch', async () => {
+  test('if compaction removed the first records of a leader epoch, the epoch starts at the end offset of the previous epoch', async () => {
     const { log } = await createLog(startWorld(), compactedTopicConfig);
     const batch = (baseOffset: bigint, leaderEpoch: number) =>
       buildRecordBatch({ records: [put('a', padding)], baseOffset, leaderEpoch, timestamp: 1 });

@@ -65,8 +65,8 @@ function firstTimestampOf({ firstTimestamp }: Segment): number {
 }
 
 /**
- * Returns true if compaction can add the next segment of a log to `copy`, the segment that it is writing. The next segment must fit even if
- * none of its records are removed. Compaction merges segments to avoid many small ones.
+ * Returns true if compaction can merge the next segment of a log into `copy`, the new segment that is being written. The next segment must
+ * fit even if none of its records are removed. Compaction merges segments to avoid many small segments.
  * @param moreBytes size of a batch that will be added to `copy` first
  * @param end end offset of the next segment
  */

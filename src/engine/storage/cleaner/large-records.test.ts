@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { createCompactedLog, put, readAllBatches } from './testing.ts';
 
-test('a record with 300,000 headers is found by its timestamp and compacted, and the event loop runs meanwhile', async () => {
+test('a record with 300,000 headers can be found by timestamp and compacted without blocking the event loop', async () => {
   const { world, log, write, clean } = await createCompactedLog({ maxMessageBytes: 100_000, segmentBytes: 100_000 });
   const headers = Array(300_000).fill({ key: '', value: null });
   const records = [

@@ -62,7 +62,10 @@ export class LogCleaner {
     return this.#cleanings.run(() => this.#cleanLog({ ...defaultCleanerSettings, ...settings }));
   }
 
-  /** Runs another rewrite of segments while no compaction is running. `rewrite` gets a signal that {@link stop} aborts. */
+  /**
+   * Runs `rewrite`, a task that rewrites segments, so that it never overlaps with a compaction. `rewrite` gets a signal that {@link stop}
+   * aborts.
+   */
   runExclusively<Result>(rewrite: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     return this.#cleanings.run(() => rewrite(this.#stop.signal));
   }
@@ -93,7 +96,8 @@ export class LogCleaner {
     let dirtiest: { log: PartitionLog; section: DirtySection } | undefined;
     for (const log of this.#logs()) {
       if (!isCompacted(log.config) || log.failure !== undefined || this.#uncleanable.has(log)) continue;
-      // Skip a log with damaged ranges until it is repaired. A damaged value could otherwise outlive its tombstone.
+      // Skip a log with damaged ranges until it is repaired. Otherwise compaction could remove a tombstone while a damaged range still
+      // holds an older record with the same key.
       if (log.segments.damagedRanges.length > 0) continue;
       this.#rollOldSegment(log, now);
       const section = findDirtySection(log, now);
@@ -115,7 +119,8 @@ export class LogCleaner {
   #reportFailure(log: PartitionLog, error: unknown): void {
     if (error instanceof AssertionError) throw error;
     const partition = log.name;
-    // Do not report an aborted compaction. A failure of the log or the data directory was already logged.
+    // Do not report an aborted compaction. Do not report a failure of the log or of the data directory either, because it was already
+    // logged.
     if (error instanceof StaleViewError || log.failure || this.#host.health.failure || this.#stop.signal.aborted) return;
     if (error instanceof DamagedRangeError) return;
     if (error instanceof CorruptLogError) {
@@ -126,7 +131,7 @@ export class LogCleaner {
         'the disk is full: could not compact a log, because its compacted copy needs space. Retrying later',
       );
     } else if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR') {
-      // Too many files are open. Any other disk error has taken the data directory offline.
+      // At this point, the cause is too many open files. Any other disk error would have taken the data directory offline.
       this.#host.logger.warn({ partition, error: error.message }, 'could not compact a log: retrying later');
     } else {
       this.#uncleanable.add(log);

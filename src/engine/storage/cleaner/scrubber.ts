@@ -20,7 +20,10 @@ export interface ScrubberOptions {
   readonly intervalMs: number;
 }
 
-/** Reads all inactive segments in the background, to find damage that clients rarely fetch while other copies are still intact. */
+/**
+ * Reads all inactive segments in the background to find damage. Clients rarely fetch these segments, and damage must be found while other
+ * copies of the records are still intact.
+ */
 export class Scrubber {
   /** Number of corrupt segments that were found since the broker started. */
   corruptSegments = 0;

@@ -10,7 +10,7 @@ export interface WalkOptions {
   readonly clock: Clock;
   /** Number of bytes per read from the log file. */
   readonly ioBufferBytes: number;
-  /** The walk takes a token for each byte that it reads, and waits while the bucket is overdrawn. */
+  /** Limits the read rate. Reading a segment takes one token per byte, and waits while the token balance is negative. */
   readonly ioQuota: TokenBucket;
   readonly maxBytesPerSecond: number;
   readonly signal: AbortSignal;
@@ -21,7 +21,7 @@ export function createIoQuota(): TokenBucket {
   return new TokenBucket(0.05);
 }
 
-/** @throws StaleViewError if background work on a log must stop */
+/** Checks that background work on a log may continue. @throws StaleViewError if the work must stop */
 export function assertWanted({ log, signal }: WalkOptions): void {
   if (signal.aborted || log.failure !== undefined) throw new StaleViewError('the log has failed, or the broker is stopping');
 }

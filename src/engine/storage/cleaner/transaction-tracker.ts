@@ -15,7 +15,9 @@ export interface EndedTransaction {
  * marker, consumers would treat these records as part of the next transaction of the producer.
  */
 export class TransactionTracker {
-  /** Aborted transactions, sorted by first offset. The scan has not reached the transactions from index {@link #next} on. */
+  /**
+   * Aborted transactions, sorted by first offset. {@link #next} is the index of the first transaction that the scan has not reached yet.
+   */
   readonly #aborted: AbortedTransaction[];
   #next = 0;
   /** Aborted transactions whose marker the scan has not reached yet, by producer id. */

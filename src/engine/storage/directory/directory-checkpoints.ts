@@ -26,7 +26,10 @@ interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, '
   readonly file: OffsetCheckpoint;
   /** Returns the offset to save for a log; undefined if the checkpoint file needs no entry for the log. */
   readonly offsetOf: (log: PartitionLog) => bigint | undefined;
-  /** Whether each entry gets a {@link Stamp}. A stale entry could otherwise hide records, or make followers delete their records. */
+  /**
+   * Whether each entry gets a {@link Stamp}, which ties the entry to one log. Without a stamp, a stale entry could hide records, or make
+   * followers delete their records.
+   */
   readonly isStamped?: boolean;
   /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
   readonly prepare?: () => Promise<void>;
@@ -66,7 +69,8 @@ class DirectoryCheckpoint {
     });
     await prepare?.();
     await guarded(() => {
-      // Leave out logs that were deleted in the meantime, because there may already be a new partition with the same name.
+      // Writes all checkpoint files except the checkpoint of removed tombstones. That checkpoint is written separately, whenever compaction
+      // removes tombstones.
       const existing = new Set(logs());
       return this.file.write(collected.flatMap((each) => (each && existing.has(each.log) ? each.entry : [])));
     });
@@ -82,7 +86,7 @@ class DirectoryCheckpoint {
   }
 }
 
-/** All checkpoint files of a data directory. Each contains one offset per partition. */
+/** Writes the checkpoint files whose offsets a truncation may have lowered. */
 export class DirectoryCheckpoints {
   readonly recoveryPoints: DirectoryCheckpoint;
   readonly logStartOffsets: DirectoryCheckpoint;

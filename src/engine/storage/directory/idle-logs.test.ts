@@ -52,7 +52,7 @@ test('records that are appended after a log was saved are fsynced by the clean s
   expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual(['0:one', '1:two']);
 });
 
-test('a clean shutdown preserves a transaction that was aborted while its idle log was saved', async () => {
+test('if a transaction is aborted while its idle log is being saved, the abort survives a clean shutdown', async () => {
   const world = startWorld();
   const directory = await openDirectory(world, { parallelSyncs: 1 });
   // The last flushes of these logs run before the one of the idle log.

@@ -7,7 +7,7 @@ import type { LogConfig } from '../format/log-config.ts';
 export interface LogDirectoryOptions {
   platform: Pick<Platform, 'disk' | 'clock' | 'log' | 'random'>;
   path: string;
-  /** Identifies this run of the broker. The data directory keeps the id until the broker has stored its next broker epoch. */
+  /** Identifies this run of the broker. The data directory stores this id until the broker has saved its next broker epoch there. */
   incarnationId?: string;
   /** Configuration of topics for which {@link configFor} returns undefined. */
   config?: Partial<LogConfig>;
@@ -16,15 +16,24 @@ export interface LogDirectoryOptions {
    * {@link PartitionLog.updateConfig}.
    */
   configFor?: (topic: string) => LogConfig | undefined;
-  /** Size of the cache for the latest batches, which all partitions share. An eighth of it is for records that are read ahead, and a sixteenth for indexes. */
+  /**
+   * Size of the cache for the latest batches, which all partitions share. One eighth of this size is for records that are read ahead, and
+   * one sixteenth is for indexes.
+   */
   tailCacheBytes?: number;
   /** Memory for compaction and for searches by timestamp. Default: no limit. */
   decompression?: DecompressionAccount;
-  /** Whether Apache Kafka may have crashed in the directory, or will open the directory next; see {@link LogHost.savesRecentBatches}. */
+  /**
+   * Whether this is a migration from or to Apache Kafka. Apache Kafka may have crashed while it used the directory, or will open the
+   * directory next. See {@link LogHost.savesRecentBatches}.
+   */
   isMigration?: boolean;
   /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */
   hasBucket?: boolean;
-  /** Maximum number of producer states. Above it, the states of idle producers expire before producer.id.expiration.ms. */
+  /**
+   * Maximum number of producer states. Above this limit, the states of idle producers are removed before producer.id.expiration.ms has
+   * passed.
+   */
   maxProducers?: number;
   /** log.set.aside.bytes: size limit of the bytes that recovery has quarantined. */
   quarantineBytes?: number;

@@ -141,7 +141,7 @@ describe('opening and closing a data directory', () => {
     'leader-epoch-checkpoint',
     'recovery-point-offset-checkpoint',
     'log-start-offset-checkpoint',
-  ])('a topic that is deleted and created again during a write of %s keeps its new records after a power failure', async (file) => {
+  ])('a topic that is deleted and recreated while %s is being written keeps its new records after a power failure', async (file) => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     for (let offset = 0; offset < 10; offset++) log.append(batchOf(['old']), { leaderEpoch: 0, origin: 'client' });
@@ -183,7 +183,7 @@ describe('opening and closing a data directory', () => {
     expect(await contentOf(created)).toEqual(['0:new']);
   });
 
-  test('records that are acknowledged during a shutdown survive a power failure after it', async () => {
+  test('records that are acknowledged during a shutdown survive a power failure after the shutdown', async () => {
     for (let turns = 0; turns < 60; turns += 4) {
       const world = startWorld();
       const { directory, log } = await journaledLog(world);
@@ -239,7 +239,7 @@ describe('opening and closing a data directory', () => {
     await expect(restarted.createPartition('unused', 0, topicId)).resolves.toMatchObject({ logEndOffset: 0n });
   });
 
-  test('the directory of a new partition is renamed to -stray if a power failure has removed its topic id but not all of its records', async () => {
+  test("a new partition's directory is renamed to -stray if a power failure has removed its topic id but left some records", async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);
@@ -282,7 +282,7 @@ describe('opening and closing a data directory', () => {
     expect([log.config.flush, log.flushedOffset, log.recoveryPoint]).toEqual(['os', 1n, 0n]);
   });
 
-  test('after a change to flush=os, killing the broker removes no records, whether they were appended before or after it', async () => {
+  test('after a change to flush=os, records appended before or after the change survive if the broker is killed', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);
@@ -302,7 +302,7 @@ describe('opening and closing a data directory', () => {
     expect(await contentOf(restarted)).toEqual(['0:a', '1:b', '2:c', '3:d']);
   });
 
-  test('after a change to flush=os on a full disk, earlier records count as flushed only once they would survive a kill', async () => {
+  test('after a change to flush=os on a full disk, earlier records count as flushed only when a broker kill cannot lose them', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);
@@ -432,7 +432,7 @@ describe('reading a log', () => {
   test.each([
     'cache',
     'file',
-  ])('a read from the %s returns only whole batches, and the first one even if it exceeds the maximum size', async (from) => {
+  ])('a read from the %s returns only whole batches, and returns the first batch even if it exceeds the maximum size', async (from) => {
     const world = startWorld();
     const created = await createLog(world, { indexIntervalBytes: 100 });
     for (let i = 0; i < 30; i += 3) created.log.append(batchOf([`${i}`, `${i + 1}`, `${i + 2}`]), producerAppend);

@@ -80,7 +80,10 @@ const retentionCheckWhileFullMs = 5000;
 const idleCheckMs = 30_000;
 /** Interval of {@link LogDirectory.forgetEvictedRecords}. */
 const evictionCheckMs = 60_000;
-/** Full blocks stay in the tail cache for one to two of these intervals, unless newer batches need the space. */
+/**
+ * Interval at which old blocks are evicted from the tail cache. A full block stays for one to two intervals, unless newer batches need the
+ * space.
+ */
 const tailExpiryMs = 30_000;
 /** Pause after saving an idle log, as a multiple of the time that the save took. So saving takes at most a quarter of the time. */
 const idleSavePause = 3;
@@ -109,16 +112,16 @@ export class LogDirectory {
   readonly #host: LogHost;
   readonly #health: DirectoryHealth;
   readonly #partitions = new Map<string, PartitionLog>();
-  /** The logs on which periodic tasks have something to do. */
+  /** The logs that have been used. Periodic tasks skip all other logs. */
   readonly #usedLogs = new Set<PartitionLog>();
   readonly #addUsedLog = (log: PartitionLog) => void this.#usedLogs.add(log);
   readonly #failed = new Map<string, FailedPartition>();
-  /** Only on a case-insensitive disk: the names of the open and the failed partitions, by their lowercase name. */
+  /** Maps a lowercase partition name to its actual spelling, for all open and failed partitions. Used only on a case-insensitive disk. */
   readonly #spellings = new Map<string, string>();
   readonly #missingOffsets = new WeakMap<PartitionLog, string>();
   /** Names of the partitions that were corrupt at startup. */
   readonly #failedAtStartup = new Set<string>();
-  /** New logs of partitions that were corrupt at startup. */
+  /** The new logs that have replaced logs that were corrupt at startup. */
   readonly #replacements: JournaledPartition[] = [];
   readonly #replacementUpdate = new SingleFlight(() =>
     this.#health.runDiskOperation(() => forgetKeptEntriesOf(this.#replacements, this.#host.disk, this.path)),
@@ -281,19 +284,22 @@ export class LogDirectory {
   }
 
   /**
-   * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. If the broker has registered with a
-   * higher epoch since then, the directory is stale. The epoch is 0n if any partition may have lost records.
+   * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. The epoch is 0n if any partition
+   * may have lost records. The directory is stale if the broker has registered with a higher epoch since that run.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastRun.marker.brokerEpoch;
   }
 
-  /** The incarnations since {@link lastBrokerEpoch} was stored, including this one. */
+  /** Ids of the broker's incarnations since {@link lastBrokerEpoch} was stored, including the current incarnation. */
   get laterIncarnationIds(): readonly string[] {
     return this.#lastRun.marker.laterIncarnationIds;
   }
 
-  /** The partitions in which recovery has found that acknowledged records may be lost, until the next registration. */
+  /**
+   * The partitions that may have lost acknowledged records, according to recovery. They stay in this list until the broker's next
+   * registration.
+   */
   get lostPartitions(): readonly { readonly topic: string; readonly partition: number }[] {
     return this.#lastRun.lostPartitions;
   }
@@ -336,7 +342,9 @@ export class LogDirectory {
     return this.#failed.get(partitionDirectoryName(topic, partition));
   }
 
-  /** Finds the partition whose name differs only in case, if this disk cannot tell the two apart. */
+  /**
+   * Finds an existing partition whose name differs from the given name only in case. Such names collide only on a case-insensitive disk.
+   */
   collidingPartition(topic: string, partition: number): PartitionLog | FailedPartition | undefined {
     const name = partitionDirectoryName(topic, partition);
     const other = this.#spellings.get(name.toLowerCase()) ?? name;
@@ -384,7 +392,8 @@ export class LogDirectory {
       if (log.strict) await log.createFiles();
       this.#partitions.set(name, log);
       this.#rememberSpelling(name);
-      // Before the log gets its first offset gap, save that it may have gaps. Otherwise recovery could report them as lost records.
+      // Save on disk that the log may have offset gaps, before it gets its first gap. Otherwise recovery could report the gaps as lost
+      // records.
       if (isCompacted(logConfig)) await log.compaction.allowOffsetGaps();
       return log;
     } catch (error) {
@@ -416,10 +425,8 @@ export class LogDirectory {
 
   /**
    * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. See
-   * {@link Quarantine}.
-   * The rename is durable when the promise resolves.
-   * @param found the error that describes the corruption; needed only if neither {@link failedPartitions} nor the `failure` of the log
-   * contains it
+   * {@link Quarantine}. The rename is durable when the promise resolves.
+   * @param found the error that describes the corruption. Omit it if {@link failedPartitions} or the log's `failure` already has this error
    * @returns the new path
    */
   async renameToStray(topic: string, partition: number, found?: KafkaError): Promise<string> {
@@ -447,9 +454,10 @@ export class LogDirectory {
   }
 
   /**
-   * Replaces the log of a corrupt partition with a copy of its intact batches, and quarantines the damaged segments. Nobody may use
-   * the partition until the promise settles. After an error, the partition has its corrupt log again.
-   * @throws KafkaError INVALID_REQUEST if the damage is not the accepted one; KAFKA_STORAGE_ERROR
+   * Replaces the log of a corrupt partition with a copy of its intact batches, and quarantines the damaged segments. Nobody may use the
+   * partition until the promise settles. After an error, the partition has its corrupt log again.
+   * @throws KafkaError INVALID_REQUEST if the damage differs from `accepted`, the damage that the operator has accepted;
+   * KAFKA_STORAGE_ERROR
    */
   async salvagePartition(replica: SalvagedReplica, config: LogConfig, accepted: AcceptedDamage): Promise<void> {
     const { topic, partition, topicId } = replica;
@@ -618,7 +626,7 @@ export class LogDirectory {
     if (failures.length > 0) throw failures[0];
     await this.checkpoint();
     await this.#directorySync.run();
-    // A corrupt log was not flushed, so the next start may need the journal.
+    // Keep the journal if a log is corrupt. Such a log was not flushed, so the next start may need its records from the journal.
     if (!isIntact || this.#health.failure) return;
     await this.#journal?.remove();
     removeRunMarker(this.#host.disk, this.path);
@@ -650,7 +658,7 @@ export class LogDirectory {
     const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isMigration, isCopy: this.#lock.isCopyOfLocked });
     this.#lastRun = lastRun;
     await lastRun.startRecovery();
-    // Write the format number after the run marker, because the marker must first record that the format file was missing.
+    // Write the format file only after the run marker. The run marker must first record that the format file was missing.
     await writeFormatNumber(disk, path);
     quarantine.load();
     const repairs = new Repairs({ disk, logger, quarantine, lastRun });
@@ -678,7 +686,7 @@ export class LogDirectory {
     await restoreFromJournal({ disk, clock, logger, directory: path, logs, failed: this.failedPartitions(), quarantineOutdated });
     await clock.scheduler.forEach(logs, (log) => loader.restoreHighWatermark(log));
     if (await loader.saveRecovered()) await this.#lastRun.finishRecovery();
-    // Keep the marker while any log is unreadable, because the next start may still have to rewrite its records.
+    // Keep the disk failure marker while any log is unreadable, because the next start may still have to rewrite the records of that log.
     if (hadFailure && this.#failed.size === 0) removeDiskFailureMarker(disk, this.path);
     this.#journal?.start();
     const ms = Math.round(clock.monotonic() - started);
@@ -775,7 +783,8 @@ export class LogDirectory {
     } catch (error) {
       const failure = this.#health.handleDiskError(error, this.path);
       if (!(failure instanceof NoSpaceError)) throw failure;
-      // Deleting a topic must work on a full disk. The monitor has just deleted the ballast file, so there may be enough space now.
+      // Retry the rename, because deleting a topic must work on a full disk. DiskMonitor has just deleted the ballast file (a file that
+      // reserves space), so there may be enough space now.
       try {
         rename();
       } catch (retryError) {

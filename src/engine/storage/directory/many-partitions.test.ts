@@ -82,7 +82,7 @@ test('after the broker was killed, opening a log with flushed records needs only
 });
 
 describe('an unused partition', () => {
-  test('has no files, so that thousands of them can be created, closed, opened and deleted quickly', async () => {
+  test('an unused partition has no files, so thousands of partitions can be created, closed, opened and deleted quickly', async () => {
     const world = startWorld();
     const counter = countDiskOperations(world);
     const directory = await openDirectory(world);
@@ -105,7 +105,7 @@ describe('an unused partition', () => {
     expect(deleting).toBeLessThan(100);
   });
 
-  test('needs little memory: reads and periodic tasks do not create the objects that a log with records has', async () => {
+  test('an unused partition needs little memory, because reads and periodic tasks do not create the objects of a used log', async () => {
     const { directory, log } = await createLog(startWorld());
 
     await log.flush();
@@ -119,7 +119,7 @@ describe('an unused partition', () => {
     expect(log.segments).toBe((await directory.createPartition('orders', 1, topicId)).segments);
   });
 
-  test('gets its files with the first records, which survive a power failure after the first flush', async () => {
+  test('an unused partition gets its files with its first records, which survive a power failure after the first flush', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     expect(world.disk.stat('/data/orders-0')).toBeUndefined();
@@ -132,7 +132,7 @@ describe('an unused partition', () => {
     expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual(['0:a']);
   });
 
-  test('never overwrites a directory that another program has created', async () => {
+  test('an unused partition never overwrites a directory that another program has created', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     world.disk.makeDirectory('/data/orders-0');
@@ -142,7 +142,7 @@ describe('an unused partition', () => {
     expect(world.disk.list('/data/orders-0')).toEqual([]);
   });
 
-  test('remains without files if the disk is full, and accepts records when there is space again', async () => {
+  test('an unused partition gets no files while the disk is full, and accepts records when there is space again', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     const append = () => log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
@@ -157,7 +157,7 @@ describe('an unused partition', () => {
     expect(await contentOf(log)).toEqual(['0:a']);
   });
 
-  test('is durable soon after its first records, even if flush.mode=os never flushes them', async () => {
+  test('a new partition is durable soon after its first append, even if flush.mode=os never flushes the records', async () => {
     const world = startWorld();
     const { log } = await createLog(world, { flush: 'os' });
 
@@ -167,7 +167,7 @@ describe('an unused partition', () => {
     expect(world.disk.crash('strict').list('/data/orders-0')).toContain('partition.metadata');
   });
 
-  test('can start at a higher offset, if the leader has deleted its first records', async () => {
+  test('an unused partition can start at a higher offset if the leader has deleted its first records', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
 

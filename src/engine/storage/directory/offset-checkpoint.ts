@@ -3,13 +3,16 @@ import { type PartitionOffset, readOffsetCheckpoint, writeOffsetCheckpoint } fro
 
 /** A checkpoint file of a data directory with one offset per partition, in Kafka's format. */
 export class OffsetCheckpoint {
-  /** Whether the file was missing or corrupt at startup. If so, a missing entry says nothing about its partition. */
+  /**
+   * Whether the checkpoint file was missing or corrupt at startup. If so, nothing can be concluded from the fact that a partition has no
+   * entry.
+   */
   readonly wasMissing: boolean;
   readonly #disk: Disk;
   readonly #path: string;
   readonly #atStartup = new Map<string, PartitionOffset>();
   readonly #preserved = new Map<string, PartitionOffset>();
-  /** The entries that the checkpoint file on disk contains, unless it contains {@link #unconfirmed}. */
+  /** The entries of the last successful write. The file on disk contains either these entries or those in {@link #unconfirmed}. */
   #written: readonly PartitionOffset[];
   /** The entries of a write that is in progress or has failed; undefined if there is none. */
   #unconfirmed: readonly PartitionOffset[] | undefined;
@@ -21,7 +24,7 @@ export class OffsetCheckpoint {
     this.#path = path;
     const entries = readOffsetCheckpoint(disk, path);
     this.wasMissing = entries === undefined;
-    // Write a missing file even if it has no entries, so that the next start can rely on it.
+    // If the checkpoint file is missing, write it even if there are no entries, so that the next start can rely on the file.
     if (this.wasMissing) this.#unconfirmed = [];
     this.#written = entries ?? [];
     for (const entry of this.#written) this.#atStartup.set(keyOf(entry), entry);

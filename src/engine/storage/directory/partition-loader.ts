@@ -18,11 +18,15 @@ import type { Repairs } from '../recovery/repairs.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**
- * Maximum number of record bytes that recovery rewrites after a crash, because they may not be on disk. Logs with flush=os may have many
- * gigabytes above their recovery points. All other logs together have at most the size of the journal and the writes of about a second.
+ * Maximum number of record bytes that recovery rewrites after a crash. Recovery rewrites records above the recovery point, because they may
+ * not be on disk. Logs with flush=os may have many gigabytes of such records. All other logs together have at most the size of the journal,
+ * plus about one second of writes.
  */
 const maxRewrittenBytes = 1024 * 1024 * 1024;
-/** Logs with at most this many bytes above their recovery points are always written again, for example the metadata log. */
+/**
+ * Recovery always rewrites the records above the recovery point of a log if they have at most this many bytes. This applies to the metadata
+ * log, for example.
+ */
 const alwaysRewrittenBytes = 1024 * 1024;
 
 /** A partition that cannot be used, usually because its files are corrupt. */
@@ -30,7 +34,10 @@ export interface FailedPartition {
   topic: string;
   partition: number;
   topicId: string | undefined;
-  /** A {@link CorruptLogError} if the files are corrupt. Otherwise, the next start may succeed. */
+  /**
+   * The reason for the failure. It is a {@link CorruptLogError} if the files are corrupt. After any other error, the next start may be able
+   * to load the partition.
+   */
   failure: KafkaError;
   /** Recovery point before the corruption: all records below this offset were on disk. */
   recoveryPoint: bigint;
@@ -58,7 +65,7 @@ export class PartitionLoader {
   readonly #options: PartitionLoaderOptions;
   /** Logs whose recovered state may not be on disk yet. */
   readonly #unsaved: PartitionLog[] = [];
-  /** The findings that must wait until the checkpoints match the logs. */
+  /** Findings of recovery whose repair is deferred until the checkpoint files match the recovered logs. */
   readonly #deferred: { owner: Owner; findings: readonly Finding[] }[] = [];
   #rewrittenBytes = 0;
 
@@ -92,8 +99,8 @@ export class PartitionLoader {
   }
 
   /**
-   * Converts an error into the failure of a partition. A full disk or a transient error must not count as corruption, because the broker
-   * would replace the log with an empty one.
+   * Converts an error from loading a partition into the partition's `failure`. A full disk or a transient error must not count as
+   * corruption, because the broker would replace the log with an empty log.
    */
   #failureOf(error: unknown, directory: string): KafkaError {
     const { host, repairs } = this.#options;
@@ -181,9 +188,9 @@ export class PartitionLoader {
   }
 
   /**
-   * Fsyncs topic ids and the data directory, which may be only in the page cache if the broker was killed before. Otherwise a power failure
-   * could remove partitions that are already in use (S9). Recovery has already fsynced the directories of the partitions. A saved recovery
-   * point shows that the first flush has fsynced the topic id.
+   * Fsyncs the topic id files and the data directory. If the broker was killed, they may be only in the page cache. A power failure could
+   * then remove partitions that are already in use (S9). The partition directories need no fsync here, because recovery has fsynced them. A
+   * topic id needs none if its log has a saved recovery point, because the first flush has fsynced the topic id.
    */
   #syncRecovered(): Promise<void> {
     const { host, checkpoints, hadFailure } = this.#options;

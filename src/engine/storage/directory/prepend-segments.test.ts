@@ -14,7 +14,10 @@ const batchAt = (baseOffset: bigint, leaderEpoch: number) =>
 test.each([
   { local: [batchAt(10n, 3)], offsets: [2n, 4n, 6n, 8n, 10n] },
   { local: [], offsets: [2n, 4n, 6n, 8n] },
-])('a log with $local.length batches opens without a gap after each prepended segment, even a failed one', async ({ local, offsets }) => {
+])('a log with $local.length batches opens without a gap after each attempt to prepend a segment, even a failed attempt', async ({
+  local,
+  offsets,
+}) => {
   const path = mkdtempSync(join(tmpdir(), 'prepend-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
   const closed = { dataDirectory: path, topic: 'old', partition: 0 };

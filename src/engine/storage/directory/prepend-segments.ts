@@ -1,6 +1,6 @@
 /**
- * Adds older records to the logs of a closed data directory, which the caller has locked. Each segment extends an intact log, so the
- * directory can be opened after a crash at any time. The next start reads the whole log, and builds its indexes and leader epochs.
+ * Adds older records to the logs of a closed data directory, which the caller has locked. The log is intact after each added segment, so
+ * the directory can be opened after a crash at any point. The next start reads the whole log, and builds its indexes and leader epochs.
  */
 import type { Disk } from '#platform';
 import { batchesIn, buildEmptyBatch, minOffset } from '#protocol';
@@ -15,8 +15,9 @@ export interface ClosedLog {
 }
 
 /**
- * Makes a log start at its first segment. Otherwise, recovery would delete the segments below the saved log start offset.
- * @returns the base offset of that segment
+ * Discards the saved log start offset, so that the log starts at its first segment. Otherwise, recovery would delete the segments below the
+ * saved offset.
+ * @returns the base offset of the first segment
  * @throws DiskError
  */
 export async function forgetLogStart(disk: Disk, log: ClosedLog): Promise<bigint> {
@@ -27,8 +28,9 @@ export async function forgetLogStart(disk: Disk, log: ClosedLog): Promise<bigint
 }
 
 /**
- * Writes the same segment into several logs, whose first segments start at `endOffset`. Call {@link forgetLogStart} first.
- * @param records consecutive batches; the first one may start below `startOffset`
+ * Prepends the same segment to several logs. The current first segment of each log must start at `endOffset`. Call {@link forgetLogStart}
+ * first.
+ * @param records consecutive batches; the first batch may start below `startOffset`
  * @throws DiskError, and the errors of `records`
  */
 export async function prependSegment(
@@ -55,8 +57,8 @@ export async function prependSegment(
           ];
         append(batches);
       }
-      // Fill the offsets that compaction has removed at the end with an empty batch. Recovery would mistake a gap between two segments for
-      // lost records.
+      // If compaction has removed the last offsets of the segment, cover them with an empty batch. Otherwise recovery would mistake the gap
+      // between two segments for lost records.
       if (nextOffset < endOffset) append(buildEmptyBatch({ baseOffset: nextOffset, endOffset, leaderEpoch, timestamp: -1n }));
       await Promise.all(files.map((file) => file.sync()));
     } finally {

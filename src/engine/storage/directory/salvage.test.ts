@@ -42,7 +42,7 @@ async function salvage(directory: LogDirectory) {
 
 const without = (content: readonly string[], from: number, to: number) => content.filter((_, offset) => offset < from || offset >= to);
 
-test('a flipped bit at any position of a batch loses only the offsets of that batch, and quarantines its segment', async () => {
+test('after a bit flip anywhere in a batch, a salvage loses only the offsets of that batch, and quarantines its segment', async () => {
   for (let position = 0; position < batchBytes; position++) {
     const world = startWorld();
     const content = await writeLog(world);
@@ -61,7 +61,7 @@ test('a flipped bit at any position of a batch loses only the offsets of that ba
   }
 });
 
-test('a log with an overwritten segment keeps the later records and their leader epoch, also after a restart', async () => {
+test('a salvage of a log with an overwritten segment keeps the later records and their leader epoch, also after a restart', async () => {
   const world = startWorld();
   const content = await writeLog(world);
   await overwrite(world, pathOf(6));
@@ -100,7 +100,7 @@ test('a missing segment is reported as damage, also in a usable log that may hav
   for (const { damagedRanges } of summaries) expect(damagedRanges).toEqual([{ startOffset: 6n, endOffset: 12n }]);
 });
 
-test('deleted records stay deleted, and their damage is not reported', async () => {
+test('a salvage does not bring back deleted records, and does not report damage in them', async () => {
   const world = startWorld();
   const content = await writeLog(world);
   const directory = await openDirectory(world, { config });
@@ -116,7 +116,7 @@ test('deleted records stay deleted, and their damage is not reported', async () 
   expect(await contentOf(log)).toEqual(without(content, 12, 14).slice(8));
 });
 
-test('acknowledged records that only the journal has are kept', async () => {
+test('a salvage keeps acknowledged records that exist only in the journal', async () => {
   const world = startWorld();
   const content = await writeLog(world);
   const running = await openDirectory(world, { config: { ...config, segmentBytes: 1_000_000 } });
@@ -134,7 +134,7 @@ test('acknowledged records that only the journal has are kept', async () => {
   expect(await contentOf(directory.partition('orders', 0)!)).toEqual([...without(content, 6, 12), '24:new']);
 });
 
-test('a transaction that is open before the damage is reported', async () => {
+test('a salvage reports a transaction that is still open where the damage starts', async () => {
   const world = startWorld();
   const producer = { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true };
   await writeLog(world, (offset) => batchOf(['a', 'b'], offset === 4 ? producer : {}));
@@ -145,7 +145,7 @@ test('a transaction that is open before the damage is reported', async () => {
   expect(summary.openTransactionOffset).toBe(4n);
 });
 
-test('if the damage differs from the accepted damage, the partition stays corrupt, and a second salvage succeeds', async () => {
+test('a salvage fails if the damage differs from what the operator accepted, and a second salvage can still succeed', async () => {
   const world = startWorld();
   const content = await writeLog(world);
   await overwrite(world, pathOf(6));
@@ -158,7 +158,7 @@ test('if the damage differs from the accepted damage, the partition stays corrup
   expect(await contentOf(directory.partition('orders', 0)!)).toEqual(without(content, 6, 12));
 });
 
-test('a power failure at any time leaves either the corrupt or the salvaged log, never a part of the copy', async () => {
+test('a power failure during a salvage leaves either the corrupt log or the salvaged log, never an incomplete copy', async () => {
   const outcomes = new Set<string>();
   await sweepDiskSteps(1, async (runPartly, step) => {
     const world = startWorld(step);

@@ -1,10 +1,9 @@
 /**
  * Salvage: an operator replaces a corrupt log with a copy of its intact batches. Empty batches take the place of the damaged offsets, so
  * all other records keep their offsets, and the new log has no offset gap.
- *
- * The old records never change. During the copy, their directory has a `-stray` name and contains a marker file. If a start finds this
- * marker, it discards the incomplete copy and renames the directory back. The log then counts as corrupt without a recovery, because the
- * checkpoints of the data directory are those of the copy. The marker has the old values.
+ * The records of the corrupt log never change. During the copy, its directory has a `-stray` name and contains a marker file. If the broker
+ * finds this marker at startup, it discards the incomplete copy and renames the directory back. The broker then treats the log as corrupt
+ * and skips its recovery, because the checkpoint files now describe the copy. The marker contains the offsets from before the salvage.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -30,9 +29,9 @@ const maxEmptyOffsets = 2n ** 30n;
 export interface CorruptLogState {
   readonly logStartOffset: bigint;
   readonly highWatermark: bigint;
-  /** The log has had all records below this offset. */
+  /** Before it became corrupt, the log contained all records below this offset. */
   readonly endOffset: bigint;
-  /** False if `endOffset` is from a checkpoint, so that later records may exist. */
+  /** False if `endOffset` comes from a checkpoint file. In that case, the log may have records above `endOffset`. */
   readonly isEndExact: boolean;
   readonly hasGaps: boolean;
   readonly purgedTombstonesBefore: bigint;
@@ -53,7 +52,7 @@ export interface CorruptLog extends CorruptLogState, SalvagedReplica {
   readonly directory: string;
 }
 
-/** The records that a log has, or would have after a salvage. The fields are those of DescribeReplicas. */
+/** Summary of the records that a log has, or would have after a salvage. The fields are the same as in DescribeReplicas. */
 export interface LogSummary {
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
@@ -65,7 +64,7 @@ export interface LogSummary {
   readonly openTransactionOffset: bigint;
 }
 
-/** The outcome of a salvage that an operator has accepted. */
+/** The log end offset and the damaged ranges that an operator has accepted as the result of a salvage. */
 export type AcceptedDamage = Pick<LogSummary, 'logEndOffset' | 'damagedRanges'>;
 
 /** Returns the state of an open log in which a read has found corruption. */
@@ -93,7 +92,7 @@ export function stateInCheckpoints(checkpoints: DirectoryCheckpoints, { topic, p
   };
 }
 
-/** Describes a usable log. It can lack whole segments, which are reported as damaged. */
+/** Summarizes a log that is still usable. If whole segments are missing from the log, their offsets are reported as damaged. */
 export function summarizeLog(log: PartitionLog): LogSummary {
   const { logStartOffset, logEndOffset, highWatermark, epochs, producers } = log;
   const epochEntries = epochs.entries;
@@ -143,7 +142,10 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
   const damagedRanges: OffsetRange[] = [];
   /** The open transactions by producer id, oldest first. */
   const transactions = new Map<bigint, OpenTransaction>();
-  /** The producers whose abort marker may be lost. Abort their transactions, because a later commit would expose the records. */
+  /**
+   * The producers whose abort marker may have been in a damaged range. The salvage aborts their transactions, because a later commit marker
+   * would make the aborted records visible.
+   */
   const undecided = new Set<bigint>();
   const abort = (producerId: bigint, offset: bigint, leaderEpoch: number) => {
     const marker = buildLostMarker({ ...transactions.get(producerId)!, type: 'ABORT', offset }, leaderEpoch);
@@ -164,8 +166,8 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
         undecided.add(id);
         if (from < baseOffset) await visit(abort(id, from++, leaderEpoch));
       }
-      // Give the empty batches the leader epoch of the batch after the damage. A follower that has other records there from an earlier
-      // epoch then truncates them.
+      // Give the empty batches the leader epoch of the batch after the damage. If a follower has other records from an earlier epoch at
+      // these offsets, the follower then truncates those records.
       for (; from < baseOffset; from += maxEmptyOffsets) {
         const endOffset = minOffset(baseOffset, from + maxEmptyOffsets);
         await visit(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
@@ -204,7 +206,7 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
 /**
  * Copies the intact batches of a corrupt log into an empty log. Durable when the promise resolves.
  * @returns the base offsets of the segments that were copied completely
- * @throws KafkaError INVALID_REQUEST if the damage is not the accepted one; KAFKA_STORAGE_ERROR
+ * @throws KafkaError INVALID_REQUEST if the damage differs from the damage that the operator has accepted; KAFKA_STORAGE_ERROR
  */
 export async function copyIntactBatches(source: CorruptLog, target: PartitionLog, accepted: AcceptedDamage): Promise<readonly bigint[]> {
   if (source.hasGaps) await target.compaction.allowOffsetGaps();
@@ -236,7 +238,10 @@ export async function copyIntactBatches(source: CorruptLog, target: PartitionLog
   return intactSegments;
 }
 
-/** Removes segments that the new log has in full. Otherwise they would count against the size limit of the quarantine. */
+/**
+ * Removes the segments of the corrupt log that were copied completely into the new log. Otherwise they would count against the size limit
+ * of the quarantine.
+ */
 export async function removeSegments(disk: Disk, directory: string, baseOffsets: readonly bigint[]): Promise<void> {
   for (const baseOffset of baseOffsets)
     for (const suffix of ['.log', ...derivedSuffixes] as const)
@@ -248,11 +253,12 @@ export function describeSalvage({ logEndOffset, damagedRanges }: AcceptedDamage)
   return `an operator has salvaged this corrupt log up to offset ${logEndOffset}. Damaged offsets before that: ${ranges.join(', ') || 'none'}`;
 }
 
-/** Prepares the directory of a corrupt log for its rename. Durable when the promise resolves. */
+/** Writes the salvage marker into the directory of a corrupt log, before the directory is renamed. Durable when the promise resolves. */
 export async function markSalvage(log: CorruptLog): Promise<void> {
   const { disk, directory, topic, topicId, partition, isEndExact, hasGaps } = log;
   if (hasMarker(disk, directory)) return;
-  // Copy the log's journal entries into its own directory, because the data directory drops the entries of a replaced log.
+  // Copy the journal entries of the corrupt log into its partition directory. The data directory drops these entries when the log is
+  // replaced.
   await keepEntriesOf([log], { disk, directory, entries: readKeptEntries(disk, log.dataDirectory), isRestored: () => false });
   const offsets = Object.fromEntries(markerOffsets.map((name) => [name, String(log[name])]));
   await disk.replace(
@@ -265,7 +271,10 @@ function hasMarker(disk: Disk, directory: string): boolean {
   return disk.stat(`${directory}/${ownFiles.salvageMarker}`) !== undefined;
 }
 
-/** The state of a corrupt log before a salvage that was not completed; undefined if there was none, or if the marker is unreadable. */
+/**
+ * Reads the salvage marker, which contains the state of a corrupt log from before an unfinished salvage. Returns undefined if the marker is
+ * missing or unreadable.
+ */
 export function readMarker(disk: Disk, directory: string): (CorruptLogState & Omit<SalvagedReplica, 'leaderEpoch'>) | undefined {
   try {
     if (!hasMarker(disk, directory)) return undefined;
@@ -277,7 +286,7 @@ export function readMarker(disk: Disk, directory: string): (CorruptLogState & Om
   }
 }
 
-/** Returns the partition in a directory if its salvage was not completed; otherwise undefined. */
+/** Returns the partition that a directory belongs to, if the directory is left from an unfinished salvage. Otherwise returns undefined. */
 export function findUnsalvagedPartition(disk: Disk, directory: string): FailedPartition | undefined {
   const marker = readMarker(disk, directory);
   if (marker === undefined) return undefined;
@@ -292,7 +301,10 @@ export async function unmarkSalvage(disk: Disk, directory: string): Promise<void
   await disk.syncDirectory(directory);
 }
 
-/** Puts corrupt logs back in the place of their incomplete copies. Call this before the partitions are loaded. */
+/**
+ * Undoes all interrupted salvages: discards each incomplete copy, and puts the corrupt log back in its place. Call this before the
+ * partitions are loaded.
+ */
 export async function undoInterruptedSalvages(disk: Disk, dataDirectory: string): Promise<void> {
   for (const name of disk.list(dataDirectory))
     if (parseStrayDirectoryName(name) !== undefined) await undoSalvage(disk, dataDirectory, name);
@@ -308,7 +320,10 @@ export async function undoSalvage(disk: Disk, dataDirectory: string, stray: stri
   await disk.syncDirectory(dataDirectory);
 }
 
-/** The acknowledged batches that a start could not restore from the journal, because the log was corrupt. */
+/**
+ * Reads the acknowledged batches of a corrupt log from the journal. Recovery could not restore these batches at startup, because the log
+ * was corrupt.
+ */
 async function readJournaledBatches(log: CorruptLog): Promise<RecordBatch[]> {
   const { disk, directory, dataDirectory } = log;
   const entries = readKeptEntries(disk, hasMarker(disk, directory) ? directory : dataDirectory);

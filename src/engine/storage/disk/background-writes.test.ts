@@ -46,7 +46,7 @@ test('small appends stay in memory until the maximum delay has passed', async ()
   expect(writtenFiles()).toEqual([0, 1]);
 });
 
-test('when memory runs low, only the files with the oldest appends are written early', async () => {
+test('when buffer memory runs low, only the files with the oldest buffered appends are written before their delay ends', async () => {
   const { append, writtenFiles } = startFiles();
 
   await append(8, 7, 6, 5, 4, 3, 2, 1, 0);
@@ -54,7 +54,7 @@ test('when memory runs low, only the files with the oldest appends are written e
   expect(writtenFiles()).toEqual([7, 8]);
 });
 
-test('an early write that fails is retried after the maximum delay, and not before', async () => {
+test('if a write before the end of the delay fails, it is retried only after the maximum delay', async () => {
   const { disk, clock, errors, append, writtenFiles } = startFiles();
   disk.failNext('write', 'ENOSPC', { path: '/data/0' });
 
@@ -66,7 +66,7 @@ test('an early write that fails is retried after the maximum delay, and not befo
   expect(writtenFiles()).toEqual([0]);
 });
 
-test('on a full disk, early writes check the free space once per file, and continue when there is space', async () => {
+test('on a full disk, writes that free buffer memory check the disk space once per file, and resume when there is space', async () => {
   let isFull = true;
   let checks = 0;
   const { clock, append, writtenFiles } = startFiles(() => ++checks > 100 || !isFull);

@@ -7,7 +7,10 @@ const chunkBytes = 1024 * 1024;
  * cause many small writes.
  */
 export const maxWriteDelayMs = 500;
-/** Share of `maxBytes` above which files are written early, oldest first. The rest is for records that arrive during these writes. */
+/**
+ * When the bytes in memory exceed this share of `maxBytes`, files are written before their delay ends, oldest first. The rest of `maxBytes`
+ * is for records that arrive during these writes.
+ */
 const earlyWriteShare = 3 / 4;
 /** Minimum size of a background write. Smaller writes are synchronous, because a switch to another thread would take longer. */
 const minBackgroundBytes = 32 * 1024;
@@ -16,7 +19,7 @@ export interface BackgroundWritesOptions {
   readonly clock: Clock;
   /** Maximum number of appended bytes in memory. */
   readonly maxBytes: number;
-  /** Whether the disk has enough free space, so that a later write will not fail. */
+  /** Whether the disk has so much free space that a delayed write will not fail. */
   readonly hasSpace: () => boolean;
   /** Whether the disk has enough free space to write this number of bytes now. */
   readonly hasSpaceFor: (bytes: number) => boolean;
@@ -35,11 +38,17 @@ interface PendingFile {
 export class BackgroundWrites {
   readonly #options: BackgroundWritesOptions;
   #bytes = 0;
-  /** Files with few appended bytes, oldest first. They are written when {@link #timer} fires, or when too many bytes are in memory. */
+  /**
+   * Files that have too few appended bytes for an immediate write, oldest first. They are written when {@link #timer} fires, or when too
+   * many bytes are in memory.
+   */
   readonly #waiting = new Set<PendingFile>();
   /** Files that are written next. */
   readonly #due = new Set<PendingFile>();
-  /** Files whose last write has failed. They are never written early, because retries without a pause would block the event loop. */
+  /**
+   * Files whose last write has failed. They always wait for the full delay, even if memory is low, because retries without a delay would
+   * block the event loop.
+   */
   readonly #failed = new Set<PendingFile>();
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
@@ -54,12 +63,15 @@ export class BackgroundWrites {
     return this.#bytes;
   }
 
-  /** Whether the bytes of a file can be written now. If another program has filled the disk, the last free space is left to metadata. */
+  /**
+   * Whether the disk has space to write the buffered bytes of a file now. If another program has filled the disk, the remaining free space
+   * is reserved for metadata.
+   */
   hasSpaceFor({ unwrittenBytes }: PendingFile): boolean {
     return this.#options.hasSpaceFor(unwrittenBytes);
   }
 
-  /** Whether a file may keep new bytes in memory. If not, they must be written immediately. */
+  /** Whether a file may buffer this many new bytes in memory. If not, the file must write them immediately. */
   accepts(bytes: number): boolean {
     return !this.#isStopped && this.#bytes + bytes <= this.#options.maxBytes && this.#options.hasSpace();
   }

@@ -32,7 +32,7 @@ export class BallastFile {
     return this.#bytes ?? 0;
   }
 
-  /** Size of the ballast file on a volume with `totalBytes`. */
+  /** Returns the size that the ballast file should have on a volume of `totalBytes` bytes. */
   sizeForVolume(totalBytes: number): number {
     return Math.min(maxBallastBytes, Math.floor(totalBytes * maxShareOfVolume));
   }

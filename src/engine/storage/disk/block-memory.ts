@@ -1,9 +1,8 @@
 import { freeMemory } from '#platform';
 
 /**
- * The memory of one block of the TailCache. It is freed as soon as the block is evicted and its records are in the log file. The garbage
- * collector would let hundreds of megabytes of evicted blocks accumulate before freeing them.
- *
+ * The memory of one block of the TailCache. It is freed explicitly as soon as the block is evicted and its records are in the log file. The
+ * garbage collector is too slow for this: it would let hundreds of megabytes of evicted blocks accumulate.
  * Code that uses freed memory by mistake sees an empty buffer, and never other records.
  */
 export class BlockMemory {
@@ -25,7 +24,10 @@ export class BlockMemory {
     if (--this.#users === 0 && !this.#isShared) freeMemory(this.buffer);
   }
 
-  /** Leaves the memory to the garbage collector, because a read has returned a part of it. Readers do not report when they are done. */
+  /**
+   * Call this when a read has returned a part of this memory. The memory is then left to the garbage collector instead of being freed
+   * explicitly, because readers do not report when they are done.
+   */
   share(): void {
     this.#isShared = true;
   }

@@ -51,7 +51,7 @@ test('two callers that wait for the same appended bytes share one background wri
   expect(file.unwrittenBytes).toBe(0);
 });
 
-test('settle waits for a background write whose bytes were also written synchronously, so that the file can be shortened after it', async () => {
+test('settle waits for a background write even if its bytes were also written synchronously, so truncating afterwards is safe', async () => {
   const { disk, file, pending, append } = startFile();
   // This is enough for a background write to start immediately.
   append(300_000);
@@ -70,7 +70,7 @@ test('settle waits for a background write whose bytes were also written synchron
   expect(disk.stat('/data/log')!.size).toBe(10);
 });
 
-test('a write that fails on a full disk gives back the space that it has used, and the next write succeeds', async () => {
+test('a write that fails on a full disk frees the space that it has used, and the next write succeeds', async () => {
   const { disk, file, pending, append } = startFile();
   append(1000);
   disk.setFreeBytes(600);

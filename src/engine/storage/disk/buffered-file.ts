@@ -7,7 +7,7 @@ import type { VerifiedParts } from './verified-parts.ts';
 
 /** Linux reads up to 512 KiB more than requested (`read_ahead_kb`), and some file systems several megabytes. */
 const maxReadAheadBytes = 64 * 1024 * 1024;
-/** How much to look up in the page cache at once. This takes less than a millisecond. */
+/** Maximum number of bytes per check of whether data is in the page cache. A check of this size takes less than a millisecond. */
 const lookedUpBytes = 16 * 1024 * 1024;
 /** Maximum size of a page of the page cache. */
 const maxPageBytes = 64 * 1024;
@@ -15,16 +15,19 @@ const maxPageBytes = 64 * 1024;
 /** Appended bytes that are not in the page cache yet. */
 interface Unwritten {
   readonly memory: BlockMemory;
-  /** Positions of the bytes in the memory. The next append extends them if it follows directly. */
+  /**
+   * Start and end position of the unwritten bytes within the memory block. If the next append directly follows these bytes, it extends this
+   * range.
+   */
   from: number;
   to: number;
 }
 
 /**
- * The log file of a segment. {@link append} keeps the bytes in memory at first, and {@link BackgroundWrites} writes them soon, many batches
- * at a time. This takes less CPU time than a write per batch, and the event loop does not wait for the file system. Reads return these
- * bytes, too. A broker that is killed loses the bytes that are still in memory, so they count as durable only in the journal, or after
- * {@link writeAndSync}.
+ * The log file of a segment, with a write buffer. {@link append} keeps the bytes in memory at first, and {@link BackgroundWrites} writes
+ * them soon, many batches at a time. This takes less CPU time than a write per batch, and the event loop does not wait for the file system.
+ * Reads also return the buffered bytes. A broker that is killed loses the buffered bytes. So appended bytes count as durable only once they
+ * are in the journal, or after {@link writeAndSync}.
  */
 export class BufferedFile implements DiskFile {
   readonly #file: PlatformFile;
@@ -39,14 +42,17 @@ export class BufferedFile implements DiskFile {
   /** The write that is running in the background, and the file position where it started. There is never more than one. */
   #running: { readonly done: Promise<void>; readonly from: number } | undefined;
   /**
-   * Change counter, incremented when a write to the page cache starts and when it ends. Starts at 1, for the content from before the file
-   * was opened.
+   * Change counter, incremented when a write to the page cache starts and when it ends. It starts at 1, so that the content from before the
+   * file was opened counts as a change.
    */
   #changes = 1;
   /** The value of {@link #changes} at the start of the last successful fsync. */
   #syncedChanges = 0;
 
-  /** @param verifiedParts the parts that were verified before. A part is removed when it must be read from the disk again */
+  /**
+   * @param verifiedParts the parts of the file whose checksums were already verified. A part stops counting as verified when it must be
+   * read from the disk again
+   */
   constructor(file: PlatformFile, verifiedParts: VerifiedParts) {
     this.#file = file;
     this.#verifiedParts = verifiedParts;
@@ -61,12 +67,15 @@ export class BufferedFile implements DiskFile {
     return this.#size;
   }
 
-  /** Whether the platform can send this file from the page cache. */
+  /** Whether the platform can send this file to a socket directly from the page cache. */
   get isSendable(): boolean {
     return this.#file.isSendable ?? false;
   }
 
-  /** Appends bytes, which must not change until they are written. @param memory contains the bytes, and is retained until then */
+  /**
+   * Appends bytes to the write buffer. The bytes must not change until they are written. @param memory the memory block that contains the
+   * bytes; it is retained until they are written
+   */
   append(bytes: Buffer, memory: BlockMemory, writes: BackgroundWrites): void {
     this.#writes = writes;
     this.#size += bytes.length;
@@ -93,11 +102,13 @@ export class BufferedFile implements DiskFile {
   writeNow(): void {
     if (this.unwrittenBytes === 0) return;
     this.#changes++;
-    // A background write may be writing the same bytes to the same position at this moment. The result is the same.
+    // A background write may be writing the same bytes to the same position at this moment. This is harmless, because both writes have the
+    // same result.
     try {
       this.#file.write(this.#unwritten.map(bytesOf), this.#writtenTo());
     } catch (error) {
-      // If a background write is running, shortening the file would leave a gap before the bytes that it writes next.
+      // Remove the incomplete write only if no background write is running. Otherwise, shortening the file would leave a gap before the
+      // bytes that the background write adds next.
       if (!this.#running) this.#removeIncompleteWrite();
       throw error;
     }
@@ -109,7 +120,7 @@ export class BufferedFile implements DiskFile {
     const end = this.#size;
     for (;;) {
       const running = this.#running;
-      // If the running write fails, the next one repeats it.
+      // Ignore a failure of the running write, because the next write includes the same bytes.
       if (running && running.from < end) await running.done.catch(ignoreError);
       else if (!running && this.#unwritten.length > 0 && this.#writtenTo() < end) await this.#writeInBackground();
       else return;
@@ -141,8 +152,8 @@ export class BufferedFile implements DiskFile {
   }
 
   /**
-   * Removes the verified parts that the page cache has evicted. Call this regularly, because another program may read them from the disk
-   * again. Yields often, so that the caller can pause.
+   * Marks all parts that the page cache has evicted as no longer verified. Call this regularly, because another program may reload evicted
+   * parts from the disk, which would hide the eviction. Yields often, so that the caller can pause.
    */
   *forgetAllEvicted(): Generator<void> {
     for (const { from, to } of this.#verifiedParts.ranges(this.#writtenTo(), lookedUpBytes)) {
@@ -151,12 +162,12 @@ export class BufferedFile implements DiskFile {
     }
   }
 
-  /** See SendableFile.sendTo. Only for a part that was in the page cache. */
+  /** Sends a part of the file to a socket; see SendableFile.sendTo. Call this only for a part that was found in the page cache. */
   sendTo(socketDescriptor: number, position: number, length: number): number {
     return this.#file.sendTo!(socketDescriptor, position, length);
   }
 
-  /** Call {@link settle} before removing appended bytes. */
+  /** Truncates the file. Call {@link settle} first if the truncation removes appended bytes. */
   truncate(size: number): void {
     this.#changes++;
     if (this.#unwritten.length > 0) {
@@ -169,7 +180,7 @@ export class BufferedFile implements DiskFile {
     this.#size = size;
   }
 
-  /** Fsyncs only what was written; see {@link writeAndSync}. */
+  /** Fsyncs the file, but does not write the bytes that are still buffered in memory. {@link writeAndSync} does both. */
   async sync(): Promise<void> {
     const changes = this.#changes;
     await this.#file.sync();
@@ -251,15 +262,16 @@ export class BufferedFile implements DiskFile {
   }
 
   /**
-   * Call this before each read. If the page cache no longer contains the bytes, they are read from the disk again, together with the bytes
-   * after them. The disk may return something else than before, so all of them must be verified again.
+   * Marks bytes as no longer verified if the page cache has evicted them. Call this before each read. The operating system reads evicted
+   * bytes from the disk again, together with the bytes after them. The disk may return different data than before, so all these bytes must
+   * be verified again.
    */
   #forgetEvicted(position: number, length: number): void {
     const end = position + length + maxReadAheadBytes;
     const pageStart = position - (position % maxPageBytes);
     if (length === 0 || !this.#verifiedParts.overlaps(pageStart, end) || this.#file.isInPageCache?.(position, length)) return;
-    // If only later pages are evicted, the bytes before `position` stay verified. So a sequential reader does not affect readers at lower
-    // positions.
+    // If the page at `position` is still in the page cache, keep the bytes before `position` verified. A sequential reader then does not
+    // invalidate the parts that readers at lower positions need.
     this.#verifiedParts.remove(this.#file.isInPageCache?.(position, 1) ? position : pageStart, end);
   }
 

@@ -80,7 +80,7 @@ export class DelayedRemovals {
       try {
         await this.#disk.removeInBackground(path);
       } catch (error) {
-        // A backup may keep a file open for hours.
+        // Retry later if the file is busy. A backup program may keep a file open for hours.
         if (error instanceof DiskError && error.isBusy) this.add({ ...removal, delayMs: busyFileDelayMs });
         else failed(error);
       }

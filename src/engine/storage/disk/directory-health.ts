@@ -73,7 +73,7 @@ export class DirectoryHealth {
     return failure;
   }
 
-  /** Runs synchronous disk operations. @throws KafkaError as {@link handleDiskError} returns it */
+  /** Runs synchronous disk operations. @throws KafkaError the error that {@link handleDiskError} returns for the failure */
   runNow<Result>(path: string, act: () => Result): Result {
     try {
       return act();

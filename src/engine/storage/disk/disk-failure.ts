@@ -2,8 +2,9 @@ import type { Disk } from '#platform';
 import { ownFiles } from '../format/own-files.ts';
 
 /**
- * Marks a data directory that went offline after a disk error, so that the next start replaces the files that may not be on disk; see
- * rewrite.ts. The marker needs no fsync: after a power failure the page cache is lost too, and recovery sees what is really on disk.
+ * Writes a marker file into a data directory that went offline after a disk error. The next start then replaces all files that may not be
+ * on disk; see rewrite.ts. The marker needs no fsync: after a power failure the page cache is lost too, and recovery sees what is really on
+ * disk.
  */
 export function markDiskFailure(disk: Disk, directory: string): void {
   try {
@@ -19,7 +20,7 @@ export function hasDiskFailureMarker(disk: Disk, directory: string): boolean {
   return disk.stat(`${directory}/${ownFiles.diskFailure}`) !== undefined;
 }
 
-/** Call this when the recovered logs are on disk. */
+/** Removes the disk failure marker. Call this when the recovered logs are on disk. */
 export function removeDiskFailureMarker(disk: Disk, directory: string): void {
   disk.remove(`${directory}/${ownFiles.diskFailure}`);
 }

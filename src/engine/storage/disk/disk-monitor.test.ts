@@ -30,7 +30,7 @@ describe('disk monitor: fsyncs that do not complete', () => {
     return { world, lines, monitor, changes, pass };
   }
 
-  test('if a sync waits for a file that another program holds, the report names that file', async () => {
+  test('if a sync waits for a file that another program keeps open, the reported disk problem names that file', async () => {
     // This disk never ends the wait between two attempts.
     const { world, monitor, pass } = monitored({ ...startWorld(), disk: new SimulatedDisk({ schedule: () => {} }) });
     world.disk.makeDirectory('/data/orders-0');
@@ -79,7 +79,7 @@ describe('disk monitor: fsyncs that do not complete', () => {
     expect(changes).toEqual([]);
   });
 
-  test('unchanged checkpoints do not make an idle disk look fast', async () => {
+  test('saving unchanged checkpoints, which needs no fsync, does not make an idle disk look fast', async () => {
     const world = startWorld();
     const { directory } = await createLog(world);
     await world.clock.advance(60_000);
@@ -162,7 +162,7 @@ describe('disk monitor: free space', () => {
     expect(log.logStartOffset).toBe(19n);
   });
 
-  test('retention of a new log on a full disk does not let the next start delete the other records', async () => {
+  test('if retention runs on a new log while the disk is full, the records that it keeps survive the next start', async () => {
     const world = startWorld();
     const { log } = await createLog(world, { segmentBytes: 200, retentionBytes: 400 });
     world.disk.failNext('write', 'ENOSPC', { path: 'checkpoint', times: 1000 });
@@ -188,7 +188,7 @@ describe('disk monitor: free space', () => {
     expect(world.disk.freeBytes('/data')).toBeGreaterThan(90 * kib);
   });
 
-  test('a disk that becomes full frees the space of earlier deletions, without waiting for file.delete.delay.ms', async () => {
+  test('when a disk becomes full, files that were deleted earlier are removed without waiting for file.delete.delay.ms', async () => {
     const { world, directory } = await almostFull(15 * kib);
     await directory.deletePartition('orders', 0);
 

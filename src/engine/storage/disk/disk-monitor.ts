@@ -40,7 +40,7 @@ export interface DiskMonitorOptions {
 
 /**
  * Detects when the disk of a data directory is full or hangs. In both cases, other brokers lead the partitions until the disk recovers.
- * DirectoryHealth handles failed writes and fsyncs, after which a data directory stays offline until the broker restarts.
+ * Failed writes and fsyncs are handled by DirectoryHealth instead, which takes the data directory offline until the broker restarts.
  */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
@@ -155,7 +155,7 @@ export class DiskMonitor {
     throw new NoSpaceError(path);
   }
 
-  /** Whether appended records of this size can be written to their log files, so that enough space for metadata remains. */
+  /** Whether appended records of this size can be written to their log files and still leave enough space for metadata. */
   hasSpaceFor(bytes: number): boolean {
     return this.#space.hasSpaceFor(bytes, this.#options.clock.monotonic());
   }

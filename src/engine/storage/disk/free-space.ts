@@ -34,12 +34,14 @@ const fullAfterFailedWriteMs = 10_000;
  */
 export type SpaceLevel = 'ample' | 'low' | 'reserved' | 'exhausted';
 
-/** The number of free bytes that new records may use. The disk becomes or stays full if they use more. */
+/** The number of free bytes that new records may use. If records use more than this, the disk counts as full. */
 export function spaceForRecords(freeBytes: number, totalBytes: number): number {
   return Math.max(0, freeBytes - reservedBytesOf(totalBytes) * recoveryFactor);
 }
 
-/** Finds a volume without room for the bytes that its directories will get. The directories do not have to exist. */
+/**
+ * Finds a volume that lacks the space for the bytes that will be written to the given directories. The directories do not have to exist.
+ */
 export function findFullVolume(
   needs: readonly { readonly disk: Disk; readonly path: string; readonly bytes: number }[],
 ): { paths: string[]; neededBytes: number; availableBytes: number } | undefined {
@@ -65,9 +67,9 @@ function reservedBytesOf(totalBytes: number): number {
 }
 
 /**
- * Tracks the free space on the volume of a data directory. {@link readFromSystem} measures it, and each append reduces it until the next
- * measurement. Records that are not in their log files yet count as if they were. So the room to write them, or to restore them from the
- * journal after a crash, is never given to other records.
+ * Tracks the free space on the volume of a data directory. {@link readFromSystem} measures the free space, and each append reduces it until
+ * the next measurement. Accepted records count as used space even before they are in their log files. This reserves the space to write
+ * these records, or to restore them from the journal after a crash.
  */
 export class FreeSpace {
   readonly #disk: Disk;
@@ -146,7 +148,8 @@ export class FreeSpace {
   /** Call this when a write has failed with ENOSPC. Deletes the ballast file, which frees space for small writes. */
   markAsFull(now: number, ballast: BallastFile): void {
     const measure = () => this.#disk.freeBytes(this.#path) ?? 0;
-    // The deletion may be delayed. Count its space now, or the disk would seem to recover when the deletion finishes.
+    // Count the space of the ballast file as free already, because its deletion may be delayed. Otherwise the disk would seem to recover
+    // when the deletion finishes.
     const expectedBytes = measure() + ballast.bytes;
     this.#level = ballast.remove() ? 'reserved' : 'exhausted';
     this.#lastWriteFailure = { at: now, freeBytes: Math.max(expectedBytes, measure()), level: this.#level };

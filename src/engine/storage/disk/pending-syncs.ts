@@ -2,12 +2,15 @@ import type { Clock } from '#platform';
 import { SyncSampler } from './sync-sampler.ts';
 
 /**
- * Maximum time between two readings of the clock that counts as fsync time. A longer gap usually means that the operating system has
- * suspended the broker, not that the disk is slow.
+ * A gap between two readings of the clock counts as fsync time only up to this length. A longer gap usually means that the operating system
+ * has suspended the broker, not that the disk is slow.
  */
 const maxMeasuredGapMs = 1000;
 
-/** A `checkpoint` takes two fsyncs, or none if it is unchanged. So it says little about the speed of the disk. */
+/**
+ * The kind of a tracked sync. A `checkpoint` write takes two fsyncs, or none if the file is unchanged. So its duration says little about
+ * the speed of the disk.
+ */
 export type SyncKind = 'fsync' | 'checkpoint';
 
 /** Tracks for how long the oldest pending fsync has been running. */
@@ -15,7 +18,7 @@ export class PendingSyncs {
   readonly sampler: SyncSampler;
   readonly #clock: Clock;
   readonly #pending = new Set<{ readonly startedAt: number; readonly kind: SyncKind }>();
-  /** When the oldest pending fsync last completed. */
+  /** The last time that the queue of pending fsyncs advanced, because its oldest fsync completed. */
   #advancedAt = 0;
   #runningMs = 0;
   #checkedAt: number;
@@ -34,8 +37,8 @@ export class PendingSyncs {
   }
 
   /**
-   * Like {@link oldestMs}, but per fsync, and without the time spent waiting for earlier fsyncs. A queue that advances counts as slow, not
-   * as hung.
+   * Milliseconds for which the oldest pending fsync has made no progress. Unlike {@link oldestMs}, this excludes the time spent waiting for
+   * earlier fsyncs, and counts a checkpoint write as two fsyncs. So a disk whose fsyncs keep completing counts as slow, not as hung.
    */
   get stalledMs(): number {
     const now = this.#now();

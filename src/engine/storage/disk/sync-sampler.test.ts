@@ -44,7 +44,7 @@ test('the typical fsync time ignores outliers, and becomes unknown on an idle di
   expect(sampler.typicalMs).toBeUndefined();
 });
 
-test('a fast fsync is sampled under any load, and its bytes do not count as load for the next fsync', async () => {
+test('a fast fsync is sampled even under heavy write load, and its bytes do not count as load for the next fsync', async () => {
   const { clock, sampler, sync } = createSampler();
 
   await sync(20, { bytes: 1e8 });

@@ -3,15 +3,15 @@ import type { Clock } from '#platform';
 const minSampleIntervalMs = 250;
 const maxSamples = 9;
 /**
- * Maximum age of a sample. The controller waits twice as long before it marks a disk as slow, so that the samples of one burst are not
- * enough.
+ * Maximum age of an fsync latency sample. The controller waits twice this long before it marks a disk as slow. So a single burst of slow
+ * samples expires before the disk is marked.
  */
 const maxSampleAgeMs = 6000;
-/** Interval of the timer that shows whether the event loop responds during a sample. */
+/** Interval of a timer that runs while an fsync is measured. Missed ticks show that the event loop was busy. */
 const tickMs = 20;
 /**
- * Default size of Node's thread pool. If fsyncs get only one thread, the measurement error stays below the ratio at which a disk counts as
- * slow.
+ * Assumed number of fsyncs that run in parallel: the default size of Node's thread pool. If fsyncs get only one thread, their latency is
+ * overestimated, but not by enough to make the disk count as slow.
  */
 const parallelSyncs = 4;
 /** Do not sample a long fsync while records arrive faster than 20 MB/s, because even a healthy disk needs time for that many bytes. */
@@ -38,12 +38,14 @@ export class SyncSampler {
     return durations.sort((a, b) => a - b)[(durations.length - 1) >> 1];
   }
 
-  /** Milliseconds for which a sample has been due while no fsync was available to measure. Negative if no sample is due. */
+  /**
+   * Milliseconds since the next sample became due. This grows while no fsync starts that could be measured. Negative if no sample is due.
+   */
   get idleMs(): number {
     return this.#clock.monotonic() - this.#nextSampleAt;
   }
 
-  /** Call this when an fsync starts, and the returned function when it ends. */
+  /** Call this when an fsync starts. Call the returned function when the fsync ends. */
   start(): (hasSucceeded: boolean) => void {
     if (this.idleMs < 0) return this.countSync;
     this.#nextSampleAt = Number.POSITIVE_INFINITY;
@@ -66,7 +68,10 @@ export class SyncSampler {
     };
   }
 
-  /** Call this instead of {@link start} when an operation ends that is unsuitable as a sample. */
+  /**
+   * Counts a completed operation without measuring it. Use this instead of {@link start} for an operation that is unsuitable as a sample,
+   * and call it when the operation ends.
+   */
   readonly countSync = (): void => {
     this.#completedSyncs++;
   };

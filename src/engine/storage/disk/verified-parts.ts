@@ -1,6 +1,9 @@
 import { firstIndexWhere } from '#util';
 
-/** The parts of a log file whose batches have a correct checksum: file positions from..to, in ascending order, with gaps between them. */
+/**
+ * The parts of a log file whose batches are known to have a correct checksum. Each part is a range of file positions. The ranges are in
+ * ascending order, and do not touch each other.
+ */
 export class VerifiedParts {
   readonly #parts: { from: number; to: number }[] = [];
 

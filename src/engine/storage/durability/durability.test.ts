@@ -30,7 +30,7 @@ test('a new log uses the journal only after its first sync', () => {
   expect(durability.belongsInJournal(small, 1)).toBe(true);
 });
 
-test('records of a strict log count as durable only when the recovery point is saved', () => {
+test('with isStrict, records count as durable only when the recovery point is saved', () => {
   const durability = durabilityOf({ maxJournalAppendBytes: undefined, needsRecoveryPoint: true });
   durability.appended(2n, 0);
   durability.syncStarted();
@@ -42,7 +42,7 @@ test('records of a strict log count as durable only when the recovery point is s
   expect(durability.flushedOffset).toBe(2n);
 });
 
-test('in any order of events, recovery would find all flushed records, and the next operations flush the rest', () => {
+test('for any order of events, recovery would find all flushed records, and the requested disk operations flush the rest', () => {
   const event = fc.constantFrom('small', 'small', 'large', 'start commit', 'commit', 'refuse', 'start sync', 'sync', 'truncate');
   fc.assert(
     fc.property(fc.array(event, { maxLength: 60, size: 'max' }), (events) => {

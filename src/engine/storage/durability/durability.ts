@@ -21,13 +21,19 @@
 import assert from 'node:assert/strict';
 import { maxOffset, minOffset } from '#protocol';
 
-/** With more busy logs than this, an append must be larger to skip the journal, because each log needs its own fsync. */
+/**
+ * If more logs than this get large appends, the size above which an append bypasses the journal increases. Bypassing the journal costs one
+ * fsync per log.
+ */
 const maxLogsWithSmallFsyncs = 16;
-/** Appends of this many times `log.journal.max.append.bytes` skip the journal, however many logs are busy. */
+/**
+ * An append that is larger than this multiple of `log.journal.max.append.bytes` always bypasses the journal, no matter how many logs get
+ * large appends.
+ */
 const maxSizeFactor = 3;
 /**
- * A log file is fsynced in the background when the journal has this many of its bytes. Otherwise, all of them would be fsynced when the
- * journal switches to its other file, and new records would wait for tens of milliseconds.
+ * A log file is fsynced in the background when the journal holds this many bytes of that log. Otherwise, all these bytes would be fsynced
+ * at once when the journal switches to its other file. New records would then wait for tens of milliseconds.
  */
 const earlySyncBytes = 4 * 1024 * 1024;
 
@@ -42,8 +48,8 @@ export interface DurabilityOptions {
   /** `log.journal.max.append.bytes`; undefined if the log must not use the journal. */
   readonly maxJournalAppendBytes: number | undefined;
   /**
-   * Whether records count as durable only once a recovery point above them is saved. Recovery can then tell any corruption from a torn
-   * write.
+   * Whether records count as durable only after a recovery point above them is saved. Recovery can then always distinguish corruption from
+   * a torn write.
    */
   readonly needsRecoveryPoint: boolean;
   readonly mode: 'fsync' | 'os';
@@ -61,9 +67,15 @@ export class Durability {
   #syncingOffset = 0n;
   /** The fsynced journal frames end at this offset. */
   #journaledOffset = 0n;
-  /** The offset range that covers all records missing from the journal. The hole is closed when `syncedOffset` reaches its end. */
+  /**
+   * The offset range that covers all records that are missing from the journal. This hole no longer matters once `syncedOffset` reaches its
+   * end.
+   */
   #hole: { from: bigint; to: bigint };
-  /** Records below this offset may have reached their log file late; see {@link mayDeferWrites}. */
+  /**
+   * Records below this offset may have been buffered in memory instead of being written to their log file at once; see {@link
+   * mayDeferWrites}.
+   */
   #deferredOffset = 0n;
   #journaledBytesSinceSync = 0;
   #isDirectoryDurable: boolean;
@@ -99,21 +111,26 @@ export class Durability {
     return this.#trustsPageCache() || (this.#durableOffset >= offset && !this.#isTruncating);
   }
 
-  /** What must happen next so that the whole log is flushed; undefined if it is. */
+  /** The next disk operation that is needed to flush the whole log; undefined if the whole log is flushed. */
   get nextOperation(): DiskOperation | undefined {
     if (this.isFlushed(this.#logEndOffset)) return undefined;
     return this.#isTruncating || this.#hasHole() || this.#needsRecoveryPoint || this.mode === 'os' ? 'sync files' : 'commit journal';
   }
 
-  /** Whether the next records may stay in memory until a sync or a background write, because they can use the journal. */
+  /**
+   * Whether the next records may stay in memory until a sync or a background write. This is allowed only if the journal can make them
+   * durable.
+   */
   get mayDeferWrites(): boolean {
     return this.#maxJournalAppendBytes !== undefined && this.mode === 'fsync' && this.#isDirectoryDurable && !this.#isTruncating;
   }
 
   /**
-   * Chooses between the journal and the log's own file. The journal needs one fsync for all logs, but its records are written twice. An
-   * fsync of the log file costs about as much as writing some tens of kilobytes. So large appends skip the journal.
-   * @param busyLogs number of logs that get large appends at present. Few logs collect several appends during each fsync; many do not
+   * Whether an append should be made durable by the journal rather than by an fsync of the log file. The journal needs one fsync for all
+   * logs, but its records are written twice. An fsync of the log file costs about as much as writing some tens of kilobytes. So large
+   * appends bypass the journal.
+   * @param busyLogs number of logs that currently get large appends. With few such logs, one fsync of a log file covers several appends.
+   * With many, it does not, so the size limit for the journal is higher
    */
   belongsInJournal(bytes: number, busyLogs: number): boolean {
     const factor = Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
@@ -125,12 +142,15 @@ export class Durability {
     return this.#journaledBytesSinceSync >= earlySyncBytes;
   }
 
-  /** Whether the log start offset can be saved as `offset`. The journal cannot restore a batch that the log start offset divides. */
+  /**
+   * Whether `offset` can be saved as the log start offset now. If `offset` may be inside a batch that is durable only in the journal, the
+   * answer is no, because recovery could not restore that batch.
+   */
   mayStartAt(offset: bigint): boolean {
     return this.#deferredOffset <= this.#syncedOffset || offset <= this.#syncedOffset || offset >= this.#logEndOffset;
   }
 
-  /** Records were appended. @param journaledBytes their size if the journal has taken them, otherwise 0 */
+  /** Call this after records were appended. @param journaledBytes size of the records if they were added to the journal, otherwise 0 */
   appended(logEndOffset: bigint, journaledBytes: number): void {
     if (this.mayDeferWrites) this.#deferredOffset = logEndOffset;
     if (journaledBytes === 0) this.#hole = { from: this.#hasHole() ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
@@ -139,13 +159,13 @@ export class Durability {
     this.#assertOrder();
   }
 
-  /** The journal has fsynced all records below `offset` that it had taken. */
+  /** Call this when the journal has fsynced all records below `offset` that were added to it. */
   journaled(offset: bigint): void {
     this.#journaledOffset = maxOffset(this.#journaledOffset, offset);
     this.#advance();
   }
 
-  /** The journal could not write records that it had taken, because the disk is full. */
+  /** Call this when the journal could not write the records that were added to it, because the disk is full. */
   journalRefused(): void {
     this.#hole = { from: this.#durableOffset, to: this.#logEndOffset };
   }
@@ -166,12 +186,15 @@ export class Durability {
     if (!this.#needsRecoveryPoint) this.#advance();
   }
 
-  /** The recovery point was saved after the last sync. */
+  /** Call this when the recovery point was saved after the last sync. */
   recoveryPointSaved(): void {
     this.#advance();
   }
 
-  /** The log was truncated, or emptied and started at a higher offset. The records that follow are new, whatever their offsets are. */
+  /**
+   * Call this when the log was truncated, or was emptied and now starts at a higher offset. Records that are appended afterwards count as
+   * new, even if they reuse earlier offsets.
+   */
   truncated(logEndOffset: bigint): void {
     this.#logEndOffset = logEndOffset;
     this.#syncedOffset = minOffset(this.#syncedOffset, logEndOffset);
@@ -184,7 +207,7 @@ export class Durability {
     this.#assertOrder();
   }
 
-  /** Applies the two rules at the top of this file. */
+  /** Advances the durable offset according to the two rules at the top of this file. */
   #advance(): void {
     const journaled = this.#hasHole() ? minOffset(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
     this.#durableOffset = maxOffset(this.#durableOffset, maxOffset(this.#syncedOffset, journaled));
@@ -202,8 +225,8 @@ export class Durability {
   }
 
   /**
-   * Whether records in the page cache count as flushed. Right after a change to flush.mode=os they do not, because earlier records may
-   * still be only in memory.
+   * Whether records count as flushed as soon as they are in the page cache, as with flush.mode=os. This is still false right after a change
+   * to that mode, because earlier records may not have reached the page cache yet.
    */
   #trustsPageCache(): boolean {
     return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;

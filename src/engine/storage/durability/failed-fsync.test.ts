@@ -32,7 +32,7 @@ async function contentAfterPowerFailure(world: World): Promise<string[]> {
 }
 
 describe('after a failed fsync and a restart, a power failure loses no acknowledged records (S2, S5)', () => {
-  test('records that are in the journal survive', async () => {
+  test('records in the journal survive a failed fsync, a restart and a power failure', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     for (const text of ['a', 'b', 'c']) await produce(log, text);
@@ -58,7 +58,7 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
     expect(await contentAfterPowerFailure(world)).toEqual(['0:a']);
   });
 
-  test('records of the metadata log survive', async () => {
+  test('records of the metadata log survive a failed fsync, a restart and a power failure', async () => {
     const world = startWorld();
     const isStrict = () => true;
     const { log } = await createLog(world, {}, { isStrict });
@@ -74,7 +74,7 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
   test.each([
     { records: 'in the journal', options: {} },
     { records: 'only in the log file', options: { journalFileBytes: 0 } },
-  ])('records $records survive if the broker was killed before it could notice the failure', async ({ options }) => {
+  ])('records $records survive if the broker was killed before it could notice the failed fsync', async ({ options }) => {
     const world = startWorld();
     const { log } = await createLog(world, {}, options);
     for (const text of ['a', 'b']) await produce(log, text);
@@ -88,7 +88,7 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
     expect(await contentAfterPowerFailure(world)).toEqual(['0:a', '1:b', '2:c']);
   });
 
-  test('records of a topic with flush=os survive', async () => {
+  test('records of a topic with flush=os survive a failed fsync, a restart and a power failure', async () => {
     const world = startWorld();
     const { log } = await createLog(world, { flush: 'os', segmentBytes: 200 });
     for (const text of ['a', 'b', 'c', 'd']) log.append(batchOf([text]), producer);
@@ -98,7 +98,7 @@ describe('after a failed fsync and a restart, a power failure loses no acknowled
     expect(await contentAfterPowerFailure(world)).toEqual(['0:a', '1:b', '2:c', '3:d']);
   });
 
-  test('records survive if their log could not be read at the first restart', async () => {
+  test('records survive a failed fsync even if their log could not be read at the first restart', async () => {
     const world = startWorld();
     const { log } = await createLog(world, { flush: 'os' });
     for (const text of ['a', 'b']) log.append(batchOf([text]), producer);
@@ -198,7 +198,7 @@ test('after a disk error, the next start replaces the files that may not be on d
   expect(await contentAfterPowerFailure(world)).toEqual([...expected, '4:e']);
 });
 
-test('after a disk error, a start on a full disk writes the records to the same files again, because there is no space for copies', async () => {
+test('after a disk error, a start on a full disk rewrites the records in place, because there is no space to copy the files', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 0 });
   await produce(log, 'a');

@@ -29,20 +29,22 @@ export interface FlusherOptions {
 export interface FlushListener {
   /** The flushed offset may have advanced. */
   flushed(): void;
-  /** Called after a permanent error. On a full disk, the flush is retried instead. */
+  /** Called when a flush has failed permanently. Not called for a full disk, because the flush is then retried. */
   failed(error: KafkaError): void;
 }
 
 /**
- * Carries out the disk operations that the {@link Durability} of each log in a data directory asks for (group commit). All logs share the
- * commits of the journal. For their own files, logs wait in a queue, and one sync covers everything that a log has appended until its turn.
- *
+ * Executes the disk operations that the {@link Durability} of each log in a data directory requests (group commit). One commit of the
+ * journal serves all logs. A log that must fsync its own files waits in a queue. That fsync covers all records that were appended to the
+ * log before the fsync starts.
  * A failed fsync is never retried. The operating system may have dropped the unwritten pages, so a second fsync could report success
  * although the data is lost.
  */
 export class Flusher {
   readonly options: FlusherOptions;
-  /** The logs for which a caller or a listener may wait. Idle logs stay in the set, because changing it for each batch is slow. */
+  /**
+   * The logs that may have a pending flush or a flush listener. Idle logs stay in the set, because updating the set for each batch is slow.
+   */
   readonly waitingLogs = new Set<LogFlusher>();
   readonly #syncs: Semaphore;
   #failure: KafkaError | undefined;
@@ -79,10 +81,13 @@ export class Flusher {
     return Math.max(this.#previousBusyLogs, this.#busyLogs.add(log).size);
   }
 
-  /** @param isUrgent true for the metadata log. Leader elections must not wait for the syncs of thousands of logs */
+  /**
+   * Queues a sync of a log's own files. @param isUrgent true for the metadata log, which bypasses the queue. Leader elections must not wait
+   * for the syncs of thousands of logs
+   */
   enqueue(log: LogFlusher, isUrgent: boolean): void {
     const sync = () => (this.#failure ? undefined : log.runSync());
-    // All appends of this tick join the sync.
+    // Wait for the next tick, so that one sync covers all appends of the current tick.
     void this.options.clock.nextTurn().then(() => (isUrgent ? sync() : this.#syncs.run(sync)));
   }
 }
@@ -100,7 +105,7 @@ export interface LogFlusherOptions {
 
 type Pending = PromiseWithResolvers<void>;
 
-/** The part of the {@link Flusher} for one log: its {@link Durability}, and the callers that wait for it. */
+/** The state of the {@link Flusher} for one log: the log's {@link Durability}, and the callers that wait for a flush of the log. */
 export class LogFlusher implements JournaledLog {
   readonly topicId: string;
   readonly partition: number;
@@ -114,7 +119,7 @@ export class LogFlusher implements JournaledLog {
   #listener: FlushListener | undefined;
   #waitsForSpace = false;
   #sync: 'idle' | 'queued' | 'running' = 'idle';
-  /** Callers of {@link syncFiles} that wait for the running sync, and for the next one. */
+  /** The callers of {@link syncFiles}, in two groups: callers that wait for the running sync, and callers that wait for the next sync. */
   #runningSync: Pending | undefined;
   #nextSync: Pending | undefined;
   #isClosed = false;
@@ -168,7 +173,10 @@ export class LogFlusher implements JournaledLog {
     for (const flush of this.#flushes) if (flush.offset > to) flush.offset = to;
   }
 
-  /** Call this when the log was durably deleted, so that the journal does not restore its records; see {@link Journal.commitDeletions}. */
+  /**
+   * Call this when the log was durably deleted. The journal then does not restore the records of the log; see {@link
+   * Journal.commitDeletions}.
+   */
   deleted(): void {
     this.#flusher.options.journal?.forget(this, this.durability.logEndOffset, -1n);
   }
@@ -183,7 +191,10 @@ export class LogFlusher implements JournaledLog {
     return promise;
   }
 
-  /** Flushes until the whole log is flushed, and reports each step to the listener, never synchronously. Allocates no promise per call. */
+  /**
+   * Keeps flushing until the whole log is flushed, and reports the progress to the listener. The listener is never called synchronously.
+   * Allocates no promise per call.
+   */
   flushInBackground(listener: FlushListener): void {
     const wasIdle = this.#listener === undefined;
     this.#listener = listener;
@@ -228,7 +239,7 @@ export class LogFlusher implements JournaledLog {
     if (listener) void Promise.resolve().then(() => listener.failed(error));
   }
 
-  /** Called by the Flusher when it is this log's turn. */
+  /** Fsyncs the files of this log. Called by the Flusher when this log reaches the front of the queue. */
   async runSync(): Promise<void> {
     const { clock, syncTimes } = this.#flusher.options;
     const callers = (this.#runningSync = this.#nextSync);
@@ -240,13 +251,13 @@ export class LogFlusher implements JournaledLog {
       await this.#segments.sync(this.#saveTruncation);
       syncTimes.observe(clock.monotonic() - startedAt);
       if (this.#flusher.failure) throw this.#flusher.failure;
-      // Do not count a closed log as synced, because it has skipped the fsyncs of its directory.
+      // Do not count a closed log as synced, because the sync of a closed log skips the fsyncs of its directory.
       if (!this.#isClosed) this.durability.synced(this.#segments.isTruncating);
       if (this.#isStrict && !this.#isClosed) await this.#saveRecoveryPoint();
       callers?.resolve();
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      // The directory is offline, or there was no space or no file descriptor.
+      // The sync has failed because the data directory is offline, the disk is full, or too many files are open.
       callers?.reject(error);
       this.#rejectFlushes(error);
       this.#retryLater();
@@ -272,7 +283,7 @@ export class LogFlusher implements JournaledLog {
     this.durability.recoveryPointSaved();
   }
 
-  /** Tells the callers and the listener about progress, and starts what remains to be done. */
+  /** Notifies the waiting callers and the listener of the flush progress, and starts the next disk operation that is needed. */
   #report(): void {
     const { durability } = this;
     const listener = this.#listener;
@@ -318,7 +329,7 @@ export class LogFlusher implements JournaledLog {
   }
 }
 
-/** Callers get the error from the promise. If there are none, the error must not become an unhandled rejection. */
+/** Creates the promise on which callers wait. Its rejection must not become an unhandled rejection if no caller is waiting. */
 function newPending(): Pending {
   const pending = Promise.withResolvers<void>();
   awaitLater(pending.promise);

@@ -118,7 +118,7 @@ test('the delayed removal of an old producer snapshot does not delete a new snap
   expect(directory.state).toBe('online');
 });
 
-test('after a power failure has removed all records of a log, new records start at its log start offset, not below it (P15)', async () => {
+test('if a power failure removes all records of a log, new records start at the log start offset, not below it (P15)', async () => {
   const world = startWorld();
   const { log } = await createLog(world, { flush: 'os' });
   appendRecords(log, 10);
@@ -199,7 +199,7 @@ test('recovery detects a wrong leader epoch checkpoint even if it must also rebu
   expect(restarted.epochs.entries).toEqual(epochEntries);
 });
 
-test('recovery deletes no segment if the log start offset is only in the page cache (S9)', async () => {
+test('recovery deletes no segment while the checkpoint with the log start offset is only in the page cache (S9)', async () => {
   await sweepDiskSteps(5, async (runPartly, seed) => {
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
@@ -330,7 +330,7 @@ test('in a compacted log, recovery truncates an incomplete last batch even if it
   expect(restarted.logEndOffset).toBe(2n);
 });
 
-test('records that were truncated just before a kill do not return after a restart and a power failure', async () => {
+test('records that were truncated just before the broker was killed do not reappear after a restart and a power failure', async () => {
   await sweepDiskSteps(1, async (runPartly, step) => {
     const world = startWorld();
     const options = { isStrict: () => true };

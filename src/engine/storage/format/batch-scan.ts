@@ -20,7 +20,7 @@ export interface ScanOptions {
   gaps: boolean;
   /** Checks a batch that follows an offset gap, if `gaps` is true. Returns what is wrong with the batch; undefined if it is valid. */
   checkGap?: (batch: RecordBatch, gap: { startOffset: bigint; position: number }) => string | undefined;
-  /** Returns what else is wrong with a batch; undefined if it is valid. */
+  /** An additional check of each batch. Returns what is wrong with the batch; undefined if it is valid. */
   check?: (batch: RecordBatch, position: number) => string | undefined;
   /**
    * Highest offset that the file may contain. A batch with a higher offset is corrupt, even if its CRC is correct, because the CRC does not
@@ -113,10 +113,12 @@ export function baseOffsetAt(bytes: Buffer, at: number): bigint | undefined {
 }
 
 /**
- * Distinguishes an offset gap that compaction has left from a corrupt base offset, which the CRC of a batch does not cover. A batch whose
- * base offset is too high overlaps with the records after it. Returns undefined if there is no overlap.
+ * Distinguishes an offset gap that compaction has left from a corrupt base offset. The CRC of a batch does not cover the base offset. But
+ * if the base offset is too high, the batch overlaps with the records after it. Returns a description of this overlap; undefined if there
+ * is none.
  * @param gapStart offset after the previous batch
- * @param nextOffset base offset of the next batch or segment, or the log end offset. If it is below the gap, that offset is the corrupt one
+ * @param nextOffset base offset of the next batch or segment, or the log end offset. If `nextOffset` is not above `gapStart`, it is itself
+ * corrupt, so no overlap is reported
  */
 export function describeOverlap(batch: RecordBatch, gapStart: bigint, nextOffset: bigint | undefined): string | undefined {
   if (nextOffset === undefined || nextOffset <= gapStart || nextOffset > batch.lastOffset) return undefined;
@@ -175,7 +177,7 @@ export function findValidBatchAfter(file: DiskFile, from: number, to: number, mi
       const batch = file.readNow(windowAt + at, batchSizeAt(window, at));
       if (new RecordBatch(batch, 0).isValidCrc()) return windowAt + at;
     }
-    // A read returns less than a header if the file was shortened meanwhile.
+    // Also stop if the read has returned less than a batch header. This happens if the file was shortened in the meantime.
     if (last < 0 || windowAt + window.length >= to) return undefined;
     windowAt += last + 1;
   }

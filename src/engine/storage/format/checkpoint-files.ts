@@ -12,12 +12,12 @@ export interface PartitionOffset {
 }
 
 /**
- * Ties a hint to one log, so that recovery recognizes a hint of a deleted topic or of truncated records. A topic id, an offset and a leader
- * epoch identify a record.
+ * Identifies the log for which a checkpoint entry or a producer snapshot was written. Recovery uses the stamp to recognize saved data that
+ * belongs to a deleted topic or to truncated records. This works because a topic id, an offset and a leader epoch identify a record.
  */
 export interface Stamp {
   readonly topicId: string;
-  /** No batch below the offset of the hint has a higher leader epoch; -1 if there is no batch. */
+  /** Upper bound for the leader epochs of the batches below the stamped offset; -1 if there is no such batch. */
   readonly epoch: number;
 }
 
@@ -55,8 +55,8 @@ export function readOffsetCheckpoint(disk: Disk, path: string): PartitionOffset[
 }
 
 /**
- * A stamp is a second line, `orders@<topicId>@<epoch> 3 42`. Apache Kafka treats that line as an unknown partition, and omits it when it
- * writes the file.
+ * Writes a checkpoint file with one offset per partition. The {@link Stamp} of an entry is written as a second line, such as
+ * `orders@<topicId>@<epoch> 3 42`. Apache Kafka treats that line as an unknown partition, and omits it when it writes the file.
  */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly PartitionOffset[]): Promise<void> {
   return writeCheckpoint(

@@ -15,8 +15,8 @@ export function readCleanShutdownMarker(disk: Disk, directory: string): CleanShu
 }
 
 /**
- * Deletes the clean shutdown marker. Fsync the directory before anything else changes. Otherwise the next start could mistake a crash for a
- * clean shutdown.
+ * Deletes the clean shutdown marker. The caller must fsync the directory before it changes any other file. Otherwise the next start could
+ * mistake a crash for a clean shutdown.
  */
 export function removeCleanShutdownMarker(disk: Disk, directory: string): void {
   disk.remove(`${directory}/${markerFileName}`);

@@ -3,18 +3,21 @@ import { InvalidInputError } from '#util';
 import { ownFiles } from './own-files.ts';
 
 /**
- * The format of the data directories that this version writes, and the highest one that it reads. docs/internals/storage.md says when and
- * how to raise it.
+ * The data directory format that this version writes. It is also the highest format that this version can read. docs/internals/storage.md
+ * says when and how to raise the number.
  */
 const dataFormat = 1;
 
-/** This version cannot read a data directory, and has not changed it. A retry does not help. */
+/** Thrown if this version cannot read the format of a data directory. The directory is unchanged. A retry does not help. */
 export class UnknownFormatError extends InvalidInputError {
   override readonly name = 'UnknownFormatError';
   readonly code = 'UNKNOWN_FORMAT';
 }
 
-/** A directory without the file has format 1, as those of Apache Kafka do. @throws UnknownFormatError, DiskError */
+/**
+ * Checks that this version can read the format of a data directory. A directory without a format file, such as a directory of Apache Kafka,
+ * has format 1. @throws UnknownFormatError, DiskError
+ */
 export function checkFormatNumber(disk: Disk, directory: string): void {
   const path = `${directory}/${ownFiles.format}`;
   const text = readTextIfExists(disk, path)?.trim() ?? '1';
@@ -29,8 +32,8 @@ export function checkFormatNumber(disk: Disk, directory: string): void {
 }
 
 /**
- * Writes the format number, unless the directory has one. The write is atomic, so a power failure leaves the number or no file.
- * The caller must hold the lock.
+ * Writes the format file, unless the directory already has this file. The write is atomic, so a power failure leaves either the complete
+ * file or no file. The caller must hold the lock of the data directory.
  */
 export async function writeFormatNumber(disk: Disk, directory: string): Promise<void> {
   const path = `${directory}/${ownFiles.format}`;

@@ -48,8 +48,8 @@ export class NoSpaceError extends KafkaError {
 }
 
 /**
- * This disk cannot store a partition under its name, or cannot tell the name from that of another partition. The disks of other brokers may
- * be able to.
+ * This disk cannot store a partition under its name, or cannot distinguish the name from the name of another partition. Other brokers may
+ * still be able to store the partition on their disks.
  */
 export class PartitionNameError extends KafkaError {
   constructor(message: string) {
@@ -69,7 +69,10 @@ export class CorruptLogError extends KafkaError {
   }
 }
 
-/** The records of a log are intact, but do not fit the metadata, which may be stale after a restore. */
+/**
+ * The records of a log are intact, but their leader epoch is higher than the cluster metadata allows. The metadata may be stale after a
+ * restore.
+ */
 export class LaterEpochError extends CorruptLogError {}
 
 /**

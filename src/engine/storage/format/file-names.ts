@@ -21,9 +21,15 @@ export const freshSuffix = '.fresh';
 export const cleanedSuffix = '.cleaned';
 /** Suffix for complete segments of the log cleaner that are about to replace the original segments. */
 export const swapSuffix = '.swap';
-/** Suffix of an empty file beside a first segment whose predecessors may have been removed by mistake. Apache Kafka ignores it. */
+/**
+ * Suffix of an empty marker file next to the first segment of a log. The marker means that the log start offset is only a guess, because
+ * earlier segments may have been removed by mistake. Apache Kafka ignores the file.
+ */
 export const guessedStartSuffix = '.guessed-start';
-/** Suffix of an empty file that says that all records below its offset were deleted on purpose. Apache Kafka ignores it. */
+/**
+ * Suffix of an empty marker file. The marker means that all records below the offset in its name were deleted on purpose. Apache Kafka
+ * ignores the file.
+ */
 export const logStartSuffix = '.log-start';
 export const temporarySuffix = '.tmp';
 /** Maximum length of a file name in common file systems. */
@@ -80,7 +86,10 @@ export function strayPartitionDirectoryName(topic: string, partition: number, un
   return topic.slice(0, maxFileNameLength - ending.length) + ending;
 }
 
-/** Parses the name of a `-stray` directory of this program; undefined for any other name. The ids of Apache Kafka are longer. */
+/**
+ * Parses the name of a `-stray` directory that this broker has created; undefined for any other name. The `-stray` directories of Apache
+ * Kafka do not match, because their names contain longer ids.
+ */
 export function parseStrayDirectoryName(name: string): { partition: string; uniqueId: string } | undefined {
   const match = /^(.+)\.([0-9a-f]{8,16})-stray$/.exec(name);
   return match ? { partition: match[1]!, uniqueId: match[2]! } : undefined;

@@ -14,7 +14,10 @@ export interface LogConfig {
   retentionMs: number;
   /** Maximum size of the log. While it is larger, the oldest segments are deleted. -1: no limit. */
   retentionBytes: number;
-  /** These two replace `retentionMs` and `retentionBytes` for the segments of a tiered log. */
+  /**
+   * For a tiered log, `localRetentionMs` and `localRetentionBytes` limit the local segments, in place of `retentionMs` and
+   * `retentionBytes`.
+   */
   localRetentionMs: number;
   localRetentionBytes: number;
   cleanupPolicy: readonly ('delete' | 'compact')[];
@@ -47,7 +50,7 @@ export interface LogConfig {
    * to write them.
    */
   flush: 'fsync' | 'os';
-  /** Set while a restore fills the log. Nobody else may append then. */
+  /** Id of the restore that is filling the log. While it is set, only that restore may append. */
   restoreId?: string;
 }
 

@@ -46,8 +46,8 @@ export async function writeMetaProperties(disk: Disk, directory: string, propert
 }
 
 /**
- * Checks that a data directory belongs to the expected cluster and broker. Does not compare an id that is missing from the file or in the
- * expected values.
+ * Checks that a data directory belongs to the expected cluster and broker. An id is compared only if both the file and the expected values
+ * contain it.
  * @throws LogDirectoryError with the found and the expected id, if they differ
  */
 export function checkMetaProperties(directory: string, found: MetaProperties, expected: { clusterId?: string; nodeId?: number }): void {

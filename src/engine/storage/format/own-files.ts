@@ -1,27 +1,33 @@
 /**
- * The names in a data directory that Apache Kafka does not have, and ignores. They are part of the data format: see `data-format.ts`.
- * `file-names.ts` has the suffixes of segment files, and the platform owns `.lock-holder`.
+ * Names of the files in a data directory that only this broker uses. Apache Kafka ignores them. The names are part of the data format: see
+ * `data-format.ts`. The suffixes of segment files are in `file-names.ts`, and `.lock-holder` is defined by the platform layer.
  */
 export const ownFiles = {
-  /** The format number of the directory. This name and its content never change, because every version must read them. */
+  /**
+   * The file with the format number of the data directory. The name and layout of this file never change, because every version must be
+   * able to read it.
+   */
   format: 'kafka-lite-format',
 
   // storage/
   journal: ['journal.0', 'journal.1'],
   keptJournal: 'journal.kept',
   runMarker: '.broker-epoch',
-  /** Lists the directory names of the partitions that may have lost records, one per line, until the controller knows of them. */
+  /**
+   * Lists the partitions that may have lost records, with one directory name per line. A partition stays listed until the controller has
+   * been informed of the loss.
+   */
   lostPartitions: '.lost-partitions',
   diskFailure: '.disk-failure',
   diskProbe: 'disk-probe',
   ballast: 'ballast',
   /** For each partition, the offset below which compaction may have removed tombstones. */
   purgedTombstones: 'forgotten-deletions-checkpoint',
-  /** In the directory of a partition. */
+  /** Marks an unfinished salvage. This file is in the directory of the corrupt partition. */
   salvageMarker: 'salvage-in-progress',
   /** In a `-stray` directory. */
   quarantineReason: 'reason.txt',
-  /** In a `-stray` directory that may have the last copy of acknowledged records. It contains their topic id. */
+  /** Marks a `-stray` directory that may have the last copy of acknowledged records. The file contains the topic id of these records. */
   quarantineKeep: 'keep',
 
   // raft/
@@ -31,10 +37,13 @@ export const ownFiles = {
 
   // broker/
   peers: 'peers.json',
-  /** Keeps the rejoin request until the broker has followed it, so that a restart does not serve the abandoned history again. */
+  /**
+   * Stores the rejoin request until the broker has carried it out. Without this file, a restarted broker would again serve the data of the
+   * cluster that it has abandoned.
+   */
   rejoinRequest: 'claim.json',
   successorLease: 'bucket.claim',
-  /** Exists from before the first write of a restore until after the last one. */
+  /** Marks an unfinished restore. The file is created before the first write of the restore, and deleted after the last write. */
   unfinishedRestore: 'unfinished-restore.json',
   /**
    * Written by the restore of a secure cluster. A broker that finds this file refuses to start without security, unless the operator asks
@@ -43,10 +52,10 @@ export const ownFiles = {
   restoredSecureCluster: 'restored-secure-cluster',
 
   // security/, migrate/ and cli/
-  /** A directory. `SecurityFiles` names its files. */
+  /** The directory with the security files. `SecurityFiles` defines their names. */
   security: 'security',
   /** The settings of the broker's last start. The values of secrets are not saved. */
   savedSettings: 'broker.properties',
-  /** Names the bucket of the last start. */
+  /** Stores the location of the bucket that the broker used at its last start. */
   bucketLocation: 'bucket.location',
 } as const;

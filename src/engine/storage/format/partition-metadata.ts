@@ -2,7 +2,10 @@ import { type Disk, readTextIfExists } from '#platform';
 import { parseProperties } from '#text';
 
 export const partitionMetadataFileName = 'partition.metadata';
-/** The file of a new partition ends with this line until its first flush. Apache Kafka reads only the two lines before it. */
+/**
+ * The last line of `partition.metadata` in a new partition, until the partition's first flush. Apache Kafka reads only the two lines before
+ * this line.
+ */
 export const unflushedLine = '\nflushed: no';
 
 /** Reads the topic id from `partition.metadata`; undefined if the file is missing or invalid. */

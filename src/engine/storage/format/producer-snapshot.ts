@@ -49,7 +49,10 @@ export function encodeProducerSnapshot(entries: readonly ProducerSnapshotEntry[]
   return bytes;
 }
 
-/** Appends a stamp with the leader epoch of the last batch to a snapshot. Apache Kafka ignores bytes after the entries. */
+/**
+ * Appends a stamp to a producer snapshot. The stamp contains the topic id and the leader epoch of the last batch, and ties the snapshot to
+ * its log. Apache Kafka ignores bytes after the entries.
+ */
 export function stampProducerSnapshot(snapshot: Buffer, { topicId, epoch }: Stamp): Buffer {
   const bytes = Buffer.concat([snapshot, Buffer.alloc(stampBytes)]);
   bytes.write(topicId, snapshot.length, topicIdBytes, 'base64url');
@@ -58,7 +61,10 @@ export function stampProducerSnapshot(snapshot: Buffer, { topicId, epoch }: Stam
   return bytes;
 }
 
-/** Reads only the stamp of a `.snapshot` file, which can have many megabytes; undefined if it has none. */
+/**
+ * Reads the stamp (topic id and leader epoch) of a `.snapshot` file; undefined if the file has no stamp. Does not read the rest of the
+ * file, which can have many megabytes.
+ */
 export function readSnapshotStamp(disk: Disk, path: string): Stamp | undefined {
   const file = disk.open(path, 'read');
   try {

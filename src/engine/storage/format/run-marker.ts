@@ -6,23 +6,30 @@ const fileBytes = 256;
 const maxIncarnations = 10;
 const recoveringWord = '?';
 
-/** A broker epoch below that of every registration. It marks a data directory that is known to have lost records. */
+/**
+ * A special broker epoch that is lower than the epoch of any registration. A data directory stores this epoch if it is known to have lost
+ * records.
+ */
 export const outdatedBrokerEpoch = 0n;
 
 /** The last broker registration that a data directory has stored. */
 export interface RunMarker {
   /** -1n if it is unknown. */
   readonly brokerEpoch: bigint;
-  /** The incarnations since that epoch, oldest first. One of them may have registered, and then crashed before it stored its epoch. */
+  /**
+   * Ids of the broker's incarnations since `brokerEpoch` was stored, oldest first. One of these incarnations may have registered, and then
+   * crashed before it stored its new epoch.
+   */
   readonly laterIncarnationIds: readonly string[];
-  /** Whether recovery has not finished in a directory that Apache Kafka may have written. */
+  /** True if Apache Kafka may have written this directory, and this broker has not finished recovering it. */
   readonly isRecovering?: boolean;
 }
 
 /**
- * Reads the file that a running broker keeps in its data directory. A clean shutdown deletes it, so it shows that this program, and not
- * Apache Kafka, has crashed. It also has the broker epoch, which tells the controller if the directory is stale.
- * @returns undefined if there is no such file
+ * Reads the run marker, a file that a running broker keeps in its data directory. A clean shutdown deletes the marker. So a marker found at
+ * startup shows that this broker, and not Apache Kafka, has crashed in the directory. The marker also contains the broker epoch, from which
+ * the controller can tell whether the directory is stale.
+ * @returns undefined if there is no marker
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {
   const text = readTextIfExists(disk, `${directory}/${ownFiles.runMarker}`);

@@ -11,7 +11,7 @@ function frameOf(...texts: string[]): Buffer {
   return Buffer.from(frame.subarray(0, readFrameHeader(frame)!.length));
 }
 
-test('a frame in which any bit has flipped is not intact', () => {
+test('a journal frame fails the integrity check if any one of its bits is flipped', () => {
   const frame = frameOf('a', 'b');
   expect(isIntactFrame(frame)).toBe(true);
 

@@ -8,7 +8,7 @@ import { batchSizeAt } from '../format/batch-scan.ts';
 export const blockBytes = 4096;
 
 const magic = 0x6a726e32; // 'jrn2'
-/** The digit at the end of the magic. */
+/** Format version of the journal: the digit at the end of a frame's magic bytes. */
 export const journalFormat = Number(String.fromCharCode(magic & 0xff));
 const magicAt = 0;
 const crcAt = 4;
@@ -22,7 +22,7 @@ const fromAt = 24;
 const toAt = 32;
 const entryHeaderBytes = 40;
 
-/** Number of bytes at the start of a record batch that are not covered by its own CRC, including this CRC. */
+/** Length of the start of a record batch that the batch's CRC does not cover. It includes the CRC field itself. */
 const batchPrefixBytes = 21;
 
 /** One change to a log, as the journal stores it. */
@@ -120,14 +120,16 @@ export function readFrameHeader(bytes: Buffer): { length: number; sequence: numb
 }
 
 /**
- * Returns the format of a journal file that another version has written; undefined if the file is ours, or starts with no magic.
+ * Returns the format number of a journal file that was written in another format. Returns undefined if the file has the current format, or
+ * does not start with the magic bytes of a journal.
  * @param read returns bytes of the file
  */
 export function otherFormatOf(read: (position: number, length: number) => Buffer): number | undefined {
   const header = read(0, frameHeaderBytes);
   const digit = /^jrn(\d)/.exec(header.toString('latin1', magicAt))?.[1];
   if (digit === undefined || Number(digit) === journalFormat || header.length < frameHeaderBytes) return undefined;
-  // A flipped bit can change the digit too. In that case the next frame has our format, and recovery reports the corruption.
+  // Check the next frame too, because a flipped bit can also change the format digit. If the next frame has the current format, the first
+  // frame is corrupt, and recovery reports that.
   const next = readFrameHeader(read(roundUpToBlocks(header.readUInt32BE(lengthAt)), frameHeaderBytes));
   return next?.sequence === Number(header.readBigUInt64BE(sequenceAt)) + 1 ? undefined : Number(digit);
 }

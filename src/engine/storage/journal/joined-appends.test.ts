@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NodeClock, SeededRandom } from '#platform';
 import { JoinedAppends } from './joined-appends.ts';
 
-test('each log gets its small and large parts in order, in few appends', async () => {
+test('each log receives its small and large journal entries in order, joined into few appends', async () => {
   const random = new SeededRandom(1);
   const appends = new JoinedAppends(new NodeClock());
   const logs = [0, 1, 2].map(() => {

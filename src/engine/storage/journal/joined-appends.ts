@@ -1,28 +1,31 @@
 import type { Clock } from '#platform';
 
-/** Size of the buffer. With 1,000 logs, each joined append has a few kilobytes. */
+/** Size of the buffer in which journal entries are collected. With 1,000 logs, each joined append then has a few kilobytes. */
 const capacityBytes = 4 * 1024 * 1024;
 /** Maximum size of a joined append. An append creates objects for all of its batches at once, so a larger append would need more memory. */
 const maxJoinedBytes = 32 * 1024;
-/** Each part starts with the position of the next part of its log, or 0. The length of its records follows. */
+/**
+ * Layout of a journal entry in the buffer: first the position of the next entry of the same log, or 0 if there is none. Then follows the
+ * length of the entry's records.
+ */
 const lengthAt = 4;
 const headerBytes = 8;
 
 interface Log {
-  /** Must copy the records, because their buffer is reused. */
+  /** Appends records to the log. The implementation must copy the records, because their buffer is reused. */
   restore(records: Buffer): void;
 }
 
 /**
- * Joins the small entries of the journal into few appends per log. A full journal can have five million entries. An append for each would
- * take minutes, and would fill V8's old generation with garbage. So this class keeps no object per entry either.
+ * Joins the small entries of the journal into few appends per log. A full journal can have five million entries. One append per entry would
+ * take minutes, and would fill V8's old generation with garbage. To avoid such garbage, this class also creates no object per entry.
  */
 export class JoinedAppends {
   readonly #clock: Clock;
-  /** A linked list of parts for each log. */
+  /** Buffer with the collected journal entries. The entries of each log form a linked list. */
   #parts: Buffer = Buffer.alloc(0);
   #length = 0;
-  /** Positions of the first and the last part of each log. */
+  /** Positions of the first and the last buffered entry of each log. */
   readonly #lists = new Map<Log, { readonly first: number; last: number }>();
   readonly #joined = Buffer.allocUnsafeSlow(maxJoinedBytes);
 

@@ -21,7 +21,7 @@ export class JournalFile {
   position = 0;
   /** Whether recovery ignores the file, so that it can be overwritten. */
   isUnused = true;
-  /** Logs with records in this file, with the offset after these records. */
+  /** The logs that have records in this journal file. Each log maps to the offset after its last record in the file. */
   readonly logs = new Map<JournaledLog, bigint>();
 
   constructor(disk: Disk, directory: string, name: string) {
@@ -32,7 +32,8 @@ export class JournalFile {
 
   /**
    * Writes a frame at {@link position}, and makes it durable. Advances the position at once, and restores it after an error.
-   * @throws DiskError if the write has failed. It may be repeated, unlike a failed fsync, which throws another error
+   * @throws DiskError if the write has failed; the write may then be retried. A failed fsync throws a different error, and must not be
+   * retried
    */
   async append(frame: Buffer): Promise<void> {
     const { position } = this;
@@ -49,8 +50,8 @@ export class JournalFile {
   }
 
   /**
-   * Durably overwrites the header of the first frame, so that recovery ignores the file. Otherwise, the file could restore records that are
-   * truncated later, and would look corrupt if a power failure interrupts its first new frame.
+   * Durably overwrites the header of the first frame, so that recovery ignores the file. A file with its old header could bring back
+   * records that are truncated later. It would also look corrupt if a power failure interrupts the write of its first new frame.
    * @throws as {@link append}
    */
   async eraseHeader(): Promise<void> {
@@ -58,7 +59,7 @@ export class JournalFile {
     if (this.#file !== undefined) await this.#writeDurably(this.#file, [zeros.subarray(0, blockBytes)], 0);
   }
 
-  /** Call this when the erased header is on disk. */
+  /** Marks the file as ready to be overwritten. Call this when its erased header is on disk. */
   reuse(): void {
     this.logs.clear();
     this.position = 0;
@@ -70,7 +71,7 @@ export class JournalFile {
     this.#file = undefined;
   }
 
-  /** Uses one system call where the platform has it (O_DSYNC). */
+  /** Writes buffers and syncs them to disk. Uses a single system call if the platform supports O_DSYNC. */
   async #writeDurably(file: PlatformFile, buffers: readonly Buffer[], position: number): Promise<void> {
     const wasSynced = this.#isSynced;
     const isWriteThrough = wasSynced && file.canWriteThrough;

@@ -39,7 +39,7 @@ test('after a power failure, the journal restores records that are missing in th
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b', '2:c', '3:d']);
 });
 
-test('the journal overwrites its files only after all logs with records in them are on disk', async () => {
+test('a journal file is overwritten only after all logs with records in that file were fsynced', async () => {
   const world = startWorld();
   const { log } = await journaledLog(world);
   const expected = ['0:first'];
@@ -52,7 +52,7 @@ test('the journal overwrites its files only after all logs with records in them 
   expect(await contentAfterPowerFailure(world)).toEqual(expected);
 });
 
-test('records in the journal count as flushed as soon as earlier records that are missing in it were fsynced', async () => {
+test('records in the journal count as flushed as soon as earlier records that bypassed the journal were fsynced', async () => {
   const world = startWorld();
   delaySyncs(world, 'orders-0/00000000000000000000.log', waitForDisk);
   const { directory, log } = await journaledLog(world);
@@ -75,7 +75,7 @@ test('records in the journal count as flushed as soon as earlier records that ar
 test.each([
   false,
   true,
-])('records that arrive during a commit share the next commit, and fail if the first one fails (it fails: %s)', async (firstFails) => {
+])('records that arrive during a journal commit share the next commit, and fail if the running commit fails (failure: %s)', async (firstFails) => {
   const world = startWorld();
   const syncs: (() => void)[] = [];
   delaySyncs(world, 'journal', () => new Promise((resolve) => syncs.push(resolve)));
@@ -98,7 +98,7 @@ test.each([
   expect(syncs.length).toBe(firstFails ? 1 : 2);
 });
 
-test('if the write of a truncation fails, the journal repeats it before the records that were added during the write', async () => {
+test('if the journal fails to write a truncation entry, it writes the entry again before any records added meanwhile', async () => {
   const { disk, clock } = startWorld();
   disk.makeDirectory('/data');
   const slowWrite = Promise.withResolvers<void>();
@@ -156,7 +156,7 @@ test.each(['ENOSPC', 'EDQUOT'])('if there is no space for the journal (%s), the 
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', '1:b', '2:c']);
 });
 
-test('a frame that is complete on disk although its write has failed does not hide the frames after it', async () => {
+test('if the write of a frame reports an error but reaches the disk, recovery still finds the later frames', async () => {
   const world = startWorld();
   let [fails, hangs] = [false, false];
   delaySyncs(world, 'journal.0', async () => (hangs && world.disk.stat(journalFiles[1]!) ? new Promise(() => {}) : undefined));
@@ -281,7 +281,7 @@ test('a large frame stays intact if the journal frees its idle buffers before th
   expect(await contentAfterPowerFailure(world)).toEqual(['0:first', ...texts.map((text, index) => `${index + 1}:${text}`)]);
 });
 
-test('a log with many new records is fsynced before the journal changes its file', async () => {
+test('a log with many new records is fsynced early, before the journal switches to its other file', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 64 * 1024 * 1024 });
   await produce(log, 'first');

@@ -7,7 +7,10 @@ import { entriesOf, FrameBuilder } from './frame.ts';
 import { type JournaledLog, JournalFile, minGrowthBytes } from './journal-file.ts';
 import { removeJournal } from './read-journal.ts';
 
-/** Number of logs that are fsynced at the same time before a journal file is overwritten. More would delay the fsyncs of the journal. */
+/**
+ * Number of logs that are fsynced at the same time before a journal file is overwritten. A higher number would delay the fsyncs of the
+ * journal.
+ */
 const parallelSyncs = 2;
 /**
  * Maximum size of an append that goes into the journal. Larger ones are fsynced in the log file, because writing them twice would block the
@@ -16,15 +19,21 @@ const parallelSyncs = 2;
 const maxRecordsBytes = 4 * 1024 * 1024;
 /** A frame of this size is committed even if nobody waits for it. */
 const largeFrameBytes = 1024 * 1024;
-/** A frame of this size takes no more records, because the disk is slower than the producers. */
+/** Maximum size of a frame. A frame reaches this size only if the disk is slower than the producers, and then accepts no more records. */
 const maxFrameBytes = 8 * 1024 * 1024;
-/** Large frame buffers are freed with this delay. Under load, the journal pauses between commits, and would allocate them again each time. */
+/**
+ * Delay before large frame buffers are freed. Even under load, the journal is briefly idle between commits. Without the delay, it would
+ * free and allocate the buffers for each commit.
+ */
 const shrinkDelayMs = 1000;
-/** Minimum fraction of `log.journal.file.bytes` at which the journal switches files: 64 MiB by default. A small volume lowers it. */
+/**
+ * The journal switches files only after the active file has reached this fraction of `log.journal.file.bytes`: 64 MiB by default. On a
+ * small volume, it may switch earlier.
+ */
 const minFileShare = 1 / 4;
 /**
- * Share of `log.journal.file.bytes` that the journal uses for each log in the file: 1 MiB by default. A switch costs one fsync per log, so a
- * file with many logs must last longer.
+ * For each log with records in the active journal file, the file may grow by this share of `log.journal.file.bytes`: 1 MiB by default.
+ * Switching files costs one fsync per log, so the journal must switch less often if there are many logs.
  */
 const fileSharePerLog = 1 / 256;
 
@@ -55,7 +64,10 @@ interface Waiting {
 /** A frame that is being written and fsynced. */
 interface Commit {
   readonly waiting: Waiting;
-  /** The logs with records in this frame, with their log end offsets. 0n if the log was truncated after the records were added. */
+  /**
+   * The logs with records in this frame, each with its log end offset. The offset is 0n if the log was truncated after the records were
+   * added.
+   */
   readonly logs: Map<JournaledLog, bigint>;
   /** Number of deletions of logs in this frame. */
   readonly deletions: number;
@@ -72,7 +84,7 @@ interface Commit {
  */
 export class Journal {
   readonly #options: JournalOptions;
-  /** The frame that takes new entries, and the one that is being written. They change places. */
+  /** Two frame buffers: one collects new entries while the other is being written. They swap roles at each commit. */
   #frame = new FrameBuilder();
   #writtenFrame = new FrameBuilder();
   #active: JournalFile;
@@ -131,7 +143,7 @@ export class Journal {
       for (const logs of [...unsynced, ...written]) logs.delete(log);
       this.#addedDeletions++;
     } else {
-      // The log stays in the maps, because another truncation may follow.
+      // Keep a truncated log in the maps, so that a later truncation of the same log is written to the journal too.
       for (const logs of unsynced) if (logs.has(log)) logs.set(log, 0n);
       for (const logs of written) if (logs.has(log)) logs.set(log, to);
     }
@@ -156,8 +168,8 @@ export class Journal {
   }
 
   /**
-   * Resolves when the journal can no longer restore the records of deleted logs. Call this before a partition is created, because it may
-   * have been deleted before, with the same topic id.
+   * Resolves when the journal can no longer restore the records of deleted logs. Call this before a partition is created, because a
+   * partition with the same number and topic id may have been deleted earlier.
    * @throws KafkaError as {@link commit}
    */
   commitDeletions(): Promise<void> {
@@ -200,11 +212,12 @@ export class Journal {
     this.#other.close();
   }
 
-  /** Commits one frame after another, while anybody waits. */
+  /** Commits one frame after another, as long as any caller waits for a commit. */
   async #runCommits(): Promise<void> {
     this.#isCommitting = true;
     while (this.#waiting) {
-      // All appends of this tick share one fsync. Waiting for more requests would leave both the disk and the producers idle.
+      // Wait until the next tick, so that all appends of this tick share one fsync. Waiting longer for more requests would leave both the
+      // disk and the producers idle.
       await this.#options.clock.nextTurn();
       if (!this.#waiting) break;
       const commit = (this.#running = { waiting: this.#waiting, logs: this.#added, deletions: this.#addedDeletions });
@@ -247,10 +260,10 @@ export class Journal {
 
   /** Makes everything durable that was added since the last call. @throws KafkaError KAFKA_STORAGE_ERROR */
   async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>): Promise<void> {
-    // After the journal was removed, the records are in the log files.
+    // Write nothing if the journal was already removed, because all records are then in the log files.
     if (this.#frame.isEmpty || !this.#isStarted) return;
-    // Do not switch files before a failed frame is overwritten. If that frame is complete on disk, recovery would reject the other file for
-    // repeating its sequence number.
+    // Do not switch files until a frame whose write has failed is overwritten. That frame may be complete on disk. The other file would
+    // then repeat the frame's sequence number, and recovery would reject that file.
     if (this.#other.isUnused && this.#isActiveFull() && !this.#hasFailedFrame) this.#changeFile();
     const file = this.#active;
     [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
@@ -268,7 +281,10 @@ export class Journal {
     this.#sequence++;
   }
 
-  /** Adds the truncations of a lost frame to the next frame. They go before the newer entries, which may depend on the truncations. */
+  /**
+   * Copies the truncation entries of a frame whose write has failed into the next frame. They go before the newer entries, which may depend
+   * on the truncations.
+   */
   #repeatTruncations(lost: Buffer): void {
     const truncations = [...entriesOf(lost)].filter(({ records }) => records.length === 0);
     if (truncations.length === 0) return;
@@ -290,7 +306,7 @@ export class Journal {
     syncTimes.observe(clock.monotonic() - startedAt);
   }
 
-  /** Continues in the other file, and fsyncs the logs with records in the full one. */
+  /** Switches to the other journal file, and fsyncs the logs that have records in the full file. */
   #changeFile(): void {
     const full = this.#active;
     this.#active = this.#other;
@@ -298,13 +314,17 @@ export class Journal {
     void this.#syncLogsOf(full);
   }
 
-  /** Fsyncs the files of all logs with records in a journal file, then erases its header, so that it can be overwritten. */
+  /**
+   * Fsyncs the files of all logs that have records in a journal file. Then erases the header of the journal file, so that the journal file
+   * can be reused.
+   */
   async #syncLogsOf(file: JournalFile): Promise<void> {
     const { clock } = this.#options;
     try {
       const sync = async ([log, to]: [JournaledLog, bigint]) => (log.syncedOffset < to ? log.syncFiles() : undefined);
       await clock.scheduler.forEach([...file.logs], sync, { parallel: parallelSyncs });
-      // A closed log cannot be fsynced. Keep its records until its deletion is durable, which removes the log from the map.
+      // Do not reuse the journal file until all its logs are fsynced. A closed log cannot be fsynced, so its records must stay until its
+      // deletion is durable. The deletion then removes the log from the map.
       if ([...file.logs].every(([log, to]) => log.syncedOffset >= to)) {
         await this.#measure(() => file.eraseHeader());
         file.reuse();
@@ -316,7 +336,10 @@ export class Journal {
     if (!this.#failure) clock.after(backoffMs(backoffs.storage), () => void this.#syncLogsOf(file));
   }
 
-  /** Whether the current frame should go into the other file. Smaller files use less disk space, and recovery reads them faster. */
+  /**
+   * Whether the journal should switch to its other file for the current frame. It may switch before the maximum file size, because smaller
+   * files use less disk space and recovery reads them faster.
+   */
   #isActiveFull(): boolean {
     const { position, logs } = this.#active;
     const share = Math.max(minFileShare, logs.size * fileSharePerLog);

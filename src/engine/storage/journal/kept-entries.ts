@@ -25,7 +25,7 @@ export interface KeepOptions {
   readonly isRestored: (entry: JournalEntry) => boolean;
 }
 
-/** Whether an earlier start has kept entries of failed logs. */
+/** Whether an earlier start has saved the journal entries of unreadable logs, so that they can be restored later. */
 export function hasKeptEntries(disk: Disk, directory: string): boolean {
   return disk.stat(`${directory}/${ownFiles.keptJournal}`) !== undefined;
 }
@@ -42,14 +42,16 @@ export async function* readKeptEntries(disk: Disk, directory: string): AsyncGene
 }
 
 /**
- * Writes the journal entries of failed logs to the file `journal.kept`, because the journal is deleted after each start. When the logs can be
- * read again, the next start restores their records. Replaces the entries that an earlier start has kept. Durable when the promise resolves.
+ * Saves the journal entries of unreadable logs in the file `journal.kept`, because the journal is deleted after each start. When the logs
+ * can be read again, the next start restores their records. Replaces the entries that an earlier start has saved. Durable when the promise
+ * resolves.
  * @throws LogDirectoryError if the disk is full or fails
  */
 export async function keepEntriesOf(failed: readonly FailedLog[], options: KeepOptions): Promise<void> {
   const { disk, directory, entries, isRestored } = options;
   if (failed.length === 0 && !hasKeptEntries(disk, directory)) return;
-  // If the topic id of a failed log is unknown, each entry with its partition number may belong to it.
+  // If the topic id of an unreadable log is unknown, keep the entries that have the log's partition number, because any of them may belong
+  // to that log.
   const isNeeded = (entry: JournalEntry) =>
     !isRestored(entry) &&
     failed.some(({ topicId, partition }) => partition === entry.partition && (topicId ?? entry.topicId) === entry.topicId);
@@ -63,8 +65,8 @@ export async function keepEntriesOf(failed: readonly FailedLog[], options: KeepO
 }
 
 /**
- * Removes the kept entries of failed logs that are replaced by new ones. Otherwise, the next start would restore the old records into the
- * new logs. Durable when the promise resolves.
+ * Removes the saved journal entries of unreadable logs that are being replaced by new logs. Otherwise, the next start would restore the old
+ * records into the new logs. Durable when the promise resolves.
  * @throws DiskError
  */
 export async function forgetKeptEntriesOf(replaced: readonly JournaledPartition[], disk: Disk, directory: string): Promise<void> {

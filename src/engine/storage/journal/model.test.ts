@@ -176,6 +176,6 @@ class JournalRun {
   }
 }
 
-test('several logs with one journal keep all flushed records, and restore no truncated or deleted ones', async () => {
+test('several logs that share a journal keep all flushed records, and truncated or deleted records never reappear', async () => {
   for (let seed = 1; seed <= 10; seed++) await new JournalRun(seed).run();
 }, 60_000);

@@ -21,8 +21,8 @@ interface OpenJournalFile {
 }
 
 /**
- * Reads the entries of the journal after a crash, in the order in which they were written. Each file ends at its first invalid frame.
- * Recovery has already quarantined a file that does not continue the other one.
+ * Reads the entries of the journal after a crash, in the order in which they were written. Reading a file stops at its first invalid frame.
+ * If the newer journal file does not continue the older file, recovery has quarantined it before this call.
  */
 export async function* readJournal(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
   const files = openJournalFiles(disk, directory);
@@ -34,8 +34,8 @@ export async function* readJournal(disk: Disk, directory: string): AsyncGenerato
 }
 
 /**
- * Deletes the journal. The older file is durably deleted first. Otherwise, after a power failure, it could restore records whose truncation
- * is in the newer file.
+ * Deletes the journal. The older file is durably deleted first. Otherwise a power failure could leave only the older file, which would
+ * restore records whose truncation is recorded in the newer file.
  */
 export async function removeJournal(disk: Disk, directory: string): Promise<void> {
   const files = openJournalFiles(disk, directory);
@@ -63,7 +63,7 @@ export async function shrinkJournal(disk: Disk, directory: string): Promise<stri
   return files.map(({ path }) => path);
 }
 
-/** Finds a journal file that another version has written. To all other functions here, it looks empty. */
+/** Finds a journal file that was written in another format version. The other functions in this module treat such a file as empty. */
 export function findOtherJournalFormat(disk: Disk, directory: string): { path: string; found: number; own: number } | undefined {
   for (const name of [...ownFiles.journal, ownFiles.keptJournal]) {
     const path = `${directory}/${name}`;
@@ -91,8 +91,8 @@ export function openJournalFiles(disk: Disk, directory: string): OpenJournalFile
 }
 
 /**
- * Reads consecutive frames from the start of a file. Stops at an incomplete frame, and at frames of an earlier use of the file. Each frame,
- * including its entries, is valid only until the next one is requested.
+ * Reads consecutive frames from the start of a journal file. Stops at an incomplete frame, and at old frames that remain from before the
+ * file was reused. A frame and its entries are valid only until the next frame is requested.
  */
 export async function* readFrames(file: DiskFile, firstSequence: number): AsyncGenerator<Buffer> {
   let window: Buffer = Buffer.alloc(0);
@@ -115,9 +115,12 @@ export async function* readFrames(file: DiskFile, firstSequence: number): AsyncG
   }
 }
 
-/** Reads the next part of a file, and frees the previous one. The garbage collector would let 64 MiB of them accumulate. */
+/**
+ * Reads the next part of a file into a new buffer, and frees the previous buffer explicitly. The garbage collector would let 64 MiB of such
+ * buffers accumulate.
+ */
 function replaceWindow(previous: Buffer, file: DiskFile, position: number, length: number): Promise<Buffer> {
-  // A smaller buffer may be in Node's shared pool.
+  // Free only full-size buffers, because a smaller buffer may be part of Node's shared buffer pool.
   if (previous.length >= readBytes) freeMemory(previous);
   return file.read(position, length);
 }

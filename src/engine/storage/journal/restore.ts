@@ -27,7 +27,7 @@ export interface RestoreOptions {
   readonly logger: Logger;
   /** Path of the data directory. */
   readonly directory: string;
-  /** Quarantines a journal file, because it has records that cannot be appended to this log. */
+  /** Quarantines a journal file whose records can no longer be appended to the log `logName`. */
   readonly quarantineOutdated: (path: string, logName: string) => Promise<void>;
   /** All logs of the data directory, after their recovery. */
   readonly logs: readonly RestorableLog[];
@@ -35,14 +35,14 @@ export interface RestoreOptions {
   readonly failed: readonly FailedLog[];
 }
 
-/** Room for what a broker writes at its start besides the restored records: indexes, checkpoints and metadata. */
+/** Disk space for the other data that a broker writes at startup, besides the restored records: indexes, checkpoints and metadata. */
 const extraBytes = 1024 * 1024;
 
 /**
  * After a crash, appends the records that are in the journal but missing in the log files. Then deletes the journal. If another crash
  * interrupts this, the next start repeats it.
- *
- * The broker has reserved the space for these records when it accepted them. It is missing only if another program has used it.
+ * The broker reserved disk space for these records when it accepted them. So the disk can be full only if another program has used that
+ * space.
  * @throws LogDirectoryError if the disk is full. The journal is then kept
  */
 export async function restoreFromJournal(options: RestoreOptions): Promise<void> {
@@ -55,7 +55,8 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
     neededBytes ??= missingBytes + extraBytes;
     try {
       await restoreRecords(options, restorations);
-      // Fsync all logs with records in the journal, because their own records may be only in the page cache.
+      // Fsync every log that has records in the journal, even if nothing was restored. The records in its log files may be only in the page
+      // cache.
       await clock.scheduler.forEach(restorations.values(), ({ log }) => log.syncFiles(), { parallel: 64 });
       await keepEntriesOf(failed, { disk, directory, entries: readEntries(options), isRestored: (entry) => recovered.has(keyOf(entry)) });
       const outdated = [...restorations.values()].find(({ isOutdated }) => isOutdated);
@@ -68,7 +69,8 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       const message = `The disk of ${directory} is full, so acknowledged records cannot be restored from the journal. ${advice}`;
       if (isLastAttempt) throw new LogDirectoryError(directory, message, { cause: error });
     }
-    // Shrink the journal and retry. That often frees enough space, because the failed write has also deleted the ballast file.
+    // Shrink the journal files and retry. There is often enough space then, because the failed write has also caused the deletion of the
+    // ballast file (a file that reserves space).
     await shrinkJournal(disk, directory);
   }
 }
@@ -78,7 +80,7 @@ function isDiskFull(error: unknown): boolean {
   return error instanceof NoSpaceError || (error instanceof LogDirectoryError && isDiskFull(error.cause));
 }
 
-/** Reads the entries that an earlier start has kept, then the journal. */
+/** Reads the journal entries that an earlier start has saved for unreadable logs, and then the entries of the journal itself. */
 async function* readEntries({ clock, disk, directory }: RestoreOptions): AsyncGenerator<JournalEntry> {
   const { scheduler } = clock;
   for await (const entry of readKeptEntries(disk, directory)) {
@@ -96,7 +98,10 @@ interface Restoration {
   readonly log: RestorableLog;
   /** Log end offset before the restoration. */
   readonly start: bigint;
-  /** For each truncation that follows in the journal: the lowest log end offset after this truncation or a later one. */
+  /**
+   * One offset for each truncation of this log that is still ahead in the journal. The offset is the lowest log end offset that this
+   * truncation or any later truncation leaves.
+   */
   readonly truncatedTo: bigint[];
   /** Whether the records in the journal no longer belong to the log. */
   isOutdated: boolean;
@@ -107,7 +112,7 @@ interface Restoration {
 
 /**
  * First pass over the journal: finds the truncations, so that {@link restoreRecords} can skip records that were truncated later.
- * @returns also the size of the records that the logs lack
+ * @returns the restoration state of each log, and the size of the records that are missing from the logs
  */
 async function planRestoration(options: RestoreOptions): Promise<{ restorations: Map<string, Restoration>; missingBytes: number }> {
   const logOf = new Map(options.logs.map((log) => [keyOf(log), log]));
@@ -155,7 +160,8 @@ async function restoreRecords(options: RestoreOptions, restorations: ReadonlyMap
 
 function restoreEntry(restoration: Restoration, { from, to, records }: JournalEntry, appends: JoinedAppends): void {
   const { log, truncatedTo, isOutdated, end } = restoration;
-  // If records before this entry are missing, they are not in the journal either, so they were never acknowledged.
+  // Also skip an entry that starts above the log end offset. The records in between are in neither the log nor the journal, so they were
+  // never acknowledged.
   if (isOutdated || to <= end || from > end) return;
   const upTo = truncatedTo[0] ?? to;
   const missing = [...batchesIn(records)].filter(({ baseOffset }) => baseOffset >= end && baseOffset < upTo);

@@ -14,7 +14,7 @@ test.each([
   ...int64Settings.map((name) => ({ names: [name] })),
   { names: int64Settings },
   { names: int64Settings.filter((name) => name !== 'minCompactionLagMs') },
-])('a log keeps its records and their timestamps with the maximum for $names', async ({ names }) => {
+])('a log keeps its records and their timestamps if the settings $names have their maximum values', async ({ names }) => {
   const world = startWorld();
   // The simulated generator accepts any bound.
   const system = new SystemRandom();

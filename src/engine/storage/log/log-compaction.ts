@@ -45,7 +45,8 @@ export class LogCompaction {
   }
 
   /**
-   * Saves that the log may have offset gaps. Otherwise recovery, which may not know yet that the topic is compacted, would report the gaps.
+   * Saves on disk that the log may have offset gaps. Otherwise recovery would report the gaps as lost records, because it may not know yet
+   * that the topic is compacted.
    */
   async allowOffsetGaps(): Promise<void> {
     this.#cleanedOffset ??= this.#segments.logStartOffset;

@@ -13,7 +13,10 @@ interface Checkpoint {
   save(): Promise<void>;
 }
 
-/** The checkpoint files that a log saves itself, because the order matters. */
+/**
+ * The checkpoint files that a log writes itself when needed, because they must reach the disk in the right order with the log's other
+ * changes.
+ */
 export interface LogCheckpoints {
   readonly recoveryPoints: Checkpoint;
   readonly logStartOffsets: Checkpoint;
@@ -33,12 +36,13 @@ export interface LogHost extends SegmentsHost {
   readonly readAhead: ReadAhead;
   readonly decompression: DecompressionAccount | undefined;
   readonly checkpoints: LogCheckpoints;
-  /** Gets each log in which a damaged range is found. */
+  /** Collects the logs in which a damaged range is found. */
   readonly damagedLogs: { add(log: { readonly name: string }): void };
   readonly quarantine: Pick<Quarantine, 'add'>;
   /**
-   * Whether the last producer snapshot of a log ends before the recent batches of its producers. Apache Kafka can then detect duplicates of
-   * all these batches, not only of the last one.
+   * Whether a log's last producer snapshot is taken at an offset before the recent batches of its producers. Apache Kafka then replays
+   * these batches from the log, and can detect a duplicate of any of them. A snapshot at the log end would contain only the last batch of
+   * each producer.
    */
   readonly savesRecentBatches: boolean;
   /** See LogDirectoryOptions.hasBucket. */

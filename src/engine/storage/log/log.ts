@@ -19,7 +19,9 @@ export interface Log {
   readonly logEndOffset: bigint;
   /** All records below this offset may be acknowledged; see durability/durability.ts. */
   readonly flushedOffset: bigint;
-  /** Set by replication. Retention never deletes records above it, and the last stable offset never passes it. */
+  /**
+   * The high watermark, set by replication. Retention never deletes records above this offset, and the last stable offset never exceeds it.
+   */
   highWatermark: bigint;
   /** Leader epoch of the last batch; undefined if the log has none. */
   readonly lastEpoch: number | undefined;
@@ -30,9 +32,9 @@ export interface Log {
 
   /**
    * Appends one validated batch of a producer, or several batches of a coordinator or of the metadata log's leader. Copies the batches, and
-   * assigns offsets and the leader epoch to them. A `RecordBatch` becomes a view of the copy.
-   * @throws KafkaError MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH and others. In all cases,
-   * nothing was appended
+   * assigns offsets and the leader epoch to the copies. If `records` is a `RecordBatch`, that object afterwards points to the copy.
+   * @throws KafkaError MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH and others. In all
+   * cases, nothing was appended
    */
   append(records: Buffer | RecordBatch, options: AppendOptions): AppendInfo;
   /**
@@ -47,8 +49,8 @@ export interface Log {
   /** Resolves when {@link flushedOffset} has reached the current log end offset, and all truncations are durable. */
   flush(): Promise<void>;
   /**
-   * Reads whole batches, starting with the one that contains the fetch offset. Returns no batches at the log end offset, and a promise only if
-   * it must wait for the disk. The result belongs to one version of the log, whatever changes during the read.
+   * Reads whole batches, starting with the batch that contains the fetch offset. Returns no batches at the log end offset. The result is a
+   * promise only if the read must wait for the disk. The result is a consistent view of the log, even if the log changes during the read.
    * @throws KafkaError OFFSET_OUT_OF_RANGE outside logStartOffset..logEndOffset; DamagedRangeError; CorruptLogError
    */
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
@@ -65,7 +67,10 @@ export interface Log {
   incrementLogStartOffset(offset: bigint): Promise<void>;
 }
 
-/** Checks the offsets of a log. Raft and replication call it after their events, so that a simulation fails where the bug is. */
+/**
+ * Asserts that the offsets of a log, such as its log start offset and high watermark, are in the right order. Raft and replication call
+ * this after each event, so that a simulation fails at the event that has the bug.
+ */
 export function assertOffsetsInOrder({ logStartOffset, highWatermark, flushedOffset, logEndOffset }: Log): void {
   if (logStartOffset <= highWatermark && highWatermark <= logEndOffset && flushedOffset <= logEndOffset) return;
   assert.fail(
@@ -81,14 +86,17 @@ export interface ReplicaLog extends Log {
   readonly config: LogConfig;
   /** read_committed consumers read up to this offset. */
   readonly lastStableOffset: bigint;
-  /** How much of this log is in the bucket; undefined without a bucket. Retention and compaction do not touch later records. */
+  /**
+   * The offsets up to which this log is uploaded to the bucket; undefined without a bucket. Retention and compaction do not touch records
+   * that are not uploaded yet.
+   */
   uploaded: UploadedOffsets | undefined;
   /**
-   * Set by replication. 'on': {@link logStartOffset} is only the start of the local records, and retention uses the local limits. 'starting':
-   * retention waits, because the log start offset is about to be stored in the metadata.
+   * State of tiered storage for this log, set by replication. With 'on', {@link logStartOffset} is only the start of the local records, and
+   * retention uses the local limits. With 'starting', retention waits, because the log start offset is about to be stored in the metadata.
    */
   tiering: 'off' | 'starting' | 'on';
-  /** Leader epoch of the deleted record before the first segment; -1 if unknown. */
+  /** Leader epoch of the last deleted record, which came directly before the first segment; -1 if unknown. */
   readonly epochBeforeStart: number;
   readonly segments: Pick<Segments, 'size' | 'sizeFrom' | 'active' | 'count' | 'localLogStartOffset' | 'readStartSnapshot'>;
   /** The idempotent and transactional producers. */
@@ -104,7 +112,7 @@ export interface ReplicaLog extends Log {
   applyRetention(now: number): Promise<number>;
   /** Like {@link flush}, for a leader that calls it after each append. Retries on a full disk. */
   flushInBackground(listener: FlushListener): void;
-  /** @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
+  /** Checks that the disk can accept new records. @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
   assertAcceptsRecords(): void;
   /**
    * Marks the log as corrupt if its last batch has a higher leader epoch than the partition. The CRC of a batch does not cover its epoch.
@@ -112,8 +120,8 @@ export interface ReplicaLog extends Log {
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
   /**
-   * Whether the log start offset is a guess: recovery, here or on a leader, found no evidence that the earlier records were deleted on
-   * purpose.
+   * Whether the log start offset is only a guess. This is the case if recovery could not confirm that the earlier records were deleted on
+   * purpose. That recovery may have run on this broker or on a leader.
    */
   readonly isStartGuessed: boolean;
   /** Makes {@link isStartGuessed} true whenever the log starts at this offset. Durable when the promise resolves. @throws KafkaError */
@@ -131,7 +139,7 @@ export interface ReplicaLog extends Log {
 
 export interface UploadedOffsets {
   readonly endOffset: bigint;
-  /** The stable offset of a bucket entry that this broker has read itself. Default: 0. */
+  /** Like `stableOffset`, but confirmed: this broker has itself read the entry in the bucket that contains this offset. Default: 0. */
   readonly provenOffset?: bigint;
   /** All transactions with records below this offset have their marker in the bucket. */
   readonly stableOffset: bigint;

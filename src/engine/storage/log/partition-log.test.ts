@@ -53,7 +53,7 @@ test('after a truncation, the next record gets the offset to which the log was t
   expect(await contentOf(restarted.partition('orders', 0)!)).toEqual(['0:a', '1:b', '2:c', '3:x']);
 });
 
-test('segment.jitter.ms also spreads the rolls of first segments', async () => {
+test('segment.jitter.ms also randomizes the roll time of the first segment of each log', async () => {
   const segmentCounts = new Set<number>();
   for (let seed = 0; seed < 10; seed++) {
     const { log } = await createLog(startWorld(seed), { segmentMs: 1_000, segmentJitterMs: 1_000 });

@@ -50,13 +50,13 @@ interface LogParts {
 
 const nothingUploaded: UploadedOffsets = { endOffset: 0n, stableOffset: 0n };
 
-/** The parts that all unused logs of a data directory share. They are empty, and nothing changes them. */
+/** The empty components (`LogParts`) that all unused logs of a data directory share. They are never modified. */
 const unusedParts = new WeakMap<LogHost, LogParts>();
 
 /**
  * The log of one partition, in Kafka's format. {@link Segments} owns its files, and {@link LogFlusher} makes them durable. This class keeps
- * what is derived from the records in step with them: leader epochs, producer states, the tail cache and the high watermark. log.ts
- * documents the methods.
+ * the derived state consistent with the records: leader epochs, producer states, the tail cache and the high watermark. log.ts documents
+ * the methods.
  */
 export class PartitionLog implements ReplicaLog {
   readonly topic: string;
@@ -68,20 +68,24 @@ export class PartitionLog implements ReplicaLog {
   readonly #host: LogHost;
   readonly #usesReserve: boolean;
   /**
-   * Undefined once the log has its own parts. Unused logs share their parts, because thousands of separate ones would need too much memory.
+   * Callback for the first use of the log; undefined once the log is used and has its own `LogParts`. Unused logs share one `LogParts`,
+   * because thousands of separate instances would need too much memory.
    */
   #used: PartitionLogOptions['used'] | undefined;
-  /** Call {@link #ownParts} before changing these parts, because they may be shared. */
+  /** The components of this log. An unused log shares them with other logs, so call {@link #ownParts} before changing them. */
   #parts: LogParts;
   #config: LogConfig;
   #highWatermark: bigint;
   #failure: KafkaError | undefined;
-  /** 'closing' during the last flush, when no more records may be appended. */
+  /** The state is 'closing' during the final flush. No more records may be appended from then on. */
   #state: 'open' | 'closing' | 'closed' = 'open';
   /** Log end offset at the last call of {@link saveIfIdle}. */
   #lastSeenEnd = -1n;
   #onRecordsRemoved: (() => void) | undefined;
-  /** The log start offsets that recovery has only guessed from a first segment, here or on a leader. */
+  /**
+   * Log start offsets that are only guesses, because recovery has taken them from the first segment that it found. That recovery ran on
+   * this broker or on a leader.
+   */
   #guessedStarts: readonly bigint[] | undefined;
 
   /** @param recovered undefined for a new log */
@@ -174,7 +178,10 @@ export class PartitionLog implements ReplicaLog {
     this.producers.forgetStableTransactions(offset);
   }
 
-  /** After a restart, this is the log start offset until the high watermark has reached the offset of the producer snapshot. */
+  /**
+   * The last stable offset. After a restart, it equals the log start offset until the high watermark has reached the offset of the producer
+   * snapshot.
+   */
   get lastStableOffset(): bigint {
     const { producers, logStartOffset } = this;
     const highWatermark = this.#highWatermark;
@@ -184,7 +191,10 @@ export class PartitionLog implements ReplicaLog {
     return unstable < logStartOffset ? logStartOffset : unstable;
   }
 
-  /** Returns -1 if the log has offset gaps, because replicas and the bucket can then disagree about the leader epoch of an offset. */
+  /**
+   * Leader epoch of the last deleted record before the first segment. Returns -1 if the log has offset gaps, because replicas and the
+   * bucket can then disagree about the leader epoch of an offset.
+   */
   get epochBeforeStart(): number {
     return this.#parts.compaction.hasGaps ? -1 : this.segments.epochBeforeStart;
   }
@@ -249,7 +259,10 @@ export class PartitionLog implements ReplicaLog {
     return this.#appendInfo(batches[0]?.baseOffset ?? logEndOffset, -1);
   }
 
-  /** Appends batches from the journal that are missing from the log after a crash. They were admitted before the crash. */
+  /**
+   * Appends batches from the journal that are missing from the log after a crash. The log had already accepted these batches before the
+   * crash.
+   */
   restore(records: Buffer): void {
     const { tail } = this.#ownParts();
     this.#writeAll(records, splitBatches(records));
@@ -277,7 +290,8 @@ export class PartitionLog implements ReplicaLog {
 
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>> {
     if (this.failure) throw this.failure;
-    // Use the log's own parts for any offset but 0, because the error for an invalid offset must name this log.
+    // An unused log may use the shared reader only for offset 0. Any other offset needs the log's own reader, because the error for an
+    // invalid offset must name this log.
     const { reader } = request.fetchOffset === 0n ? this.#parts : this.#ownParts();
     return reader.read(request) as LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
   }
@@ -331,7 +345,7 @@ export class PartitionLog implements ReplicaLog {
     const { segments, flusher, compaction } = this.#ownParts();
     segments.config = config;
     flusher.durability.mode = config.flush;
-    // If the write fails, the next append or compaction retries it.
+    // Ignore a failure to save the checkpoint, because the next append or compaction saves it again.
     if (isCompacted(config) && !compaction.hasGaps)
       background(compaction.allowOffsetGaps(), this.#host.logger, 'allow offset gaps', 'debug');
     if (hasStoppedFlushing) this.#syncInBackground();
@@ -368,7 +382,7 @@ export class PartitionLog implements ReplicaLog {
     const { health, quarantine } = this.#host;
     const from = maxOffset(range.from, segments.localLogStartOffset);
     if (from >= minOffset(range.to, this.logEndOffset)) return;
-    // The newest records may be only in memory and in the journal.
+    // Sync the log files first, because the newest records may be only in memory and in the journal.
     await this.syncFiles();
     const copy = async (view: SegmentView<Segment>) => {
       const { position } = view.segments[0]!.findBatch(from);
@@ -408,7 +422,7 @@ export class PartitionLog implements ReplicaLog {
 
   /**
    * Deletes the segments that exceed retention.ms or retention.bytes and are completely below the high watermark. Expires idle producers.
-   * Segments that are not in the bucket yet stay until the disk is almost full. A tiered log always keeps them.
+   * Segments that are not in the bucket yet are deleted only if the disk is almost full. In a tiered log, such segments are never deleted.
    * @param now wall-clock time in milliseconds since 1970
    * @returns the number of deleted segments
    */
@@ -420,7 +434,8 @@ export class PartitionLog implements ReplicaLog {
     const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
     const needsSpace = monitor.isFull || monitor.state === 'low';
     const retention = retentionOf(config, this.tiering === 'on');
-    // Keep a damaged range that may contain a transaction marker. If the range is never repaired, the transaction stays open forever.
+    // Do not delete a damaged range that may contain a transaction marker, unless disk space is needed. Without a repair of the range, the
+    // transaction would stay open forever.
     const undecided = needsSpace
       ? undefined
       : segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
@@ -471,8 +486,8 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * Does the last flush of {@link close} in advance if nothing was appended since the previous call. Without this early flush, a clean
-   * shutdown with thousands of logs would take many seconds.
+   * Saves an idle log: runs the final flush of {@link close} in advance. A log is idle if nothing was appended since the previous call.
+   * Without this early flush, a clean shutdown with thousands of logs would take many seconds.
    * @returns whether anything was written
    */
   async saveIfIdle(): Promise<boolean> {
@@ -569,12 +584,15 @@ export class PartitionLog implements ReplicaLog {
     if (this.#state === 'closing') throw closedLogError(this.name);
   }
 
-  /** Decides whether the disk has room for new records. No later step refuses them, unless another program fills the disk. */
+  /**
+   * Checks that the disk has space for new records. After this check, no later step rejects the records for lack of space, unless another
+   * program fills the disk.
+   */
   #admit(bytes: number): void {
     if (!this.#usesReserve) this.#host.monitor.allocateForRecords(bytes);
   }
 
-  /** Appends as many batches with one write as fit into the segment. */
+  /** Appends batches to the log. Each write contains as many batches as fit into the active segment. */
   #writeAll(records: Buffer, batches: readonly RecordBatch[]): void {
     const { segments, tail } = this.#parts;
     const now = this.#host.clock.now();
@@ -626,9 +644,9 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * Rejects a batch that has overtaken the producer's first batch, because the first batch could then never be appended (KAFKA-15591, I1).
-   * Unlike Kafka 4.5, skips this check for a recreated topic: producers continue their sequence there, and librdkafka and kafkajs never
-   * recover from the error.
+   * Rejects a batch with a sequence number above 0 in a log that has never had a record. Such a batch has overtaken the producer's first
+   * batch, which could then never be appended (KAFKA-15591, I1). Unlike Kafka 4.5, skips this check for a recreated topic. Producers
+   * continue their old sequence in such a topic, and librdkafka and kafkajs never recover from the error.
    */
   #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
     if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;
@@ -646,7 +664,10 @@ export class PartitionLog implements ReplicaLog {
     this.#syncInBackground();
   }
 
-  /** Syncs the log's own files and advances the recovery point. After an error, the directory is offline, or a later sync does the work. */
+  /**
+   * Syncs the log's own files in the background, and advances the recovery point. Errors need no handling here: either the data directory
+   * has gone offline, or a later sync repeats the work.
+   */
   #syncInBackground(): void {
     const saved = this.syncFiles().then(() => this.#host.checkpoints.recoveryPoints.save());
     background(saved, this.#host.logger, 'advance the recovery point', 'debug');
@@ -665,7 +686,7 @@ export class PartitionLog implements ReplicaLog {
     return true;
   }
 
-  /** @param truncate returns the offset at which the log must end */
+  /** Truncates the log. @param truncate truncates the segments, and returns the offset at which the log must end */
   #truncate(truncate: (segments: Segments) => bigint): Promise<void> {
     const { segments, epochs, producers, tail, flusher, compaction } = this.#usableParts();
     const now = this.#host.clock.now();
@@ -702,7 +723,10 @@ export class PartitionLog implements ReplicaLog {
     return flusher.syncFiles();
   }
 
-  /** Appends a batch without records, so that a truncation into an offset gap keeps the log end offset at the truncation offset. */
+  /**
+   * Appends an empty batch that ends at `endOffset`. After a truncation to an offset inside an offset gap, this makes the log end exactly
+   * at that offset.
+   */
   #fillGap(endOffset: bigint, leaderEpoch: number): void {
     const records = buildEmptyBatch({ baseOffset: this.logEndOffset, endOffset, leaderEpoch, timestamp: -1n });
     try {

@@ -7,7 +7,7 @@ const maxDateMs = 8.64e15;
 
 /** The limits for the segments of a log. */
 export interface Retention extends Pick<LogConfig, 'retentionMs' | 'retentionBytes'> {
-  /** The names of the settings start with this. */
+  /** Prefix of the names of the retention settings, as in `local.retention.ms`. */
   readonly prefix: '' | 'local.';
 }
 
@@ -31,7 +31,9 @@ export function findExpiredSegments(segments: Segments, retention: Retention, { 
   return expired;
 }
 
-/** Describes the segments that retention deletes, and the setting that the oldest one exceeds, for a log message. */
+/**
+ * Returns text for a log message about the segments that retention deletes. The text includes the setting that the oldest segment exceeds.
+ */
 export function describeExpiredSegments(
   expired: readonly Segment[],
   retention: Retention,

@@ -3,8 +3,8 @@ import type { ProducerStates } from './producer-state.ts';
 
 const longestIdleMs = 24 * 3_600_000;
 /**
- * Producer states are never removed before this idle time, because the producer may still retry a batch. The default of delivery.timeout.ms
- * is 2 minutes.
+ * Minimum idle time before the state of a producer may be removed, because the producer may still retry a batch. For comparison, the
+ * default of delivery.timeout.ms is 2 minutes.
  */
 const shortestIdleMs = 5 * 60_000;
 

@@ -70,7 +70,7 @@ describe('producer states of idempotent producers', () => {
       expect(() => send(log, { ...sent, leaderEpoch: 2 })).toThrow('expected 60');
   });
 
-  test("a new batch is not a duplicate of the previous leader's batch after the sequence numbers wrap around (I1)", () => {
+  test('after sequence numbers wrap around, a new batch is not mistaken for a duplicate of a batch from an earlier leader (I1)', () => {
     const producers = new ProducerStates();
     const batchAt = (offset: number, leaderEpoch: number) => {
       const batch = new RecordBatch(batchOf(['a'], { producerId: 7n, producerEpoch: 0, baseSequence: offset % 2 ** 31 }));
@@ -277,7 +277,7 @@ describe('producer states of transactional producers', () => {
   });
 });
 
-test('a producer snapshot that ends before the recent batches restores those batches when the rest of the log is replayed', () => {
+test('if a producer snapshot was taken before the recent batches, replaying the rest of the log restores those batches', () => {
   const log = [0, 1, 2, 3, 4, 5, 6].map((baseSequence) => {
     const producer = { producerId: baseSequence === 1 ? 2n : 1n, producerEpoch: 0, baseSequence };
     return new RecordBatch(buildRecordBatch({ records: [{ value: 'x' }], baseOffset: BigInt(baseSequence), timestamp: 0, ...producer }));

@@ -6,7 +6,7 @@ import { type DamagedRange, findAffectedTransactions } from '../segment/damaged-
 /** An idempotent producer has at most this many batches in flight to one leader. Apache Kafka remembers only this many batches. */
 const maxInFlightBatches = 5;
 /**
- * Offset distance from the producer's last batch at which an older batch no longer counts for duplicate detection. This is long before the
+ * Duplicate detection ignores a batch that is this many offsets before the producer's last batch. The limit is reached long before the
  * sequence numbers wrap around.
  */
 const maxRetryDistance = 2n ** 30n;
@@ -22,7 +22,7 @@ export interface ProducerBatch {
   lastOffset: bigint;
   offsetDelta: number;
   timestamp: bigint;
-  /** Undefined for the batch in a producer snapshot. */
+  /** Leader epoch of the batch; undefined if the batch was loaded from a producer snapshot. */
   leaderEpoch?: number | undefined;
 }
 
@@ -57,11 +57,14 @@ export class ProducerStates {
   readonly #ongoing = new Map<bigint, bigint>();
   /** Transactions whose marker may still be above the high watermark, in the order of their markers. */
   #completed: CompletedTransaction[] = [];
-  /** The headers of damaged batches that are missing from the producer states. A header may be wrong, so it never confirms a duplicate. */
+  /**
+   * The headers of damaged batches that are missing from the producer states. A damaged header may be wrong, so it is never used to
+   * acknowledge a retry as a duplicate.
+   */
   #damaged: RecordBatch[] = [];
   /**
-   * End offset of the last skipped range. A producer without a later batch must wait for the repair, because it may be retrying a batch
-   * from that range.
+   * End offset of the last damaged range that was skipped when the states were built. A producer that has no batch after this offset must
+   * wait until the range is repaired. Its next batch may be a retry of a batch in that range.
    */
   #unknownBelow: bigint | undefined;
   /**
@@ -134,12 +137,18 @@ export class ProducerStates {
     else validateDataBatch(batch, state, origin === 'client' && !followsDamage);
   }
 
-  /** Accepts all producers again after an attempt to repair the skipped ranges. Writes must continue even if no intact copy was found. */
+  /**
+   * Stops rejecting the producers that wait for the repair of a damaged range. Call this after a repair attempt, because writes must
+   * continue even if no intact copy was found.
+   */
   stopWaitingForRepair(): void {
     this.#unknownBelow = undefined;
   }
 
-  /** Like {@link apply}, for a range that cannot be read. @returns its `undecidedFrom` */
+  /**
+   * Updates the producer states for a damaged range, whose batches cannot be read and passed to {@link apply}. @returns the `undecidedFrom`
+   * of the range: the offset from which the outcome of transactions is unknown
+   */
   skip(range: DamagedRange): bigint {
     this.#unknownBelow = range.endOffset;
     const header = range.head && new RecordBatch(range.head);
@@ -216,8 +225,9 @@ export class ProducerStates {
   }
 
   /**
-   * Returns a snapshot that ends before the recent batches. Apache Kafka reads the batches after a snapshot from the log, so that it can
-   * detect duplicates of all of them. A snapshot for the end of the log contains only the last batch of each producer.
+   * Returns a producer snapshot for an offset before the recent batches of the producers. Apache Kafka replays the batches after a snapshot
+   * from the log, and can then detect a duplicate of any of them. A snapshot for the end of the log would contain only the last batch of
+   * each producer.
    */
   snapshotBeforeRecentBatches(): { readonly offset: bigint; readonly entries: ProducerSnapshotEntry[] } {
     let offset = this.endOffset;
@@ -230,7 +240,7 @@ export class ProducerStates {
       const last = this.#producers.get(entry.producerId)!.batches.findLast((batch) => batch.lastOffset < offset);
       const { lastSequence, lastOffset, offsetDelta } = last ?? { lastSequence: noSequence, lastOffset: -1n, offsetDelta: 0 };
       const currentTxnFirstOffset = entry.currentTxnFirstOffset < offset ? entry.currentTxnFirstOffset : -1n;
-      // Omit this producer, because replaying the batches after the offset restores it.
+      // Omit this producer from the snapshot, because replaying the batches after the snapshot's offset restores its state.
       if (last === undefined && currentTxnFirstOffset < 0n && entry.coordinatorEpoch < 0) continue;
       entries.push({ ...entry, lastSequence, lastOffset, offsetDelta, currentTxnFirstOffset });
     }
@@ -259,7 +269,7 @@ export class ProducerStates {
     }
   }
 
-  /** Replaces the producer states with those of a replay that has reached the same offset. */
+  /** Replaces the producer states with `other`, which was rebuilt by replaying the log up to the same offset. */
   replaceWith(other: ProducerStates): void {
     const wasWaiting = this.#unknownBelow !== undefined;
     this.reset(other.endOffset, 0);
@@ -288,7 +298,10 @@ export class ProducerStates {
     }
   }
 
-  /** Whether a batch continues the sequence of a damaged one. @throws KafkaError KAFKA_STORAGE_ERROR for a retry of the damaged batch */
+  /**
+   * Whether the sequence number of a batch directly follows a damaged batch of the same producer. @throws KafkaError KAFKA_STORAGE_ERROR if
+   * the batch is a retry of the damaged batch
+   */
   #followsDamagedBatch({ producerId, producerEpoch, baseSequence }: RecordBatch, state: ProducerState | undefined): boolean {
     const own = this.#damaged.filter((header) => header.producerId === producerId && header.producerEpoch === producerEpoch);
     if (own.some((header) => header.baseSequence === baseSequence))
@@ -332,12 +345,14 @@ export function toProducerBatch(batch: RecordBatch): ProducerBatch {
 }
 
 /**
- * Remembers a batch, and keeps up to ten (I3). The last five batches of an earlier leader are evicted last. Java's producer may still wait
- * for their responses while it sends any number of batches to the new leader.
+ * Adds a batch to the producer's recent batches, of which up to ten are kept (I3). The last five batches that an earlier leader has
+ * appended are evicted last. The Java producer may still wait for the responses to these five batches, while it sends any number of batches
+ * to the new leader.
  */
 function remember(state: ProducerState, batch: ProducerBatch): void {
   const { batches } = state;
-  // Many producers send a single batch. A list that grows by push() would reserve memory for 17 of them.
+  // Create the first list with an array literal, because many producers send only one batch. With push(), the array would reserve memory
+  // for 17 batches.
   if (batches.length === 0) state.batches = [batch];
   else if (batches.push(batch) > 2 * maxInFlightBatches) {
     const answered = batches.findIndex(isAnswered);
@@ -346,7 +361,7 @@ function remember(state: ProducerState, batch: ProducerBatch): void {
   }
 }
 
-/** Whether the same leader has appended five more batches, so that this one is no longer in flight. */
+/** Whether a batch can no longer be in flight, because five later batches of its producer were appended in the same leader epoch. */
 function isAnswered({ leaderEpoch }: ProducerBatch, index: number, batches: readonly ProducerBatch[]): boolean {
   return leaderEpoch !== undefined && leaderEpoch === batches[index + maxInFlightBatches]?.leaderEpoch;
 }

@@ -125,7 +125,7 @@ test.each([
   batches.close();
 });
 
-test('batches are verified again if a check found them evicted, even if another program has since reloaded them', async () => {
+test('batches that were found evicted from the page cache are verified again, even if another program has reloaded them', async () => {
   const { world, directory, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   await directory.forgetEvictedRecords();
@@ -152,7 +152,7 @@ test('a response fails if its batches were evicted from the page cache and then 
   batches.close();
 });
 
-test('batches are read normally if the log file cannot be opened to look for them in the page cache', async () => {
+test('batches are read into memory if the log file cannot be opened for the page cache check', async () => {
   const { world, log } = await createRandomLog(1);
   world.disk.failNext('open', 'EMFILE', { path: '.log' });
 

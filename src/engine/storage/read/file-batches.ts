@@ -13,11 +13,14 @@ const searchedBytes = 8 * 1024;
 /** The log that contains some {@link FileBatches}. */
 export interface FileBatchesOwner {
   /**
-   * Whether the log is open and still has the segment up to a file position. If not, the file name of the segment may belong to another
-   * file: a newer compacted copy, or the log of a new topic with the same name.
+   * Whether the log is open and still contains the segment up to `endPosition`. If not, the segment's file name may now refer to a
+   * different file. That file can be a newer compacted copy, or belong to a new topic with the same name.
    */
   contains(segment: Segment, endPosition: number): boolean;
-  /** Reads and verifies a part of a log file that is no longer in the page cache. @throws if it is corrupt or has left the log */
+  /**
+   * Reads and verifies a part of a log file that is no longer in the page cache. @throws if this part is corrupt, or no longer belongs to
+   * the log
+   */
   readAgain(segment: Segment, position: number, length: number): Promise<Buffer>;
 }
 
@@ -39,7 +42,8 @@ export class FileBatches implements FileRange {
   }
 
   open(): void {
-    // Batches are never appended to a truncated segment, so the bytes at a position of a segment never change.
+    // It is enough to check that the log still contains these file positions. The bytes at a position never change, because batches are
+    // never appended to a truncated segment.
     if (!this.#owner.contains(this.#segment, this.#position + this.length))
       throw new Error(`${this.#segment.path('.log')} was truncated or deleted`);
     this.#segment.open();
@@ -106,8 +110,8 @@ function findEnd(
 }
 
 /**
- * Finds the records that the operating system has evicted from the page cache. They must be verified again before they are sent, even if
- * another program, such as a backup, has read them from the disk.
+ * Marks the records that the operating system has evicted from the page cache as unverified. They must be verified again before they are
+ * sent, even if another program, such as a backup, reloads them from the disk.
  */
 export async function forgetEvictedRecords(segments: Segments, scheduler: Scheduler): Promise<void> {
   for (const segment of segments.list) {
@@ -120,7 +124,7 @@ export async function forgetEvictedRecords(segments: Segments, scheduler: Schedu
         segment.release();
       }
     } catch (error) {
-      // There may be too many open files.
+      // Ignore a disk error, which may only mean that too many files are open.
       if (!(error instanceof DiskError)) throw error;
     }
   }

@@ -28,11 +28,14 @@ export interface ReadRequest {
   readonly upTo: bigint;
   /** Maximum size of all batches together, headers included. */
   readonly maxBytes: number;
-  /** The read continues in the next segment or cache block until it has this size. Default: 1. */
+  /** The read continues into the next segment or cache block until the result has at least this many bytes. Default: 1. */
   readonly minBytes?: number;
   /** Whether to return the first batch even if it exceeds `maxBytes`, so that a consumer always makes progress (KIP-74). Default: true. */
   readonly atLeastOne?: boolean;
-  /** Whether to continue after `minBytes` while more batches fit. This needs a copy, but saves the reader a round trip. */
+  /**
+   * Whether to keep reading after `minBytes`, as long as more batches fit into `maxBytes`. Joining the parts needs a copy, but saves the
+   * reader a round trip.
+   */
   readonly fillsMaxBytes?: boolean;
   /** Whether the reader can send a part of a file in place of a buffer. */
   readonly acceptsFileRange?: boolean;
@@ -44,9 +47,12 @@ export type RecordsFor<Request> = 'acceptsFileRange' extends keyof Request ? Buf
 
 export interface LogRead<Records = Buffer> {
   readonly records: Records;
-  /** The aborted transactions that may have records in the result, if they were requested. They match the records even during a compaction. */
+  /**
+   * The aborted transactions that may have records in the result, if the request asked for them. This list is consistent with the returned
+   * records, even during a compaction.
+   */
   readonly abortedTransactions: readonly AbortedTransaction[];
-  /** Whether the result has `minBytes`, or `maxBytes` has limited it. */
+  /** True if the result has at least `minBytes` bytes, or if `maxBytes` has cut the result short. */
   readonly isLimited: boolean;
 }
 
@@ -72,9 +78,12 @@ export interface LogReaderOptions {
   readonly readAhead: ReadAhead;
   readonly clock: Clock;
   readonly decompression: DecompressionAccount | undefined;
-  /** Undefined for the metadata log, which any damage makes unusable. */
+  /**
+   * Options for finding the damaged range after a failed read. Undefined for the metadata log, because any damage makes that whole log
+   * unusable.
+   */
   readonly damageScan: DamageScanOptions | undefined;
-  /** Called when a read for a client has found corruption that is not limited to a range. */
+  /** Called when a read for a client has found corruption that cannot be narrowed down to a damaged range. */
   readonly corrupted: (error: CorruptLogError) => void;
 }
 
@@ -163,8 +172,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /**
-   * Limits a read_committed read to the offsets before transactions whose markers may be damaged. @throws DamagedRangeError if the read
-   * starts within such a transaction
+   * Makes a read_committed read stop before any transaction whose outcome is unknown, because its marker may be in a damaged range. @throws
+   * DamagedRangeError if the read starts within such a transaction
    */
   #limitToDecided(request: ReadRequest): ReadRequest {
     let { upTo } = request;
@@ -178,7 +187,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /**
-   * Returns `found` unchanged. @throws DamagedRangeError if an earlier match may be in a damaged range that the time index does not cover
+   * Checks the result of a search by timestamp, and returns `found` unchanged. @throws DamagedRangeError if an earlier matching record may
+   * be in a damaged range that the time index does not cover
    */
   #confirm(found: TimestampedOffset | undefined): TimestampedOffset | undefined {
     const { damagedRanges, logStartOffset } = this.#options.segments;
@@ -204,7 +214,7 @@ export class LogReader implements FileBatchesOwner {
     return { records, abortedTransactions: aborted.filter(({ firstOffset }) => firstOffset < endOffset), isLimited };
   }
 
-  /** @returns whether the read is complete */
+  /** Reads batches from the tail cache. @returns whether the read is complete */
   #readFromTail(progress: ReadProgress): boolean {
     while (!progress.isComplete) {
       const { fetchOffset, maxBytes, upTo, atLeastOne } = progress.next;
@@ -221,7 +231,7 @@ export class LogReader implements FileBatchesOwner {
     try {
       return findFileBatches(segments.view(request.fetchOffset), request, this);
     } catch (error) {
-      // The normal read handles the error, for example by waiting for a free file descriptor.
+      // Fall back to reading into memory. That path handles the error, for example by waiting for a free file descriptor.
       if (error instanceof DiskError) return undefined;
       throw error;
     }
@@ -267,7 +277,7 @@ export class LogReader implements FileBatchesOwner {
     return undefined;
   }
 
-  /** Like {@link #readIntact}. After a fault, finds the extent of the damage, and reads again. */
+  /** Like {@link #readIntact}, but if the read finds corruption, determines the damaged range and then reads again. */
   async #readSegment(view: SegmentView, segment: ReadableSegment, wanted: FileRead): Promise<SegmentRead | undefined> {
     const { damageScan, clock } = this.#options;
     for (let searched: unknown; ; ) {
@@ -307,7 +317,8 @@ export class LogReader implements FileBatchesOwner {
         const fault =
           describeInvalidHeader(bytes, 0, size - position) ??
           describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: false }) ??
-          // The CRC does not cover the base offset. For the first batch of a read, only the index shows that it is too low.
+          // For the first batch of a read, compare the offsets with the index entry. Nothing else can reveal a base offset that is too low,
+          // because the CRC does not cover it.
           (position > 0 && position === entry.position ? describeIndexMismatch(segment, entry.lastOffset, batch) : undefined);
         if (fault) throw corruptSegmentError(segment, fetchOffset, position, fault);
         const { sizeInBytes, lastOffset } = batch;
@@ -329,7 +340,7 @@ export class LogReader implements FileBatchesOwner {
     return undefined;
   }
 
-  /** Verifies batches, and returns the first one and those after it that fit into `maxBytes`. */
+  /** Verifies the batches that were read. Always returns the first batch, plus as many following batches as fit into `maxBytes`. */
   #verify(view: SegmentView, segment: ReadableSegment, { bytes, position }: SegmentRead, fromOffset: bigint, wanted: FileRead): Buffer {
     let end = 0;
     let expectedOffset = fromOffset;
@@ -343,7 +354,8 @@ export class LogReader implements FileBatchesOwner {
         describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: true }) ?? this.#options.epochs.describeWrongEpoch(batch);
       if (fault === undefined && batch.baseOffset > expectedOffset) {
         const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
-        // Leave the batch to the next read, which includes the header after it.
+        // Leave this batch to the next read, because the header of the following batch is needed to confirm its offsets. The next read
+        // includes that header.
         if (!hasNextHeader && end > 0 && position + next < (segment.damage.nextFrom(position)?.from ?? segment.size)) break;
         fault =
           describeOverlap(batch, expectedOffset, baseOffsetAt(bytes, next)) ??
@@ -416,8 +428,8 @@ class ReadProgress {
     if (part.length > 0) this.#parts.push(part);
     this.#bytes += part.length;
     const hasEnough = this.#bytes >= Math.min(minBytes, maxBytes);
-    // Stop after a large read from a file. It has ended at `maxBytes` or at the end of its segment, as in Kafka, so a further read would
-    // rarely add a batch.
+    // Stop if a read from a file has filled at least half of `maxBytes`. As in Kafka, such a read has ended at `maxBytes` or at the end of
+    // its segment. A further read would rarely add a batch.
     const isFull = !fillsMaxBytes || this.#bytes >= (isFromFile ? maxBytes / 2 : maxBytes);
     if (part.length === 0 || (hasEnough && isFull)) {
       this.isComplete = true;
@@ -430,14 +442,14 @@ class ReadProgress {
   }
 }
 
-/** Checks the batch before an offset gap, because a wrong length or offset delta looks like a gap too. */
+/** Verifies the batch before an offset gap. A corrupt length or last offset delta in that batch would also look like a gap. */
 async function verifySkipped(view: SegmentView, segment: ReadableSegment, from: number, to: number): Promise<void> {
   const batch = new RecordBatch(await readExactly(view, segment, from, to - from));
   const fault = describeInvalidBatch(batch, segment.baseOffset, { gaps: true, checkCrc: true });
   if (fault) throw corruptSegmentError(segment, batch.baseOffset, from, fault);
 }
 
-/** A file that cannot be read counts as corrupt, unless the cause is temporary. */
+/** Reads exactly the requested bytes of a segment. A file that cannot be read counts as corrupt, unless the cause is temporary. */
 async function readExactly(view: SegmentView, segment: ReadableSegment, position: number, length: number): Promise<Buffer> {
   try {
     const bytes = await view.wait(() => segment.read(position, length));

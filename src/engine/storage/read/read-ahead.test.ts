@@ -42,7 +42,7 @@ test('the next records of a sequential reader are read before it requests them',
   expect(await next).toEqual([3, 4, 5]);
 });
 
-test('a reader never gets records above its limit, although they were read ahead', async () => {
+test('a read returns no records above its offset limit, even if the read-ahead has loaded them', async () => {
   const { log } = await coldLog();
   await offsetsOf(log, 0n);
   await waitForDisk();
@@ -63,7 +63,7 @@ test('records that were read ahead are forgotten after a truncation', async () =
   expect(found).toEqual(['3:3 x']);
 });
 
-test('the files of a log that is closed before the read ahead starts are not read', async () => {
+test('a read-ahead does not read the files of a log that was closed before the read-ahead started', async () => {
   const { world, log, countReads } = await coldLog();
   const nextTurn = Promise.withResolvers<void>();
   world.clock.nextTurn = () => nextTurn.promise;

@@ -2,12 +2,13 @@ import { type Clock, ignoreError } from '#platform';
 import { endOffsetOf } from '../format/batch-scan.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 
-/** Smaller results usually come from readers that need only a few records, so nothing is read ahead for them. */
+/** Minimum size of a read result that triggers a read-ahead. Smaller results usually come from readers that need only a few records. */
 const minSequentialBytes = 64 * 1024;
 const maxUnusedMs = 5000;
 /**
- * Number of turns of the event loop after which a read ahead starts. Large responses are sent in pieces, one per turn. Reading and verifying
- * the next records at the same time would delay them. Afterwards, the consumer is busy with the response.
+ * Number of event loop iterations before a read-ahead starts. A large response is sent in pieces, one piece per iteration. Reading and
+ * verifying the next records during that time would delay the response. After the delay, the read-ahead runs while the consumer processes
+ * the response.
  */
 const delayTurns = 16;
 
@@ -28,9 +29,9 @@ interface Entry extends FileRead {
 }
 
 /**
- * Reads the records that a consumer will probably request next, while the previous ones are sent to it. Otherwise a consumer of old records
- * would wait for the disk in each fetch. All logs of a data directory share the memory.
- * A read-ahead has no side effects. If it fails or its view becomes stale, the consumer's own read finds out why.
+ * Reads the records that a consumer will probably request next, while the previous records are sent to the consumer. Otherwise a consumer
+ * of old records would wait for the disk in each fetch. All logs of a data directory share the memory for read-aheads. A read-ahead has no
+ * side effects. If it fails, or the log changes in the meantime, its result is dropped. The consumer's own read then reports any error.
  */
 export class ReadAhead {
   readonly #clock: Clock;
@@ -43,7 +44,10 @@ export class ReadAhead {
     this.#maxBytes = maxBytes;
   }
 
-  /** Returns the read that will probably follow one that has returned `bytes`; undefined if the reader does not seem to be sequential. */
+  /**
+   * Predicts the next read of a consumer, given that `read` has returned `bytes`. Returns undefined if the consumer does not seem to read
+   * sequentially.
+   */
   predict(read: FileRead, bytes: Buffer): FileRead | undefined {
     if (bytes.length < minSequentialBytes || bytes.length < read.maxBytes / 2 || read.maxBytes > this.#maxBytes) return undefined;
     const fetchOffset = endOffsetOf(bytes);

@@ -103,7 +103,7 @@ test('the memory of evicted batches is freed immediately, unless a read has retu
   expect(textsOf(read)).toEqual(['0:read']);
 });
 
-test('a block expires after it was full for a whole interval, but the last block of a partition stays', () => {
+test("a cache block is evicted after it has been full for a whole expiry interval, but a partition's last block stays", () => {
   const cache = new TailCache(1_000_000);
   const tail = cache.tail();
   add(tail, 0n, 'x'.repeat(4000));
@@ -121,7 +121,7 @@ test('a block expires after it was full for a whole interval, but the last block
   expect(cache.usedBytes).toBe(16 * 1024);
 });
 
-test('the memory of a partition with few records per minute does not grow with its age', () => {
+test('the cache memory of a partition with few records per minute does not grow over time', () => {
   const cache = new TailCache(50_000_000);
   const tail = cache.tail();
   let maxUsedBytes = 0;
@@ -135,7 +135,7 @@ test('the memory of a partition with few records per minute does not grow with i
   expect(maxUsedBytes).toBeLessThan(32 * 1024);
 });
 
-test('the tail cache forgets a deleted partition, even if an idle partition was used longer ago', async () => {
+test('the tail cache drops a deleted partition, even if it is not the least recently used partition', async () => {
   const cache = new TailCache(1_000_000);
   add(cache.tail(), 0n, 'idle');
   const deleted = new WeakRef(cache.tail());

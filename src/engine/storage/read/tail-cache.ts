@@ -20,7 +20,8 @@ interface Block {
 
 /**
  * Caches the latest batches of all partitions in a data directory, so that most fetches need no disk read. All partitions share one size
- * limit. The oldest blocks of the least recently used partition are evicted first. Reads and new blocks count as a use.
+ * limit. The oldest blocks of the least recently used partition are evicted first. A partition counts as used when it is read or gets a new
+ * block.
  */
 export class TailCache {
   readonly #budgetBytes: number;
@@ -181,11 +182,12 @@ export class PartitionTail {
     while (this.evictOldest(0));
   }
 
-  /** See {@link TailCache.expire}. The last block stays. */
+  /** Evicts the old blocks of this partition, but never its last block; see {@link TailCache.expire}. */
   expire(): void {
     while (this.#blocks[0]?.isOld && this.evictOldest(1));
     for (const block of this.#blocks.slice(0, -1)) block.isOld = true;
-    // Use smaller blocks while they fill slowly. Otherwise, every partition would reach the largest size after some hours.
+    // Use smaller blocks if the blocks of this partition fill slowly. Otherwise, every partition would reach the largest block size after
+    // some hours.
     if (this.#blocks.length === 1) this.#nextBlockBytes = Math.max(this.#nextBlockBytes / 2, minBlockBytes);
   }
 

@@ -66,7 +66,7 @@ test('a journal of another format is refused and kept, although the directory ha
   expect(readFiles(world)).toEqual(before);
 });
 
-test('a changed magic in only the first frame of a journal counts as corruption', async () => {
+test('if only the first frame of a journal has different magic bytes, the journal counts as corrupt, not as another format', async () => {
   const world = await killedWithRecords();
   await setJournalFormat(world, '9', 1);
 
@@ -75,7 +75,7 @@ test('a changed magic in only the first frame of a journal counts as corruption'
   expect(directory.lastBrokerEpoch).toBe(0n);
 });
 
-test('a directory is refused and unlocked if its format number increases just before it is locked', () => {
+test('a directory is rejected, and its lock released, if its format number increases just before it is locked', () => {
   const { disk } = startWorld();
   disk.makeDirectory('/data');
   const lock = disk.lock.bind(disk);
@@ -88,7 +88,7 @@ test('a directory is refused and unlocked if its format number increases just be
   expect(() => lock('/data')).not.toThrow();
 });
 
-test('a power failure at any step of the first start never causes a refusal', async () => {
+test('after a power failure at any step of the first start, the directory still passes the format check', async () => {
   await sweepDiskSteps(3, async (runPartly, seed) => {
     const world = startWorld(seed);
     await runPartly(world.disk, openDirectory({ ...world }));

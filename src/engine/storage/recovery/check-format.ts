@@ -9,7 +9,8 @@ import { findOtherJournalFormat } from '../journal/read-journal.ts';
  */
 export function checkDataFormat(disk: Disk, directory: string): void {
   checkFormatNumber(disk, directory);
-  // The journal may have the only copy of acknowledged records, so do not rely on the number alone.
+  // Check the format of the journal too, not only the format number of the directory. The journal may have the only copy of acknowledged
+  // records.
   const journal = findOtherJournalFormat(disk, directory);
   if (journal !== undefined)
     throw new UnknownFormatError(
@@ -19,11 +20,11 @@ export function checkDataFormat(disk: Disk, directory: string): void {
 
 /** Locks a data directory that this version can read. Use it instead of `Disk.lock`. @throws UnknownFormatError, DiskError ELOCKED */
 export function checkFormatAndLock(disk: Disk, directory: string): DiskLock {
-  // Check first, because the lock writes files.
+  // Check the format before locking, because taking the lock writes files.
   checkDataFormat(disk, directory);
   const lock = disk.lock(directory);
   try {
-    // A newer version may have held the lock during the first check.
+    // Check again, because a newer broker version may have held the lock during the first check and changed the format.
     checkDataFormat(disk, directory);
     return lock;
   } catch (error) {

@@ -80,7 +80,7 @@ describe('recovery reports damage, and removes only an incomplete last write aft
     expect(restarted.failedPartitions()[0]?.failure.message).toContain('below the recovery point 3');
   });
 
-  test('a log file that ends below the recovery point counts as a loss, and gets its records from the journal', async () => {
+  test('if a log file ends below the recovery point, recovery reports a loss and restores the records from the journal', async () => {
     const world = await logOfKilledProcess({ checkpoint: true });
     world.disk.open(file, 'write').truncate(filePositionOfBatch(world, 5));
 
@@ -281,7 +281,7 @@ describe('failed disk operations', () => {
     expect(directory.state).toBe('online');
   });
 
-  test('a disk stays full if the deletion of its ballast file is delayed', async () => {
+  test('a full disk still counts as full when the delayed deletion of its ballast file frees some space', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     world.disk.setCapacity(1_000_000);
@@ -294,7 +294,7 @@ describe('failed disk operations', () => {
     expect(() => log.append(batchOf(['a']), producer)).toThrow(NoSpaceError);
   });
 
-  test('if the disk is full when appended records reach the log file, they are written again later, and new ones are rejected', async () => {
+  test('if writing buffered records to the log file fails on a full disk, the write is retried and new appends are rejected', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     await produce(log, 'a');
@@ -435,7 +435,7 @@ describe('failed disk operations', () => {
     }
   });
 
-  test('unreadable offsets count as damaged until the disk can read them again, but fail their partition at startup', async () => {
+  test('unreadable offsets count as damaged until the disk can read them again, but at startup they make the partition fail', async () => {
     const world = await logOfKilledProcess();
     const directory = await openDirectory(world);
     const log = directory.partition('orders', 0)!;

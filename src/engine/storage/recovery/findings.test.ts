@@ -313,7 +313,11 @@ test('a log whose first segment was removed keeps its log start offset, so that 
   }
 });
 
-test.each(['orders-0/notes.txt', 'orders.tar', 'broker.log'])('a start leaves /data/backup-2026/%s alone', async (file) => {
+test.each([
+  'orders-0/notes.txt',
+  'orders.tar',
+  'broker.log',
+])('recovery does not change the unrelated file /data/backup-2026/%s', async (file) => {
   const { world } = await new Stopped('orders').create('kill');
   writeFile(world, `/data/backup-2026/${file}`, Buffer.from('precious'));
 
@@ -322,7 +326,7 @@ test.each(['orders-0/notes.txt', 'orders.tar', 'broker.log'])('a start leaves /d
   expect(world.disk.readFile(`/data/backup-2026/${file}`).toString()).toBe('precious');
 });
 
-test('a flushed log that has lost its topic id and the recovery points stays in its place', async () => {
+test('a flushed log is not moved or deleted if its topic id and the recovery point checkpoint are both lost', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.remove(/partition\.metadata|recovery-point/);
   const files = readFiles(stopped.disk, '/data/orders-0');
@@ -337,7 +341,7 @@ test('a flushed log that has lost its topic id and the recovery points stays in 
   expect(readFiles(stopped.disk, '/data/orders-0')).toEqual(files);
 });
 
-test('an empty `.swap` file does not destroy the segment with its name', async () => {
+test('an empty `.swap` file does not replace the segment that has the same base offset', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(`${segment(2)}.swap`);
 
@@ -346,7 +350,7 @@ test('an empty `.swap` file does not destroy the segment with its name', async (
   expect(stopped.disk.readFile(`${item!.path}/${segment(2)}.from-byte-0`)).toEqual(Buffer.concat([batchAt(2), batchAt(3)]));
 });
 
-test('zeros before flushed segments count as a loss, even if the recovery point is too low', async () => {
+test('zeroed bytes before flushed segments count as lost records, even if the saved recovery point is too low', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(0, batchAt(0), Buffer.alloc(batchBytes));
   await stopped.setRecoveryPoint(0n);
@@ -357,7 +361,7 @@ test('zeros before flushed segments count as a loss, even if the recovery point 
   expect([reported[0], reportsLoss(directory)]).toEqual(['shortenedLog', true]);
 });
 
-test('a gap before the last batch is kept without a cleaner checkpoint', async () => {
+test('without a cleaner checkpoint, recovery reports an offset gap before the last batch, but keeps that batch', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(4, batchAt(4), batchAt(5), batchAt(8));
   const reported = recordFindings(stopped.world);
@@ -393,7 +397,7 @@ test('docs/internals/storage.md shows every row', () => {
   expect(new NodeDisk().readFile('docs/internals/storage.md').toString()).toContain(`|---|\n${rows.join('\n')}\n\n`);
 });
 
-test('a truncation into an offset gap leaves no gap between segments, and keeps the truncation offset', async () => {
+test('a truncation to an offset inside an offset gap leaves no gap between segments, and the log ends at that offset', async () => {
   const { world } = await new Stopped('orders').create('kill');
   const log = (await openDirectory(world)).partition('orders', 0)!;
   await log.compaction.allowOffsetGaps();

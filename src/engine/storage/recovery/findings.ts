@@ -1,7 +1,7 @@
 /**
- * The table of findings that drives recovery. The `inspect` functions only read files and return findings. `Repairs` applies the action of
- * each finding, and is the only code in recovery that removes or shortens files with records. docs/internals/storage.md shows the same
- * rows.
+ * The table of all findings, which are the problems and leftovers that recovery can find. Each row has an action. The `inspect` functions
+ * only read files and return findings. `Repairs` applies the action of each finding, and is the only code in recovery that removes or
+ * shortens files with records. docs/internals/storage.md shows the same rows.
  */
 import type { ByteRange } from './quarantine.ts';
 
@@ -238,25 +238,25 @@ const rows = {
 export type FindingKind = keyof typeof rows;
 export const findingRows: Readonly<Record<FindingKind, Row>> = rows;
 
-/** One case of a row. */
+/** Something that recovery has found in a file or directory. Its kind selects a row in the table of findings. */
 export interface Finding {
   readonly kind: FindingKind;
-  /** The file or directory that it is about. */
+  /** The file or directory that the finding is about. */
   readonly path: string;
   /** A sentence with the paths and offsets, without a final period. */
   readonly detail: string;
   /** The directory names of the affected partitions, if the finding is about the data directory. Default: all. */
   readonly partitions?: readonly string[];
-  /** The files to which the action of the row applies, in this order. */
+  /** The files to which the action of this finding applies, in this order. */
   readonly files?: readonly string[];
-  /** The end of a file, to which the action applies after the {@link files}. */
+  /** A byte range at the end of a file. The action of this finding applies to this range after it was applied to the {@link files}. */
   readonly tail?: ByteRange;
   /** A partition directory to which the action applies. */
   readonly directory?: string;
-  /** Whether missing offsets have become a damaged range, so that a repair can end the finding. */
+  /** Whether the missing offsets are now tracked as a damaged range. Repairing that range resolves the finding. */
   readonly isDamagedRange?: boolean;
-  /** A log file that gets another name, after the action. */
+  /** A log file to rename after the action of this finding was applied. */
   readonly rename?: { readonly from: string; readonly to: string };
-  /** A log file that takes the place of missing offsets. */
+  /** A log file to create as a placeholder for missing offsets. */
   readonly create?: { readonly path: string; readonly bytes: Buffer };
 }

@@ -1,4 +1,7 @@
-/** Compares hints with the batches of a log. Each check reads only a few batches, because leader epochs never decrease within a log. */
+/**
+ * Checks hints against the batches of a log. A hint is saved state that may be stale, such as a checkpoint entry or a producer snapshot.
+ * Each check reads only a few batches, because leader epochs never decrease within a log.
+ */
 import { scanBatches } from '../format/batch-scan.ts';
 import type { EpochEntry, PartitionOffset, Stamp } from '../format/checkpoint-files.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -13,7 +16,7 @@ interface Neighbours {
   epochAfter?: number;
 }
 
-/** Whether the entries match the leader epoch of each batch from `from` up to `to`. */
+/** Whether the leader epoch checkpoint `entries` match the leader epoch of each batch from offset `from` up to `to`. */
 export function confirmsEpochs(segments: readonly Segment[], entries: readonly EpochEntry[], from: bigint, to: bigint): boolean {
   if (from >= to) return true;
   const relevant = entries.filter(({ startOffset }, index) => startOffset < to && (entries[index + 1]?.startOffset ?? to) > from);
@@ -28,8 +31,9 @@ export function confirmsEpochs(segments: readonly Segment[], entries: readonly E
 }
 
 /**
- * Whether the records below a log start offset were deleted from this log, and not from an earlier one with the same name.
- * @param firstEpochStart the first offset in the leader epoch checkpoint. Apache Kafka raises it together with the log start offset
+ * Whether a saved log start offset belongs to this log, and not to an earlier log with the same name.
+ * @param firstEpochStart the first offset in the leader epoch checkpoint. Apache Kafka raises this offset together with the log start
+ * offset
  */
 export function confirmsLogStart(
   segments: readonly Segment[],
@@ -44,16 +48,19 @@ export function confirmsLogStart(
   return isInLog && firstEpochStart >= offset;
 }
 
-/** Whether a producer snapshot was written for the batches that the log has below its offset. */
+/** Whether a producer snapshot matches the batches that this log contains below the snapshot's offset. */
 export function confirmsSnapshot(segments: readonly Segment[], offset: bigint, stamp: Stamp | undefined, topicId: string): boolean {
   if (offset < segments[0]!.baseOffset || (stamp && stamp.topicId !== topicId)) return false;
   const { before, epochAfter } = findNeighbours(segments, offset);
   if (before) return before.endOffset === offset && before.epoch === stamp?.epoch;
-  // The batches are deleted, so the snapshot can neither be checked nor rebuilt.
+  // The batches below the snapshot's offset are deleted, so the snapshot can neither be checked against them nor rebuilt.
   return offset === segments[0]!.baseOffset && (stamp === undefined || epochAfter === undefined || epochAfter >= stamp.epoch);
 }
 
-/** Ignores the bytes after an invalid batch. A segment without loaded indexes is read from its start. */
+/**
+ * Finds the batches directly before and after an offset. Ignores the bytes after an invalid batch. A segment whose indexes are not loaded
+ * is read from its start.
+ */
 function findNeighbours(segments: readonly Segment[], offset: bigint): Neighbours {
   const found: Neighbours = {};
   const start = segments.findLastIndex(({ baseOffset }) => baseOffset < offset);

@@ -16,7 +16,7 @@ import { isPlaceholder } from '../segment/damaged-ranges.ts';
 import type { Finding } from './findings.ts';
 import type { Ending } from './last-run.ts';
 
-/** The starts of the file names that a partition can have before its first flush. */
+/** Matches the prefixes of all file names that a partition directory can contain before its first flush. */
 const fileOfNewPartition = /^(\d{20}\.|partition\.metadata|leader-epoch-checkpoint)/;
 
 /** A partition directory, with the names of its files. */
@@ -29,7 +29,8 @@ export interface PartitionFiles {
 /** Classifies a partition directory without a valid `partition.metadata`. */
 export function inspectMissingTopicId({ disk, directory, names }: PartitionFiles, ending: Ending, wasFlushed: boolean): Finding {
   const finding = { path: directory, directory, detail: `${directory} has no valid partition.metadata, so its topic id is unknown` };
-  // Only a flush writes a checksum. It remains as evidence if the recovery points are lost too.
+  // A `.checksum` file proves that the partition was flushed, because only a flush writes such a file. This check works even if the
+  // recovery point checkpoint is lost too.
   if (wasFlushed || names.some((name) => name.endsWith('.checksum'))) return { ...finding, kind: 'unknownTopicId' };
   const foreign = names.find((name) => !fileOfNewPartition.test(name));
   if (foreign !== undefined)
@@ -70,7 +71,7 @@ export function inspectDeletedSegments({ directory, names }: PartitionFiles): Fi
   return files.length === 0 ? [] : [{ kind: 'deletedSegments', path: directory, detail: `found ${files[0]}`, files }];
 }
 
-/** Finds the segments that a compacted copy replaces. The rename overwrites the first one. */
+/** Finds the segments that a compacted `.swap` copy replaces. Renaming the copy overwrites the first of these segments. */
 function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: bigint): Finding {
   const path = `${directory}/${segmentFileName(baseOffset, '.log')}`;
   const file = disk.open(path + swapSuffix, 'read');
@@ -85,7 +86,8 @@ function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: big
       ...derivedSuffixes.map((suffix) => segmentFileName(baseOffset, suffix)),
       ...replaced.map((offset) => segmentFileName(offset, '.log')),
     ];
-    // A compacted copy from this program ends where a later segment starts. A copy that ends elsewhere may be incomplete.
+    // A compacted copy that this broker has written always ends at the base offset of a later segment. A copy that ends elsewhere may be
+    // incomplete.
     const isConfirmed = nextOffset > baseOffset && segments.includes(nextOffset);
     const originals = isConfirmed ? files : [...files, segmentFileName(baseOffset, '.log')].filter((name) => names.includes(name));
     return {

@@ -13,7 +13,7 @@ export class JournalContent {
   /** The offset ranges with records, by partition. */
   readonly #ranges = new Map<string, { from: bigint; to: bigint }[]>();
 
-  /** Whether the journal can continue a log that ends at this offset, at least up to another offset. */
+  /** Whether the journal has all records of a partition from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
   contains({ topicId, partition }: JournaledPartition, offset: bigint, upTo = offset + 1n): boolean {
     return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && upTo <= to) ?? false;
   }
@@ -60,7 +60,8 @@ export async function inspectJournal(disk: Disk, clock: Clock, directory: string
       }
     }
     for (const { path, file, firstSequence } of withoutFrames) {
-      // The journal erases the first block of a file when all of its records are in the log files. A crash may interrupt that.
+      // Check for a partly erased file. The journal erases the first block of a file when all its records are in the log files, and a crash
+      // may interrupt this.
       const isErased = hasZeroedSector(file.readNow(0, firstSequence === 0 ? sectorBytes : Math.min(blockBytes, firstFrameBytes(file))));
       if (isErased && next === 0) continue;
       const { count, to } = await findFrames(file, 0, isErased ? next : Math.min(next, firstSequence) || next);
@@ -72,14 +73,14 @@ export async function inspectJournal(disk: Disk, clock: Clock, directory: string
   return content;
 }
 
-/** The finding for a journal file with records that a log no longer accepts. */
+/** Creates the finding for a journal file whose records can no longer be appended to their log. */
 export function outdatedJournal(path: string, logName: string): Finding {
   return { kind: 'outdatedJournal', path, detail: `${path} may have records that cannot be restored into ${logName}`, files: [path] };
 }
 
 /**
- * Classifies unusable frames as torn or corrupt. A crash can tear only the frame that was being written, so a second frame proves that the
- * first was acknowledged.
+ * Classifies unusable journal frames as a torn write or as corruption. A crash can tear only the frame that was being written. So two or
+ * more unusable frames mean corruption, because the first frame was complete and acknowledged.
  */
 function kindOf(unusableFrames: number): Finding['kind'] {
   return unusableFrames > 1 ? 'corruptJournal' : 'tornJournal';
@@ -89,13 +90,16 @@ function firstFrameBytes(file: DiskFile): number {
   return readFrameHeader(file.readNow(0, frameHeaderBytes))!.length;
 }
 
-/** Whether any sector of these bytes has only zeros. The last one may be incomplete. */
+/** Whether any disk sector within these bytes contains only zeros. The bytes may end in the middle of the last sector. */
 function hasZeroedSector(bytes: Buffer): boolean {
   for (let at = 0; at < bytes.length; at += sectorBytes) if (bytes.subarray(at, at + sectorBytes).every((byte) => byte === 0)) return true;
   return false;
 }
 
-/** Counts the frame headers from a position on, and finds the end of their frames. Ignores older frames, which an earlier use has left. */
+/**
+ * Counts the frame headers from a file position on, and finds where the last of these frames ends. Ignores old frames that remain from
+ * before the file was reused.
+ */
 async function findFrames(file: DiskFile, from: number, minSequence: number): Promise<{ count: number; to: number }> {
   const found = { count: 0, to: from };
   for (let position = from; position < file.size; position += readBytes) {
@@ -106,7 +110,7 @@ async function findFrames(file: DiskFile, from: number, minSequence: number): Pr
       found.count++;
       found.to = Math.max(found.to, Math.min(file.size, position + at + header.length));
     }
-    // A smaller buffer may be in Node's shared pool.
+    // Free only full-size buffers, because a smaller buffer may be part of Node's shared buffer pool.
     if (bytes.length === readBytes) freeMemory(bytes);
   }
   return found;

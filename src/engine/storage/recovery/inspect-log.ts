@@ -34,14 +34,17 @@ import type { PartitionFiles } from './inspect-files.ts';
 import type { Ending } from './last-run.ts';
 
 const sectorBytes = 512;
-/** Number of consecutive zeros that count as a lost write. Fewer are enough at the end of a sector or of the last write. */
+/**
+ * Number of consecutive zero bytes that indicate a lost write. Fewer zero bytes are enough if they are at the end of a sector, or at the
+ * end of the last write.
+ */
 const minLostZeros = 20;
 const minLostZerosAtSectorEnd = 1;
 const minLostZerosAtWriteEnd = 2;
-/** How much of an invalid tail is searched for such zeros. */
+/** Maximum number of invalid bytes at the end of a log file that are searched for the zeros of a lost write. */
 const maxTornBytes = 16 * 1024 * 1024;
 
-/** A partition directory, and what the data directory says about it. */
+/** The input for inspecting a log: its partition directory, and what the data directory has recorded about the log. */
 export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'indexCache'> {
   readonly topicId: string;
   readonly config: SegmentOptions['config'] & Parameters<typeof isCompacted>[0];
@@ -56,15 +59,15 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
   readonly logStart: PartitionOffset | undefined;
   /** Whether the checkpoint of the log cleaner has an entry for the log. */
   readonly hasCleanedOffset: boolean;
-  /** Whether the journal can continue the log from this offset on, at least up to another offset. */
+  /** Whether the journal has all records of the log from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
   readonly isInJournal: (offset: bigint, upTo?: bigint) => boolean;
   /** If set, every batch is checked, and this function is called with the size of each checked segment. */
   readonly verified?: (bytes: number) => void;
 }
 
 /**
- * The state of a log after the actions of its findings. If a finding fails the log, or renames or creates a segment, only the findings are
- * valid.
+ * The state that a log will have after the actions of its findings are applied. If a finding makes the log unusable, or renames or creates
+ * a segment, all fields except the findings are invalid.
  */
 export interface InspectedLog {
   readonly findings: readonly Finding[];
@@ -74,7 +77,10 @@ export interface InspectedLog {
   readonly producers: ProducerStates;
   /** Offsets of the usable producer snapshots. */
   readonly snapshots: readonly bigint[];
-  /** A snapshot for the start of the last segment if it has none, so that the next start does not read the whole log again. */
+  /**
+   * A new producer snapshot for the base offset of the last segment, if no snapshot exists for that offset. With this snapshot, the next
+   * start does not read the whole log again.
+   */
   readonly newSnapshot: Buffer | undefined;
   readonly logStartOffset: bigint;
   readonly logEndOffset: bigint;
@@ -83,8 +89,9 @@ export interface InspectedLog {
 }
 
 /**
- * Reads a log and classifies what it finds; see findings.ts. Changes no files, except the indexes that it rebuilds. It reads every batch from
- * the first segment that is above the recovery point after a crash, or whose hints the log does not confirm.
+ * Reads a log and classifies the problems that it finds; see findings.ts. Changes no files, except for the indexes that it rebuilds. Reads
+ * every batch from the first segment that cannot be trusted. A segment cannot be trusted if it is above the recovery point after a crash.
+ * It cannot be trusted either if the log does not confirm its saved indexes, leader epochs or producer snapshot.
  * @throws DiskError
  */
 export function inspectLog(evidence: LogEvidence): InspectedLog {
@@ -104,7 +111,10 @@ class Inspection {
   readonly #segments: Segment[];
   /** The end offsets of the segments whose indexes match their checksum. */
   readonly #indexed = new Map<Segment, bigint>();
-  /** The gaps that only compaction can explain. `segment` follows the gap; it is undefined for a gap before the last batch. */
+  /**
+   * The offset gaps that are valid only if the log was compacted. `segment` is the segment after the gap. It is undefined for a gap before
+   * the last batch.
+   */
   readonly #gaps: { from: bigint; to: bigint; previous: Segment; segment?: Segment }[] = [];
   /** The offsets of the snapshots that do not match their CRC. */
   readonly #corruptSnapshots = new Set<bigint>();
@@ -136,7 +146,8 @@ class Inspection {
     const segments = this.#segments;
     const hasSegments = segments.length + this.#truncated.length > 0;
     const logStartOffset = this.#findLogStart();
-    // Records below the log start offset are not missing: an interrupted recovery may have removed the last segment that had them.
+    // Report missing records only if the recovery point is above the log start offset. Records below the log start offset are not needed,
+    // and an interrupted recovery may already have removed their last segment.
     if (!hasSegments && recoveryPoint > logStartOffset)
       this.#add('corruptLog', directory, `${directory} has no segments, but all records below offset ${recoveryPoint} were on disk`);
     let logEndOffset = this.#readSegments(this.#useHints(logStartOffset), logStartOffset);
@@ -149,8 +160,8 @@ class Inspection {
       // A truncation was interrupted, or the page cache was lost.
       this.#removeBelowLogStart(segments.length, logStartOffset);
       logEndOffset = logStartOffset;
-      // Clear the leader epochs, because the lost records may have had later ones. With a stale epoch, a leader would keep reporting that
-      // its followers diverge.
+      // Clear the leader epochs, because the lost records may have had higher epochs. If this replica kept a stale epoch and became leader,
+      // it would keep reporting that its followers diverge.
       this.#epochs.clear();
     }
     if (segments.length === 0) this.#producers.reset(logEndOffset, now);
@@ -202,17 +213,18 @@ class Inspection {
       this.#removeFrom(0, 'lostWrite', `offsets 0 to ${first - 1n} are missing in ${directory}, which was never flushed`);
       return 0n;
     }
-    // The hints may be older than the last deletion of segments.
+    // Use the highest of the saved start offsets, because each of them may be older than the last deletion of segments.
     const starts = [saved, firstEpochStart, ...offsetsOfFiles(names, logStartSuffix)].filter((offset) => offset !== undefined);
     const expected = starts.reduce(maxOffset, 0n);
-    // Raft compares the start of the metadata log with its snapshots.
+    // Accept any first segment of the metadata log (`isStrict`), because Raft itself compares the start of that log with its snapshots.
     if (expected >= first || isStrict) return first;
     if (starts.length === 0 || this.#followsKafka) {
       this.#add('unknownLogStart', segments[0]!.location, `${directory} starts at offset ${first}`);
       return first;
     }
-    // Create an empty segment, which turns the gap into a damaged range. Do not do this above the recovery point, where it would look like
-    // a lost write. Use the name of the lost segment if its index remains, because the log start offset may be within a batch.
+    // Create an empty segment for the missing offsets, so that they become a damaged range. Do not do this above the recovery point, where
+    // an empty segment would look like a lost write. If the index file of the lost segment remains, reuse its base offset, because the log
+    // start offset may be inside a batch.
     const base = offsetsOfFiles(names, '.index').findLast((offset) => offset <= expected) ?? expected;
     const isRange = first <= recoveryPoint && truncated === undefined && first - base <= maxRelativeOffset;
     const create = { path: `${directory}/${segmentFileName(base, '.log')}`, bytes: Buffer.alloc(0) };
@@ -282,7 +294,8 @@ class Inspection {
   }
 
   /**
-   * Checks the next batches of a segment, and adds them to its indexes, the leader epochs and the producer states.
+   * Scans the next batches of a segment. Verifies each batch, and adds it to the segment's indexes, the leader epochs and the producer
+   * states.
    * @param previousEnd offset after the previous batch
    */
   #scan(index: number, file: DiskFile, previousEnd: bigint): ScanResult {
@@ -290,7 +303,8 @@ class Inspection {
     const segment = this.#segments[index]!;
     const next = this.#segments[index + 1]?.baseOffset;
     const to = file.size;
-    // The CRC does not cover the base offset, so what follows a batch after a gap must confirm it.
+    // Check the base offset of a batch that follows an offset gap, because the CRC does not cover the base offset. The next batch, the next
+    // segment or the recovery point must confirm it.
     const checkGap: ScanOptions['checkGap'] = (batch, { startOffset, position }) => {
       const end = position + batch.sizeInBytes;
       const nextBatch = end < to ? baseOffsetAt(file.readNow(end, Math.min(recordBatchHeaderSize, to - end)), 0) : undefined;
@@ -339,10 +353,12 @@ class Inspection {
       this.#removeFrom(index, 'interruptedTruncation', detail);
       return false;
     }
-    // An append starts a segment after a gap only if the gap is too large for an index.
+    // Accept the gap if it is too large for the relative offsets of an index. Only in that case does an append start a new segment after a
+    // gap.
     const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
     if (isTooLarge) return true;
-    // Remove flushed records only if the journal brings all of them back.
+    // End the log at the gap, which removes the later segments. If these segments have flushed records, do this only if the journal can
+    // restore all of those records.
     const isFlushed = this.#endsBelowRecoveryPoint(index - 1);
     if (isFlushed ? isInJournal(from, recoveryPoint) : (ending === 'crash' && isUnflushed) || isInJournal(from)) {
       this.#removeFrom(index, this.#kindOfLostWrite(later), detail);
@@ -359,14 +375,17 @@ class Inspection {
     return true;
   }
 
-  /** Only Apache Kafka leaves gaps after segments, and the first start after it closes them. */
+  /**
+   * Whether an offset gap after this segment can be legitimate. Only compaction by Apache Kafka leaves such gaps, and this broker closes
+   * them at its first start in that directory.
+   */
   #mayEndWithGap(segment: Segment): boolean {
     return this.#wasCompacted && !segment.hasProvisionalIndexes && this.#followsKafka;
   }
 
   /**
-   * Whether Apache Kafka wrote this log last. If our first start failed to read the log, its newest snapshot is still Kafka's, without a
-   * stamp.
+   * Whether Apache Kafka was the last to write this log. This can be true even after an earlier start of this broker, if that start could
+   * not read the log. The newest producer snapshot is then still Kafka's, which shows because it has no stamp.
    */
   get #followsKafka(): boolean {
     const { disk, directory, names, followsKafka } = this.#evidence;
@@ -406,7 +425,8 @@ class Inspection {
     const isCutOff = nextValid === undefined && isIncompleteBatch;
     if (nextValid === undefined && later.every(({ size }) => size === 0)) {
       if (this.#endsBelowRecoveryPoint(index) && !isInJournal(nextOffset) && this.#skipDamage(index, file, fault)) return;
-      // A crash cuts off a batch or leaves zeros. Other damage may have hit a batch that was acknowledged after the last checkpoint.
+      // Treat the bytes as a torn write only if the batch is cut off or has zeroed sectors, as after a crash. Any other damage may affect a
+      // batch that was acknowledged after the last checkpoint.
       const isTorn = isCutOff || hasZeroedSectors(file.readNow(position, Math.min(tail.to - position, maxTornBytes)), position);
       if (!isFlushed) endWith(isTorn || this.#evidence.isStrict || isInJournal(nextOffset) ? 'tornWrite' : 'damagedEnd');
       else if ((isCutOff && !this.#isLastFlushedBatch(file, position, nextOffset)) || isZeroHeader(file, position)) endWith('shortenedLog');
@@ -421,8 +441,8 @@ class Inspection {
   }
 
   /**
-   * Skips invalid bytes that are not a torn write, and continues with the segment. @returns false if their offsets or leader epochs are
-   * unknown
+   * Skips invalid bytes that are not a torn write, so that the scan of the segment can continue after them. @returns false if the offsets
+   * or leader epochs of the skipped bytes are unknown
    */
   #skipDamage(index: number, file: DiskFile, fault: string): boolean {
     const { isStrict, recoveryPoint } = this.#evidence;
@@ -446,7 +466,10 @@ class Inspection {
     return true;
   }
 
-  /** Whether the rest of a file is one whole batch that ends at the recovery point. Any one field of its header may be wrong. */
+  /**
+   * Whether the rest of a file is one whole batch that ends at the recovery point. The check tolerates one corrupt field in the batch
+   * header.
+   */
   #isLastFlushedBatch(file: DiskFile, position: number, startOffset: bigint): boolean {
     const size = file.size - position;
     if (size < recordBatchHeaderSize || size > maxTornBytes) return false;
@@ -456,7 +479,10 @@ class Inspection {
     return isWhole && [lastOffsetDelta + 1, recordCount].some((count) => startOffset + BigInt(count) === this.#evidence.recoveryPoint);
   }
 
-  /** The leader epochs of a damaged range, if two sources agree: the batches around it, the checkpoint, or its own header. */
+  /**
+   * Determines the leader epochs of a damaged range. Two of these three sources must agree: the batches around the range, the leader epoch
+   * checkpoint, and the batch header in the range. Otherwise returns undefined.
+   */
   #findEpochsOf({ startOffset, endOffset, from, to, head }: DamagedRange, index: number): readonly EpochEntry[] | undefined {
     const { latestEpoch: before = 0 } = this.#epochs;
     const after = this.#epochAt(index, to);
@@ -472,13 +498,19 @@ class Inspection {
     return own !== undefined && own >= before && (own === after || (head && own === before)) ? [{ epoch: own, startOffset }] : undefined;
   }
 
-  /** Whether the next segment shows where a segment ends, and all its records were on disk. */
+  /**
+   * Whether a segment was completely flushed, because the next segment starts at or below the recovery point. Always false after an
+   * interrupted truncation.
+   */
   #endsBelowRecoveryPoint(index: number): boolean {
     const next = this.#segments[index + 1];
     return next !== undefined && next.baseOffset <= (this.#evidence.recoveryPoint ?? 0n) && this.#truncated.length === 0;
   }
 
-  /** Detects a leader epoch that is too high, before it is assigned: the next batch returns to a lower one. */
+  /**
+   * Detects a batch whose leader epoch is too high because of corruption, before that epoch is added to the log's epochs. The sign of this
+   * is that the next batch has a lower epoch again.
+   */
   #describeRaisedEpoch(
     { baseOffset, sizeInBytes, partitionLeaderEpoch: epoch }: RecordBatch,
     index: number,
@@ -497,7 +529,10 @@ class Inspection {
     return next < epoch && next >= latestEpoch ? `a batch with leader epoch ${epoch} before the lower leader epoch ${next}` : undefined;
   }
 
-  /** Detects a cleared bit in the first batch of a leader epoch. The next batch must confirm the checkpoint, which may be stale. */
+  /**
+   * Detects a leader epoch that is too low, because one bit was cleared in the first batch of the epoch. The expected epoch comes from the
+   * leader epoch checkpoint. That checkpoint may be stale, so the next batch must confirm it.
+   */
   #describeLoweredEpoch(batch: RecordBatch, index: number, position: number): string | undefined {
     const { baseOffset, partitionLeaderEpoch: epoch } = batch;
     const saved = this.#savedEpochsByStart.get(baseOffset);
@@ -508,7 +543,10 @@ class Inspection {
     return isConfirmed ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
   }
 
-  /** The leader epoch of the batch at a file position, or of the next segment at the end of the file; undefined without a valid batch. */
+  /**
+   * The leader epoch of the batch at a file position. At the end of the file, returns the epoch of the first batch of the next segment.
+   * Returns undefined if there is no valid batch.
+   */
   #epochAt(index: number, from: number, { checkCrc = false } = {}): number | undefined {
     const segment = this.#segments[index];
     if (segment === undefined) return undefined;
@@ -530,7 +568,10 @@ class Inspection {
     }
   }
 
-  /** Classifies a lost write. Only a flush writes indexes, so a later segment with indexes shows that the recovery point may be stale. */
+  /**
+   * Returns the kind of finding for a lost write. If a later segment has indexes, flushed records are lost, because only a flush writes
+   * indexes. The recovery point may then be stale.
+   */
   #kindOfLostWrite(later: readonly Segment[]): FindingKind {
     return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
   }
@@ -540,7 +581,10 @@ class Inspection {
     return !isStrict && (this.#isSparse || hasCleanedOffset || isCompacted(config));
   }
 
-  /** Decides which gaps compaction explains. This needs all batches, because any of them can show that the log was compacted. */
+  /**
+   * Decides which offset gaps were caused by compaction. Call this after all batches were read, because any batch can show that the log was
+   * compacted.
+   */
   #classifyGaps(): void {
     const { directory } = this.#evidence;
     for (const { from, to, previous, segment } of this.#gaps) {
@@ -550,8 +594,8 @@ class Inspection {
         this.#add('missingOffsets', path, detail, { isDamagedRange: segment !== undefined && previous.damage.missing !== undefined });
       } else if (segment) {
         previous.damage.remove((range) => range === previous.damage.missing);
-        // Close the gap, because the next start would mistake it for damage. Do not rename an empty last segment, because only its name
-        // holds its offset.
+        // Close the gap, because the next start would mistake it for damage. Do not close it by renaming an empty last segment, because the
+        // file name is the only record of that segment's offset.
         const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
         const start = `${directory}/${segmentFileName(from, '.log')}`;
         const bytes = buildEmptyBatch({
@@ -565,7 +609,10 @@ class Inspection {
     }
   }
 
-  /** Finds the indexes and snapshots that do not belong to the remaining segments. @returns the offsets of the other snapshots */
+  /**
+   * Finds the indexes and producer snapshots that do not belong to the remaining segments. @returns the offsets of the snapshots that are
+   * still usable
+   */
   #findUsableHints(): bigint[] {
     const { directory, names } = this.#evidence;
     const bases = new Set(this.#segments.map(({ baseOffset }) => baseOffset));
@@ -584,8 +631,8 @@ class Inspection {
   #confirmsSnapshot(offset: bigint): boolean {
     const { disk, directory, topicId } = this.#evidence;
     if (this.#segments.length === 0 || this.#corruptSnapshots.has(offset)) return false;
-    // Drop a provisional snapshot, because it may lack damaged batches that an operator has since restored. Keep the snapshot of the first
-    // segment, which cannot be rebuilt.
+    // Drop a snapshot that was built while some batches were damaged. It may lack these batches, which an operator may have restored since
+    // then. Keep the snapshot of the first segment in any case, because it cannot be rebuilt.
     const provisional = this.#firstProvisionalOffset;
     if (provisional !== undefined && offset >= provisional && offset > this.#segments[0]!.baseOffset) return false;
     return confirmsSnapshot(
@@ -612,7 +659,10 @@ class Inspection {
     if (count > 0) this.#findings.push({ kind, path: files[0]!, detail: `${files[0]} is below offset ${logStartOffset}`, files });
   }
 
-  /** Ends the log before a segment. The newest file goes first, so that an interrupted repair leaves no new gap. */
+  /**
+   * Removes the segment at `index` and all later segments from the log. The files are removed newest first, so that an interrupted repair
+   * leaves no new gap.
+   */
   #removeFrom(index: number, kind: FindingKind, detail: string, tail?: Finding['tail']): void {
     const files = this.#segments.splice(index).map(({ location }) => location);
     this.#add(kind, tail?.path ?? files[0]!, detail, { files: files.reverse(), ...(tail && { tail }) });
@@ -623,7 +673,7 @@ class Inspection {
     this.#findings.push({ kind: isFatal ? 'incompleteMetadataLog' : kind, path, detail, ...rest });
   }
 
-  /** The first finding that fails the log. The others may be only its consequences. */
+  /** The first finding that makes the log unusable. Later findings may be only consequences of the first. */
   get #failure(): Finding | undefined {
     return this.#findings.find(({ kind }) => findingRows[kind].action === 'fail');
   }

@@ -14,18 +14,21 @@ export interface CorruptLogFiles {
   readonly hasGaps: boolean;
   /** The current leader epoch of the partition. No intact batch has a higher one. */
   readonly leaderEpoch: number;
-  /** Batches that may be missing at the end of the files, in the order of their offsets. */
+  /** Batches from the journal that may be missing at the end of the log files, in the order of their offsets. */
   readonly journaled: readonly RecordBatch[];
 }
 
 /** A batch that can be kept. */
 export interface IntactBatch {
   readonly batch: RecordBatch;
-  /** If records before this batch are lost: their first offset. They reach up to the base offset of the batch. */
+  /**
+   * First offset of the lost records directly before this batch; undefined if none are lost. The lost records reach up to the base offset
+   * of this batch.
+   */
   readonly damagedFrom: bigint | undefined;
 }
 
-/** A batch with a correct CRC, which covers neither its base offset nor its leader epoch. */
+/** A batch with a correct CRC. Its base offset and leader epoch may still be corrupt, because the CRC does not cover them. */
 interface Candidate {
   readonly batch: RecordBatch;
   /** Base offset of its segment. */
@@ -79,7 +82,7 @@ export class IntactBatches {
 
   *#keepIfPlausible(candidate: Candidate, next: RecordBatch | undefined): Generator<IntactBatch> {
     if (this.#isPlausible(candidate, next)) {
-      // Compaction leaves no gap between segments, so a segment is missing.
+      // A gap before the base offset of this segment means that a segment is missing, because compaction leaves no gap between segments.
       this.isDamagedAtEnd ||= this.endOffset < candidate.segment;
       yield this.#keep(candidate.batch);
       return;
@@ -124,7 +127,7 @@ export class IntactBatches {
   }
 }
 
-/** Reads the batches of a segment whose CRC is correct. Returns undefined in place of other bytes. */
+/** Yields each batch of a segment that has a correct CRC. Yields undefined for bytes that are not such a batch. */
 async function* readBatches(file: DiskFile, baseOffset: bigint): AsyncGenerator<RecordBatch | undefined> {
   let window: Buffer = Buffer.alloc(0);
   let windowAt = 0;
@@ -147,8 +150,8 @@ async function* readBatches(file: DiskFile, baseOffset: bigint): AsyncGenerator<
     const end = position + (batch?.sizeInBytes ?? 0);
     const isValid = batch?.isValidCrc() === true;
     yield isValid ? batch : undefined;
-    // Prefer the length of a damaged batch to a search, which could find a batch in the value of one of its records. The length is correct
-    // if the next batch continues the offsets.
+    // Skip a damaged batch by its length field if possible, instead of searching for the next batch. A search could mistake the value of a
+    // record for a batch. The length is correct if the batch at the resulting position continues the offsets.
     const isLengthCorrect = isValid || (batch !== undefined && (await batchAt(end))?.baseOffset === batch.lastOffset + 1n);
     position = isLengthCorrect ? end : (findValidBatchAfter(file, position + 1, file.size, baseOffset) ?? file.size);
   }

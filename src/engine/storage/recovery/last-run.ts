@@ -21,7 +21,7 @@ export interface LastRunOptions {
   /** The entries of the checkpoint file; undefined if it is missing or corrupt. */
   readonly recoveryPoints: readonly PartitionOffset[] | undefined;
   readonly isStrict: (topic: string) => boolean;
-  /** Whether the directory is a copy of a locked one. */
+  /** Whether the directory is a copy of a data directory that was locked by a broker. */
   readonly isCopy: boolean;
   readonly incarnationId?: string | undefined;
   /** See LogDirectoryOptions.isMigration. */
@@ -32,8 +32,8 @@ export interface LastRunOptions {
 export class LastRun {
   readonly ending: Ending;
   /**
-   * Whether files show that Apache Kafka has used the directory since the last complete recovery. The loss of one of our own files is not
-   * such evidence.
+   * Whether files show that Apache Kafka has used the directory since the last complete recovery. A missing file of this program does not
+   * prove that, because the file may have been lost.
    */
   readonly followsKafka: boolean;
   readonly findings: Finding[] = [];
@@ -51,8 +51,8 @@ export class LastRun {
     const running = readRunMarker(disk, path);
     // A clean shutdown deletes these files before it writes its marker.
     const hasCrashed = running !== undefined || ownFiles.journal.some((name) => names.includes(name));
-    // This program saves the recovery point of the metadata log with each flush.
-    // If the checkpoint has no entry for the metadata log, it was emptied or Kafka wrote it.
+    // This program saves the recovery point of the metadata log with each flush. So a checkpoint file without an entry for the metadata log
+    // was either emptied, or written by Apache Kafka.
     const isForeign = partitions.some(({ topic }) => isStrict(topic) && recoveryPoints?.every((entry) => entry.topic !== topic));
     if (hasCrashed) this.ending = isForeign || running?.isRecovering ? 'unknown' : 'crash';
     else this.ending = shutdown ? 'clean' : 'unknown';
@@ -62,7 +62,7 @@ export class LastRun {
       // A copy of a new directory is older than its first registration, so its epoch is not unknown.
       brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
-      // Persist this, so that the next start is just as cautious if this recovery is interrupted.
+      // Store that recovery is running. If this recovery is interrupted, the next start must be just as cautious.
       isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
     };
 
@@ -89,7 +89,10 @@ export class LastRun {
     return [...this.#lost].flatMap((name) => parsePartitionDirectoryName(name) ?? []);
   }
 
-  /** The epoch for the marker of a clean shutdown, if this run has not registered. An unclean shutdown must not look clean afterwards. */
+  /**
+   * The broker epoch to write into the clean shutdown marker if this run has not registered with the controller. It is -1 if the previous
+   * run ended uncleanly, so that this shutdown does not hide that. An outdated directory stays marked as outdated.
+   */
   get epochWithoutRegistration(): bigint {
     const { brokerEpoch } = this.#marker;
     return this.ending === 'clean' || brokerEpoch === outdatedBrokerEpoch ? brokerEpoch : -1n;
@@ -100,8 +103,8 @@ export class LastRun {
     const { disk, path } = this.#options;
     await this.#save(this.#marker);
     removeCleanShutdownMarker(disk, path);
-    // After a crash of the broker, the checkpoint files may be only in the page cache, too.
-    // They must be on disk before recovery removes the files of deleted segments.
+    // Sync the directory, because after a broker crash the checkpoint files may be only in the page cache. The checkpoints must be on disk
+    // before recovery removes the files of deleted segments.
     await disk.syncDirectory(path);
   }
 
@@ -124,7 +127,10 @@ export class LastRun {
     this.#lost.clear();
   }
 
-  /** Like {@link markLost}, for all partitions. The controller treats the directory as stale. This needs no disk space. */
+  /**
+   * Like {@link markLost}, but for all partitions: the controller then treats the whole data directory as stale. This works on a full disk,
+   * too.
+   */
   async markOutdated(): Promise<void> {
     const { brokerEpoch, laterIncarnationIds } = this.#marker;
     if (brokerEpoch === outdatedBrokerEpoch && laterIncarnationIds.length === this.#ownIds.length) return;

@@ -115,7 +115,7 @@ describe.each(endings)('after a %s', (ending) => {
       { position: 'middle', index: 2, isActiveEmpty: false },
       { position: 'last closed', index: -2, isActiveEmpty: false },
       { position: 'last non-empty', index: -2, isActiveEmpty: true },
-    ])('has a damaged range until the repair of its $position segment', async ({ index, isActiveEmpty }) => {
+    ])('a log that has lost its $position segment has a damaged range until it is repaired', async ({ index, isActiveEmpty }) => {
       for (const [loss, lose] of Object.entries(losses)) {
         const bench = await new Bench().create(kind, { isActiveEmpty });
         const { logStartOffset, logEndOffset, segments } = bench.log;
@@ -143,7 +143,7 @@ describe.each(endings)('after a %s', (ending) => {
       }
     });
 
-    test('reports the loss of its active segment, so that the replica leaves the ISR', async () => {
+    test('a log reports the loss of its active segment, so that the replica leaves the ISR', async () => {
       for (const [loss, lose] of Object.entries(losses)) {
         const bench = await new Bench().create(kind);
         await bench.stop(ending);
@@ -158,7 +158,7 @@ describe.each(endings)('after a %s', (ending) => {
       }
     });
 
-    test('is intact if only its side files and checkpoints are lost', async () => {
+    test('a log stays intact if only its checkpoints and the files beside its .log files are lost', async () => {
       const bench = await new Bench().create(kind);
       const expected = await listRecords(bench.log);
       await bench.stop(ending);
@@ -190,7 +190,7 @@ test.each([
   expect([bench.log.logEndOffset, bench.log.segments.damagedRanges.length]).toEqual([log.logEndOffset, Number(lacksOne)]);
 });
 
-test('retention deletes an emptied segment, and those after it', async () => {
+test('retention deletes a segment whose file was emptied, and also the later segments', async () => {
   const bench = await new Bench().create(kinds[0]!);
   await bench.stop('shutdown');
   writeFile(bench.world, bench.log.segments.list[1]!.location, Buffer.alloc(0));
@@ -202,7 +202,7 @@ test('retention deletes an emptied segment, and those after it', async () => {
   expect([bench.log.segments.count, bench.directory.damagedLogs.all]).toEqual([1, []]);
 });
 
-test('a power failure during DeleteRecords on a disk without room for the checkpoint leaves no damage', () =>
+test('a power failure during DeleteRecords causes no damage, even if the disk has no room for the checkpoint', () =>
   sweepDiskSteps(2, async (runPartly) => {
     const bench = await new Bench().create(kinds[0]!);
     await bench.directory.checkpoint();
@@ -249,7 +249,10 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     { evidence: "Kafka's snapshot", leave: snapshotOfKafka },
     { evidence: 'the missing format file', leave: (bench: Bench) => bench.remove(/kafka-lite-format/) },
     { evidence: 'a crash before adopt', leave: (bench: Bench) => bench.remove(/cleanshutdown/), isMigration: true },
-  ])('counts as intact given $evidence, and later damage is found', async ({ leave, isMigration = false }) => {
+  ])('a log that Kafka has compacted counts as intact given $evidence, and later damage is still found', async ({
+    leave,
+    isMigration = false,
+  }) => {
     const { bench, expected } = await compactLikeKafka();
     leave(bench);
 
@@ -260,7 +263,7 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     expect(bench.log.segments.damagedRanges).toHaveLength(1);
   });
 
-  test('is intact after a power failure at any point of the first start', () =>
+  test('a log that Kafka has compacted stays intact after a power failure at any point of the first start', () =>
     sweepDiskSteps(1, async (runPartly) => {
       const { bench, expected } = await compactLikeKafka();
       checkpointOfKafka(bench);
@@ -275,7 +278,7 @@ describe('a log of ours that Apache Kafka has compacted', () => {
       await expectIntact(bench, expected);
     }));
 
-  test('is intact if the first start could not read it', async () => {
+  test('a log that Kafka has compacted stays intact if the first start could not read it', async () => {
     const { bench, expected } = await compactLikeKafka();
     for (const leave of [checkpointOfKafka, snapshotOfKafka]) leave(bench);
     bench.disk.failNext('read', 'EIO', { path: 'orders-0/0', times: 100 });

@@ -25,7 +25,7 @@ test('quarantined files and parts of files survive a power failure, and the next
   expect(world.disk.stat('/data/other')).toBeUndefined();
 });
 
-test('neither the size limit nor a moved replica removes intact records, also after a restart (C3)', async () => {
+test('intact records stay in quarantine above the size limit, after their replica has moved, and after a restart (C3)', async () => {
   const world = startWorld();
   const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
   await (await openDirectory(world)).quarantine.add(owner, 'kept', { ranges, keptFor: 'id' });
@@ -41,7 +41,7 @@ test('neither the size limit nor a moved replica removes intact records, also af
   expect(quarantine.items).toEqual([]);
 });
 
-test('above the size limit the oldest directories are removed, but never the newest one or those of Apache Kafka', async () => {
+test('above its size limit, the quarantine removes the oldest directories, but never the newest or those of Apache Kafka', async () => {
   const world = startWorld();
   const ofKafka = `orders-0.${'0'.repeat(32)}-stray`;
   world.disk.makeDirectory(`/data/${ofKafka}`);
@@ -58,7 +58,7 @@ test('above the size limit the oldest directories are removed, but never the new
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([ofKafka, newest]);
 });
 
-test('a directory above the size limit stays until the newer ones exceed the limit', async () => {
+test('a quarantine directory that alone exceeds the size limit stays until the newer directories together exceed it', async () => {
   const world = startWorld();
   const { quarantine } = await openDirectory(world, { quarantineBytes: 10 });
   const sizes: number[][] = [];
@@ -71,7 +71,7 @@ test('a directory above the size limit stays until the newer ones exceed the lim
   expect(sizes).toEqual([[50], [50, 1], [50, 1, 9], [2]]);
 });
 
-test('on a full disk, nothing of an incomplete copy remains', async () => {
+test('if the disk fills up during a copy into the quarantine, the incomplete copy is removed', async () => {
   const world = startWorld();
   const { quarantine } = await openDirectory(world);
   const ranges = [{ path: await createFile(world, 'x'.repeat(100)), from: 0, to: 100 }];

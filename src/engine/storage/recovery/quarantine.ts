@@ -5,7 +5,9 @@ import { ownFiles } from '../format/own-files.ts';
 
 /** Default of log.set.aside.bytes. */
 export const defaultQuarantineBytes = 1024 * 1024 * 1024;
-/** The owner of journal bytes. Apache Kafka accepts only directories that are named after a partition. */
+/**
+ * The pseudo partition under which journal bytes are quarantined. Apache Kafka accepts only directories that are named after a partition.
+ */
 export const journalOwner = { topic: '__journal', partition: 0 };
 
 const copiedAtOnce = 1024 * 1024;
@@ -20,20 +22,23 @@ export interface QuarantineItem {
   readonly bytes: number;
   /** Wall clock time at which the bytes were quarantined. */
   readonly timeMs: number;
-  /** Empty if the disk had no space for it. */
+  /** Why the bytes were quarantined. Empty if the disk had no space to store the reason. */
   readonly reason: string;
-  /** The topic id, if these are intact records that no other disk may have. Only an operator, or the deletion of that topic, removes them. */
+  /**
+   * The topic id, if the quarantined bytes are intact records that may exist on no other disk. Such records stay until an operator removes
+   * them or the topic is deleted.
+   */
   readonly keptFor?: string;
 }
 
-/** A part of a file that is copied. The file itself does not change. */
+/** A part of a file to copy into the quarantine. The file itself does not change. */
 export interface ByteRange {
   readonly path: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** The partition that bytes belong to. */
+/** The partition that quarantined bytes belong to. */
 export interface Owner {
   readonly topic: string;
   readonly partition: number;
@@ -53,11 +58,12 @@ export interface QuarantineOptions {
 }
 
 /**
- * Bytes that the broker cannot use, and keeps for an operator: invalid tails, segments after lost records, corrupt partitions, journal
- * frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka starts with such directories.
- *
- * Above the size limit, the oldest directories are removed, except for kept ones. One that is larger than the limit may be the only copy of a large log.
- * It stays until the newer ones exceed the limit, so that the torn write of the next crash does not remove it.
+ * Keeps bytes that the broker cannot use, so that an operator can inspect them. These are invalid bytes at the end of a log, segments after
+ * lost records, corrupt partitions, and journal frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Such
+ * directories do not prevent Apache Kafka from starting.
+ * Above the size limit, the oldest directories are removed, except for those passed to `keep`. A directory that alone exceeds the limit may
+ * be the only copy of a large log. So it stays until the newer directories together exceed the limit. Otherwise, quarantining the torn
+ * write of the next crash would remove it.
  */
 export class Quarantine {
   /** Bytes that were quarantined since the broker started. */
@@ -69,7 +75,7 @@ export class Quarantine {
     this.#options = options;
   }
 
-  /** Oldest first. Omits the directories that an operator has deleted. */
+  /** The quarantine directories, oldest first. Omits the directories that an operator has deleted. */
   get items(): readonly QuarantineItem[] {
     this.#items = this.#items.filter(({ path }) => exists(this.#options.disk, path));
     return this.#items;
@@ -82,8 +88,9 @@ export class Quarantine {
   }
 
   /**
-   * Moves whole files, and copies parts of files, into a new directory. Durable when the promise resolves.
-   * @param content.files are moved in this order, after the ranges are copied. The caller shortens or overwrites the files of the ranges
+   * Moves whole files, and copies parts of files, into a new quarantine directory. The result is durable when the promise resolves.
+   * @param content.files are moved in this order, after the byte ranges have been copied. The caller must shorten or overwrite the files
+   * from which ranges were copied
    * @returns undefined if the disk is full. Some of the files may have been moved
    * @throws DiskError, FailedWriteError
    */
@@ -121,12 +128,12 @@ export class Quarantine {
   /** Returns an unused name for a directory. To quarantine a whole partition, durably rename its directory, then call {@link added}. */
   nameFor({ topic, partition }: Owner): string {
     const { clock, random } = this.#options;
-    // The order of the ids stays right if the clock is set back.
+    // Use a later time than the newest directory has, so that the ids stay in order even if the clock is set back.
     const timeMs = Math.max(Math.trunc(clock.now()), (this.#items.at(-1)?.timeMs ?? 0) + 1);
     return strayPartitionDirectoryName(topic, partition, timeMs.toString(16).padStart(timeDigits, '0') + random.bytes(2).toString('hex'));
   }
 
-  /** Logs and counts a directory with a name from {@link nameFor}. */
+  /** Logs a new quarantine directory, and adds it to the list. Its name must come from {@link nameFor}. */
   added(path: string, reason: string): QuarantineItem {
     const { disk, logger } = this.#options;
     const item = { ...readItem(disk, path)!, reason };
@@ -138,7 +145,7 @@ export class Quarantine {
     return item;
   }
 
-  /** Removes what belongs to a deleted partition or a moved replica. @param partition such as `orders-3` */
+  /** Removes the quarantine directories of a partition that was deleted or moved to another broker. @param partition such as `orders-3` */
   removeItemsOf(partition: string, deletedTopicId?: string): void {
     const isRemoved = (item: QuarantineItem) =>
       item.partition === partition && (item.keptFor === undefined || item.keptFor === deletedTopicId);
@@ -189,7 +196,7 @@ function readItem(disk: Disk, path: string): QuarantineItem | undefined {
   return { path, partition: name.partition, timeMs, ...content };
 }
 
-/** Ignores errors, because the log of the broker has the reason too. */
+/** Writes a text file into a quarantine directory. Ignores errors, because the broker also logs the reason for the quarantine. */
 function writeNote(disk: Disk, path: string, text: string): void {
   try {
     disk.append(path, Buffer.from(`${text}\n`));
@@ -213,7 +220,7 @@ async function copyRange(disk: Disk, { path, from, to }: ByteRange, copyPath: st
   }
 }
 
-/** True if a failing disk cannot tell. */
+/** Whether a path exists. Also true if a disk error prevents the check. */
 function exists(disk: Disk, path: string): boolean {
   try {
     return disk.stat(path) !== undefined;

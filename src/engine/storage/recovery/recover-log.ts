@@ -12,11 +12,14 @@ import { type InspectedLog, inspectLog, type LogEvidence } from './inspect-log.t
 import { rewriteRecords } from './rewrite.ts';
 
 export interface RecoveryOptions {
-  /** Carries out findings; see Repairs. */
+  /** Performs the repairs that the findings of an inspection require; see Repairs. */
   readonly carryOut: (findings: readonly Finding[]) => Promise<void>;
   /** Whether the last run ended after a disk error, so that files must be replaced with copies. */
   readonly hadFailure: boolean;
-  /** Whether there is time to rewrite this many bytes that may not be on disk. Ignored if `hadFailure` is true. */
+  /**
+   * Whether recovery may rewrite this many bytes of records that may be only in the page cache. The amount is limited, because rewriting
+   * delays the start. If `hadFailure` is true, recovery rewrites the records without asking.
+   */
   readonly mayRewrite: (bytes: number) => boolean;
 }
 
@@ -47,13 +50,13 @@ export async function recoverLog(evidence: LogEvidence, options: RecoveryOptions
     segments.push(segment);
   }
   restoreRecentBatches(log.producers, segments);
-  // A recovery point above the log end may be stale, so it says nothing about the segments that were read.
+  // Do not trust a recovery point above the log end offset. It may be stale, so it does not prove that the segments just read are on disk.
   const syncedOffset =
     recoveryPoint <= logEndOffset ? recoveryPoint : (segments.find((each) => each.hasUnsavedIndexes)?.baseOffset ?? logEndOffset);
   const recovered = { ...log, segments, syncedOffset, isStartGuessed: await rememberGuess(log, evidence) };
   if (ending !== 'clean' || log.segments.length === 0) {
     await rewriteUnsynced(recovered, evidence, options);
-    // The names of the files may be only in the page cache, too.
+    // Fsync the directory too, because the file names may be only in the page cache.
     await fsync(directory, () => disk.syncDirectory(directory));
   }
   return recovered;
@@ -79,7 +82,7 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
       names = disk.list(directory);
     }
     const log = inspectLog({ ...evidence, names });
-    // If a finding renames or creates a segment, inspect the log again, because the indexes must be rebuilt.
+    // If a repair renames or creates a segment, inspect the log again afterwards, because the indexes must be rebuilt.
     first = log.findings.filter(({ rename, create }) => rename ?? create);
     if (first.length > 0) continue;
     await carryOut(log.findings);
@@ -88,8 +91,8 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
 }
 
 /**
- * Rewrites the records and producer snapshots that may be only in the page cache. The records are fsynced later. The snapshots are included
- * because they cannot be rebuilt after retention has deleted their segments.
+ * Rewrites the records and producer snapshots that may be only in the page cache. The records are fsynced later. The snapshots need a
+ * rewrite too, because they cannot be rebuilt once retention has deleted the segments that they were built from.
  */
 async function rewriteUnsynced(
   log: RecoveredLog,

@@ -14,7 +14,10 @@ export interface RepairsOptions {
   readonly lastRun: Pick<LastRun, 'markLost' | 'markOutdated'>;
 }
 
-/** Carries out the rows of findings.ts. A crash at any point leaves files from which the next start gets the same log. */
+/**
+ * Repairs the problems (findings) that log recovery has detected. The table in findings.ts gives the action for each kind of finding. If
+ * the broker crashes at any point of a repair, the next start recovers the same log.
+ */
 export class Repairs {
   readonly #options: RepairsOptions;
   readonly #logged = new Set<Finding['kind']>();
@@ -24,16 +27,17 @@ export class Repairs {
   }
 
   /**
-   * Logs findings, and changes their files. Changes to records are durable when the promise resolves.
-   * @throws CorruptLogError if a row says `fail`. No file has changed
-   * @throws DiskError ENOSPC if bytes that may have been acknowledged do not fit on the disk twice
+   * Logs each finding of log recovery, and applies its action from findings.ts to the affected files. Changes to records are durable when
+   * the promise resolves.
+   * @throws CorruptLogError if the action of any finding is `fail`. No file has changed in that case
+   * @throws DiskError ENOSPC if the disk has no space for a quarantine copy of bytes that may have been acknowledged
    * @throws DiskError, FailedWriteError
    */
   async carryOut(owner: Owner, findings: readonly Finding[]): Promise<void> {
     const { disk, logger, lastRun } = this.#options;
     const failure = findings.find(({ kind }) => findingRows[kind].action === 'fail');
     if (failure) throw this.fail(failure);
-    // Save possible losses first, because a repair removes the evidence.
+    // First record on disk which partitions may have lost records. After the repair, the files no longer show that loss.
     for (const { kind, partitions } of findings) {
       if (!findingRows[kind].mayLoseRecords) continue;
       const names = partitions ?? (owner === journalOwner ? undefined : [partitionDirectoryName(owner.topic, owner.partition)]);
@@ -41,8 +45,8 @@ export class Repairs {
     }
     for (const finding of findings) {
       const { action, means, isNormal } = findingRows[finding.kind];
-      // Log a repeated normal finding at a lower level. Thousands of partitions can have the same one, for example after a run of Apache
-      // Kafka.
+      // If a finding is harmless, log only its first occurrence at info level, and the rest at debug level. Thousands of partitions can
+      // have the same finding, for example after Apache Kafka has used the data directory.
       const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
       this.#logged.add(finding.kind);
       logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
@@ -56,7 +60,10 @@ export class Repairs {
     }
   }
 
-  /** Logs a finding whose row says `fail`. @returns the failure of its partition */
+  /**
+   * Logs a finding whose action in findings.ts is `fail`.
+   * @returns the error that takes the affected partition offline
+   */
   fail({ kind, path, detail }: Finding): CorruptLogError {
     const message = `${detail}. Recovery has not changed its records: see docs/operating/lost-disks.md.`;
     this.#options.logger.error({ finding: kind, file: path }, message);
@@ -72,15 +79,17 @@ export class Repairs {
       await this.#syncParentOf(stray);
       quarantine.added(stray, reason);
     }
-    // Empty files and zeros are not data.
+    // Do not quarantine empty files or byte ranges that are all zeros, because they contain no data.
     const content = {
       files: files.filter((file) => disk.stat(file)!.size > 0),
       ranges: tail && !(await isAllZeros(disk, tail)) ? [tail] : [],
     };
     const isEmpty = content.files.length + content.ranges.length === 0;
-    // A lost end of a log leaves no bytes. Its directory has only the reason, so that `doctor` reports the loss.
+    // If a log has lost its end (`shortenedLog`), there may be no bytes to quarantine. Create a quarantine directory anyway, with only the
+    // reason in it, so that `doctor` reports the loss.
     if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
-    // On a full disk, fail a log and leave it to the next start. The journal cannot wait, because it must be replayed even on a full disk.
+    // The disk has no space for the quarantine copy. If the bytes are the end of a partition's log, fail that log, so that the next start
+    // tries again. Other bytes, such as those of the journal, are removed without a copy. The journal must be replayed even on a full disk.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
@@ -90,7 +99,8 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // Sync the removal. A power failure could otherwise restore the files next to new records, or next to their compacted copy.
+    // Sync the directory after removing the files. Otherwise a power failure could bring the removed files back, alongside newer records or
+    // alongside their compacted replacement.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

@@ -19,9 +19,12 @@ export interface VerifyOptions {
   readonly clock: Clock;
   /** Path of the data directory. No broker may be using it. */
   readonly path: string;
-  /** Whether the directory is a copy of a locked one. */
+  /** Whether the directory is a copy of a data directory that was locked by a broker. */
   readonly isCopy?: boolean;
-  /** Called once, with the size of all segments. The returned function gets the bytes that were read so far. */
+  /**
+   * Starts a progress display. Called once, with the size of all segments. The returned function is called with the number of bytes read so
+   * far.
+   */
   readonly showProgress?: (totalBytes: number) => Promise<(bytes: number) => void>;
 }
 
@@ -34,7 +37,7 @@ export interface Verification {
 }
 
 /**
- * Runs the inspections of recovery on every batch of a data directory, without changing any file.
+ * Checks every batch of a data directory in the same way as recovery does, but without changing any file.
  * @throws UnknownFormatError; DiskError if the directory, its checkpoints or its journal cannot be read
  */
 export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = false, showProgress }: VerifyOptions): Promise<Verification> {
@@ -100,7 +103,10 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
   return { partitions: names.length, bytes, findings, quarantined: listQuarantine(disk, path) };
 }
 
-/** Returns 0 for a directory that cannot be read. Its inspection reports the error. */
+/**
+ * Returns the total size of the segments in a directory, or 0 if the directory cannot be read. The later inspection of the directory
+ * reports that error.
+ */
 function sizeOfSegments(disk: Disk, directory: string): number {
   try {
     return disk.list(directory).reduce((sum, name) => sum + (name.endsWith('.log') ? disk.stat(`${directory}/${name}`)!.size : 0), 0);
@@ -110,7 +116,7 @@ function sizeOfSegments(disk: Disk, directory: string): number {
   }
 }
 
-/** Returns a partition directory as it would be after the repairs of these findings. */
+/** Returns a view of a partition directory as it would be after recovery had repaired these findings. */
 function after(findings: readonly Finding[], { disk, directory, names }: PartitionFiles): PartitionFiles {
   const sources = new Map(findings.flatMap(({ rename }) => (rename ? [[rename.to, rename.from] as const] : [])));
   const removed = new Set([...findings.flatMap(({ files = [] }) => files), ...sources.values()]);
@@ -119,8 +125,8 @@ function after(findings: readonly Finding[], { disk, directory, names }: Partiti
 }
 
 /**
- * Returns a disk on which every change fails. Rebuilt indexes then stay in memory.
- * @param sources the real paths of some files
+ * Returns a read-only disk, on which every change fails. Indexes that are rebuilt on this disk stay in memory.
+ * @param sources simulates renames: maps the new path of a file to its real path
  */
 function readOnly(disk: Disk, sources: ReadonlyMap<string, string> = new Map()): Disk {
   const refuse = (path: string): never => {

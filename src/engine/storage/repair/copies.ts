@@ -1,4 +1,6 @@
-/** Decides which batches of another copy of a log may replace damaged ones. No I/O. */
+/**
+ * Decides which batches from another replica or from the bucket may replace the damaged batches of a local log. This module does no I/O.
+ */
 import assert from 'node:assert/strict';
 import { batchesIn, maxOffset, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { describeInvalidBatch } from '../format/batch-scan.ts';
@@ -7,15 +9,16 @@ import { ascendWithin, type DamagedRange, type OffsetRange } from '../segment/da
 import { buildFiller, isFiller } from './filler.ts';
 
 /**
- * The committed batches that a source has for a range of offsets. A source is another replica or the bucket. Only compaction leaves gaps.
+ * The committed batches that another replica or the bucket has for a range of offsets. If offsets in the range are missing, compaction has
+ * removed them.
  */
 export interface Copy extends OffsetRange {
   readonly records: Buffer;
-  /** Below this offset, the source's log cleaner may have purged tombstones and transaction markers. */
+  /** Below this offset, the log cleaner may have removed tombstones and transaction markers from the log that these batches come from. */
   readonly purgedOffset: bigint;
 }
 
-/** Verified batches for a damaged range, or for a part of it. */
+/** The verified batches that will replace a damaged range, or a part of that range. */
 export interface Patch extends OffsetRange {
   readonly batches: readonly RecordBatch[];
   /**
@@ -34,15 +37,18 @@ export interface LocalLog {
   readonly purgedOffset: bigint;
 }
 
-/** Why an intact copy from the same history is unsafe to use. The text completes a message for the operator. */
+/**
+ * The reason why batches from another replica or the bucket are unsafe for a repair, although they are intact and have the right leader
+ * epochs. The text becomes the end of a message for the operator.
+ */
 export type Refusal =
   | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
   | 'one of its batches reaches beyond these offsets';
 
 /**
- * Verifies a copy, and extracts the patch for a damaged range. Checks the CRC, the offsets and the leader epoch of each batch. As in
- * KIP-101, an offset and a leader epoch identify a batch.
- * @returns undefined if the copy lacks the range, is damaged, or has other leader epochs than the local log
+ * Verifies batches from another replica or the bucket (`copy`), and returns those that can replace a damaged range. Checks the CRC, the
+ * offsets and the leader epoch of each batch. As in KIP-101, an offset and a leader epoch identify a batch.
+ * @returns undefined if the copy lacks the range, is damaged, or has different leader epochs than the local log
  */
 export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedOffset }: LocalLog): Patch | Refusal | undefined {
   const startOffset = maxOffset(copy.startOffset, range.startOffset);
@@ -66,16 +72,17 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   const hasSameSize = startOffset === range.startOffset && endOffset === range.endOffset && sum('sizeInBytes') === range.originalBytes;
   const patch = { startOffset, endOffset, batches };
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
-  // Refuse a copy that could bring a deleted key back (S10). The copy may have a value whose tombstone the local log has purged.
-  // Or the source may have purged the tombstone for a value that the local log still has.
+  // Reject the copy if it could bring a deleted key back (S10). That can happen in two ways. The copy may contain an old value whose
+  // tombstone the local log has already removed. Or the copy may lack the tombstone for an old value that the local log still contains.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
   if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
   return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
 /**
- * Whether a batch of the copy is the original of a single damaged batch. A less compacted source has other batches in the same range.
- * The size must match, and so must two of these three: the CRC, the base offset and the first bytes of the records.
+ * Whether `batch`, from another replica or the bucket, is the intact version of the one damaged local batch. The offsets alone cannot tell,
+ * because a log that was compacted less has additional batches in the same range. So the size must match. At least two of these three
+ * values must match too: the CRC, the base offset and the first bytes of the records.
  */
 function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): boolean {
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;
@@ -84,7 +91,9 @@ function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): bo
   return Number(crc === batch.crc) + Number(baseOffset === batch.baseOffset) + Number(hasSameStart) >= 2;
 }
 
-/** Whether the batches of a patch lack some of its offsets. Only a log that allows offset gaps may get such a patch. */
+/**
+ * Whether the batches of a patch leave gaps in the patch's offset range. Such a patch may be written only to a log that allows offset gaps.
+ */
 export function hasOffsetGaps({ startOffset, endOffset, batches }: Patch): boolean {
   return batches.reduce((sum, { lastOffsetDelta }) => sum + lastOffsetDelta + 1, 0) < endOffset - startOffset;
 }

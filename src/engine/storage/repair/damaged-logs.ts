@@ -17,10 +17,13 @@ export class DamagedLogs {
   readonly #host: LogHost;
   readonly #cleaner: LogCleaner;
   readonly #reported: Set<PartitionLog>;
-  /** Caches the searches that found nothing. A search can read a whole segment, and the damaged replica retries every few seconds. */
+  /**
+   * Remembers the searches of corrupt logs that found no intact batches, so that they are not repeated. A search can read a whole segment,
+   * and the replica that needs the batches asks again every few seconds.
+   */
   readonly #failedSearches = new BoundedMap<string, true>(maxRememberedSearches);
 
-  /** @param reported a log adds itself to this set when it finds damage */
+  /** @param reported the set of logs with damage. Each log adds itself to the set when it finds damage */
   constructor(host: LogHost, cleaner: LogCleaner, reported: Set<PartitionLog>) {
     this.#host = host;
     this.#cleaner = cleaner;
@@ -30,7 +33,8 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // Unblock the producers that wait for a repair. Retention may have deleted the range before the first attempt.
+      // This log is no longer waiting for a repair, so unblock its producers. For example, retention may have deleted the damaged range
+      // before the first repair attempt.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
@@ -38,9 +42,10 @@ export class DamagedLogs {
   }
 
   /**
-   * Forgets each range whose first batch is readable again, for example after a temporary I/O error. The next read verifies the other
-   * batches.
-   * An undecided range stays, because only a repair rebuilds the producer states.
+   * Rereads the first batch of each damaged range, and forgets the range if that batch is intact now. This happens after a temporary I/O
+   * error, for example. The other batches of the range are verified when they are next read.
+   *
+   * A range is kept if the producer states were rebuilt without its batches (`undecidedFrom` is set). Only a repair corrects those states.
    * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
    */
   checkAgain(log: PartitionLog): void {
@@ -49,7 +54,7 @@ export class DamagedLogs {
   }
 
   /**
-   * Writes patches into the damaged ranges of one segment. The repair is durable when the promise resolves.
+   * Replaces damaged ranges of one segment with the intact batches in `patches`. The repair is durable when the promise resolves.
    * @throws KafkaError KAFKA_STORAGE_ERROR if the log has changed meanwhile, or the disk is full or has failed
    */
   repair(log: PartitionLog, ranges: readonly DamagedRange[], patches: readonly Patch[]): Promise<void> {
@@ -66,7 +71,8 @@ export class DamagedLogs {
   }
 
   /**
-   * Returns the first copy of a range in the directories of corrupt logs; see {@link readCopyFromFiles}.
+   * Searches the directories of corrupt logs for intact batches in the wanted range, and returns the first match. See {@link
+   * readCopyFromFiles}.
    * @throws DiskError if the error is transient, such as too many open files
    */
   async searchFiles(directories: readonly string[], wanted: OffsetRange & { readonly topicId: string }): Promise<Copy | undefined> {

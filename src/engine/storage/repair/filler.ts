@@ -1,10 +1,16 @@
-/** Fillers: the empty batches and transaction markers that replace the offsets which an operator has given up. */
+/**
+ * Builds fillers: the empty batches and transaction markers that replace a damaged range after an operator has accepted the loss of its
+ * records.
+ */
 import assert from 'node:assert/strict';
 import { buildEmptyBatch, buildEndTransactionMarker, RecordBatch } from '#protocol';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import type { OffsetRange } from '../segment/damaged-ranges.ts';
 
-/** A replacement for a lost transaction marker (KIP-98). Otherwise the producer's next marker would also end the earlier transaction. */
+/**
+ * A replacement for a transaction marker (KIP-98) that was lost in a damaged range. Without a replacement, the transaction would stay open,
+ * and the marker of the producer's next transaction would decide both transactions.
+ */
 export interface LostMarker {
   readonly offset: bigint;
   readonly type: 'ABORT' | 'COMMIT';
@@ -12,7 +18,10 @@ export interface LostMarker {
   readonly producerEpoch: number;
 }
 
-/** Covers a range with the given markers, and with empty batches between them. Ignores markers outside the range. */
+/**
+ * Builds batches that fill a range of offsets: the given transaction markers, and empty batches for all other offsets. Ignores markers
+ * outside the range.
+ */
 export function buildFiller(range: OffsetRange, epochs: EpochCache, markers: readonly LostMarker[] = []): RecordBatch[] {
   const cuts = markers.flatMap(({ offset }) => [offset, offset + 1n]);
   return splitByEpoch(range, epochs, cuts).map((part) => {
@@ -35,7 +44,10 @@ export function buildLostMarker({ offset, type, producerId, producerEpoch }: Los
   });
 }
 
-/** Whether a batch is a filler: an empty batch or a marker, without a timestamp. */
+/**
+ * Whether a batch is a filler, which a repair writes in place of lost offsets. A filler is an empty batch or a transaction marker, and has
+ * no timestamp.
+ */
 export function isFiller({ recordCount, isControl, maxTimestamp }: RecordBatch): boolean {
   return maxTimestamp === -1n && (recordCount === 0 || isControl);
 }

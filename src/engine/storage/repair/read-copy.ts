@@ -11,9 +11,10 @@ import type { Copy } from './copies.ts';
 const maxBytes = 1024 * 1024;
 
 /**
- * Reads about 1 MiB of intact, committed batches from a range. Skips the offsets that are damaged in this log too.
- * @param wanted.isCommitted whether the damaged replica knows that the range is committed. The read may then pass the local high watermark,
- * because the damaged replica compares the leader epochs
+ * Reads about 1 MiB of intact, committed batches from a range, for another replica that needs them for a repair. Skips the offsets that are
+ * damaged in this log too.
+ * @param wanted.isCommitted whether the requesting replica knows that the range is committed. If so, the read may go past the local high
+ * watermark. This is safe, because the requesting replica checks the leader epoch of each batch
  * @returns undefined if this log has no such batches
  * @throws KafkaError KAFKA_STORAGE_ERROR if the log is closed or corrupt; OFFSET_OUT_OF_RANGE if the offsets are deleted during the read
  */
@@ -21,7 +22,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // Start the copy after a gap between two segments. Such a gap is lost data, and the receiver would take it for compaction.
+    // If the offset is in a gap between two segments, start reading after the gap. The offsets in such a gap are lost. If the response
+    // covered them, the requesting replica would assume that compaction had removed them.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;
@@ -48,8 +50,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
 }
 
 /**
- * Like {@link readCopy}, but reads the files of a corrupt log. Request only offsets that the damaged replica knows to be committed, because
- * a corrupt log has no high watermark.
+ * Like {@link readCopy}, but reads directly from the files of a corrupt log. A corrupt log has no high watermark. So the caller must pass
+ * only offsets that the requesting replica knows to be committed.
  * @throws DiskError if the error is transient, such as too many open files
  */
 export async function readCopyFromFiles(
@@ -66,7 +68,8 @@ export async function readCopyFromFiles(
       if (batch.baseOffset >= endOffset || bytes >= maxBytes || (bytes > 0 && damagedFrom !== undefined)) break;
       await clock.scheduler.pause();
       if (batch.baseOffset < startOffset) continue;
-      // The receiver would take a gap for compaction, and would lose these offsets.
+      // The batches must have consecutive offsets. The requesting replica would assume that compaction had caused a gap, and would lose the
+      // records in that gap.
       assert(bytes === 0 || batch.baseOffset === batches.at(-1)!.lastOffset + 1n, 'a copy of a corrupt log has a gap (S17)');
       batches.push(batch);
       bytes += batch.sizeInBytes;

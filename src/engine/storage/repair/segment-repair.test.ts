@@ -133,7 +133,7 @@ describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14
     { field: 'CRC', at: 18 },
     { field: 'last offset delta', at: 26 },
     { field: 'records', at: 69 },
-  ])('fails only the reads of a batch with a flipped bit in its $field, until its repair', async ({ at }) => {
+  ])('until the repair, only reads of the damaged batch fail if a bit is flipped in its $field', async ({ at }) => {
     for (const index of ending === 'a kill' ? [6, 8, 11] : ending === 'no stop' ? [3, 5] : [0, 3, 5, 11]) {
       const bench = await new Bench().write(plain());
       await bench.damage(index, (bytes) => (bytes[at]! ^= 1));
@@ -149,7 +149,7 @@ describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14
     }
   });
 
-  test('keeps a partial repair of zeroed batches, and gives up only the rest', async () => {
+  test('if zeroed batches were partly repaired, the repaired part stays and only the rest is given up as lost', async () => {
     const bench = await new Bench().write(plain());
     const content = await contentOf(bench.log);
     await bench.damage(1, (bytes) => bytes.fill(0, 30, 270));
@@ -197,7 +197,7 @@ describe.each(['no stop', ...endings] as const)('a log with damage after %s (S14
     { offset: 22n, end: 22n, ranges: 1 },
     { offset: 18n, end: 18n, ranges: 1 },
     { offset: 17n, end: 16n, ranges: 0 },
-  ])('can be truncated to offset $offset', async ({ offset, end, ranges }) => {
+  ])('a log with a damaged batch can be truncated to offset $offset', async ({ offset, end, ranges }) => {
     const bench = await new Bench().write(plain().with(0, batchOf(['a', 'b'], { producerId: 1n, producerEpoch: 0, baseSequence: 0 })));
     await bench.damage(8, (bytes) => (bytes[16]! ^= 1));
     await bench.restart(ending);
@@ -242,7 +242,7 @@ describe.each(endings)('a log that loses a segment in the middle during %s (S14,
     }
   });
 
-  test.each(['removed', 'overwritten'])('hides aborted records after all files of the %s segment are restored', async (file) => {
+  test.each(['removed', 'overwritten'])('aborted records stay hidden after all files of the %s segment are restored', async (file) => {
     const bench = await create();
     const { world } = bench;
     const committed = await bench.readCommitted();
@@ -259,7 +259,7 @@ describe.each(endings)('a log that loses a segment in the middle during %s (S14,
   });
 });
 
-test('giving up a commit marker keeps the transaction committed, if the transaction index is intact', async () => {
+test('a transaction stays committed if its damaged commit marker is given up as lost, but the transaction index is intact', async () => {
   const bench = await new Bench().write([data(4n, 'kept'), marker(4n, 'COMMIT'), data(4n, 'aborted'), marker(4n, 'ABORT')]);
   await bench.damage(1);
   await bench.findUnreadable();
@@ -270,7 +270,7 @@ test('giving up a commit marker keeps the transaction committed, if the transact
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
-test('giving up a range commits no transaction whose abort marker is in a later range (S15)', async () => {
+test('giving up a damaged range does not commit a transaction whose abort marker is in a later damaged range (S15)', async () => {
   const later = [marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT')];
   const bench = await new Bench().write([data(4n, 'aborted'), ...plain().slice(0, 5), ...later]);
   for (const index of [1, 2, 6]) await bench.damage(index);
@@ -283,7 +283,7 @@ test('giving up a range commits no transaction whose abort marker is in a later 
   expect(await bench.readCommitted()).not.toContain('0:aborted');
 });
 
-test('garbage in the header of an abort marker does not pass for a data batch (S15)', async () => {
+test('an abort marker with garbage in its header is not mistaken for a data batch (S15)', async () => {
   const bench = await new Bench().write([data(4n, 'aborted'), marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT')]);
   await bench.damage(1, (bytes) => bytes.fill('A', 17, 70));
   await bench.restart('a kill');
@@ -294,7 +294,7 @@ test('garbage in the header of an abort marker does not pass for a data batch (S
   expect(await bench.readCommitted()).toEqual(['2:next']);
 });
 
-test('giving up one offset that is too large for a marker aborts nothing, even without its header', async () => {
+test('giving up a damaged offset aborts no transaction if its batch is too large to be a marker, even with no header', async () => {
   const bench = await new Bench().write([data(4n, 'kept'), batchOf(['x'.repeat(100)]), marker(4n, 'COMMIT')]);
   await bench.damage(1, (bytes) => bytes.fill('A', 0, 70));
   await bench.restart('a kill');
@@ -304,7 +304,7 @@ test('giving up one offset that is too large for a marker aborts nothing, even w
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
-test('a marker that has lost the start of its header can be given up while other transactions are open', async () => {
+test('a marker whose first header bytes are destroyed can be given up as lost while other transactions are open', async () => {
   const bench = await new Bench().write([data(5n, 'kept'), data(4n, 'aborted'), marker(4n, 'ABORT'), marker(5n, 'COMMIT')]);
   await bench.damage(2, (bytes) => bytes.fill('x', 0, 20));
   await bench.restart('a kill');
@@ -314,7 +314,7 @@ test('a marker that has lost the start of its header can be given up while other
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
-test('a raised base offset is damage even if the next header is destroyed', async () => {
+test('a batch whose base offset is too high is detected as damaged, even if the header of the next batch is destroyed', async () => {
   const bench = await new Bench().write(plain());
   await bench.damage(6, (bytes) => (bytes[6]! ^= 1));
   await bench.damage(7, (bytes) => bytes.fill(0, 0, 30));
@@ -322,7 +322,7 @@ test('a raised base offset is damage even if the next header is destroyed', asyn
   await expect(readBatches(bench.log, 12n, 1, 24n)).rejects.toThrow('offsets 12 to 15 are damaged');
 });
 
-test.each(endings)('a first batch of a leader epoch that has got the previous epoch is damage after %s', async (ending) => {
+test.each(endings)('if the first batch of a leader epoch shows the previous epoch, it is detected as damaged after %s', async (ending) => {
   const bench = await new Bench().write(plain(), (index) => (index < 8 ? 2 : 3));
   await bench.damage(8, (bytes) => (bytes[15]! ^= 1));
   await bench.restart(ending);
@@ -333,7 +333,9 @@ test.each(endings)('a first batch of a leader epoch that has got the previous ep
   expect([await bench.findUnreadable(), bench.log.epochs.epochOf(16n)]).toEqual([[], 3]);
 });
 
-test.each([0, 255])('bytes of value %i at the end of the segment before an empty one damage only their offsets', async (value) => {
+test.each([
+  0, 255,
+])('if the last bytes before an empty segment are overwritten with %i, only the offsets of these bytes are damaged', async (value) => {
   for (const ending of endings) {
     const bench = await new Bench().write(plain());
     bench.log.roll();
@@ -347,7 +349,7 @@ test.each([0, 255])('bytes of value %i at the end of the segment before an empty
   }
 });
 
-test('the retry of a batch whose header is destroyed at a start waits for the repair', async () => {
+test("if a broker starts with a destroyed batch header, the producer's retry of that batch is rejected until the repair", async () => {
   const at = (producerId: bigint, baseSequence: number) => batchOf(['value'], { producerId, producerEpoch: 0, baseSequence });
   const bench = await new Bench().write([at(4n, 0), at(4n, 1), at(5n, 0)]);
   await bench.damage(1, (bytes) => bytes.fill('x', 0, 61));
@@ -361,7 +363,7 @@ test('the retry of a batch whose header is destroyed at a start waits for the re
   expect(append(at(4n, 1))).toMatchObject({ firstOffset: 1n, duplicate: true });
 });
 
-test('a producer whose last batch is damaged at a start can continue, and its retry is never appended twice', async () => {
+test("if a broker starts with a producer's last batch damaged, the producer can continue, and its retry is no duplicate", async () => {
   const at = (baseSequence: number) => batchOf(['value'], { producerId: 4n, producerEpoch: 0, baseSequence });
   const bench = await new Bench().write([at(0), at(1)]);
   await bench.damage(1);
@@ -375,7 +377,7 @@ test('a producer whose last batch is damaged at a start can continue, and its re
   expect(append(1)).toMatchObject({ firstOffset: 1n, duplicate: true });
 });
 
-test('a salvage aborts each transaction whose marker may be lost, even if the damage has fewer offsets (S15)', async () => {
+test('salvaging a log aborts every transaction whose marker may be lost, even if they outnumber the damaged offsets (S15)', async () => {
   const open = [data(3n, 'open'), data(4n, 'aborted'), data(5n, 'open')];
   const bench = await new Bench().write([...open, marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT'), batchOf(['last'])]);
   await bench.damage(3);
@@ -388,7 +390,7 @@ test('a salvage aborts each transaction whose marker may be lost, even if the da
   expect(await bench.readCommitted()).toEqual(['6:last']);
 });
 
-test('a repair starts again if a reader finds damage in batches that it has already copied', async () => {
+test('a repair starts again if a reader finds damage in batches that the repair has already copied', async () => {
   const bench = await new Bench().write(plain());
   const { log, world, originals } = bench;
   const content = await contentOf(log);
@@ -412,7 +414,7 @@ test('a repair starts again if a reader finds damage in batches that it has alre
   expect(outcome).toContain('Try again');
 });
 
-test('a power failure during a repair leaves the damaged or the repaired range, and the transaction aborted', async () => {
+test('after a power failure during a repair, the range is either damaged or repaired, and the transaction stays aborted', async () => {
   const outcomes = new Set<string>();
   await sweepDiskSteps(1, async (runPartly, seed) => {
     const rest = ['a', 'b', 'c', 'd'].map((text) => batchOf([text.repeat(30)]));

@@ -27,7 +27,10 @@ import { SegmentView, StaleViewError } from '../segment/segment-view.ts';
 import { findUncovered, hasOffsetGaps, type Patch } from './copies.ts';
 import { buildFiller, type LostMarker, splitByEpoch } from './filler.ts';
 
-/** The limit for a repaired segment, because an index entry has 31 bits for a file position. Several missing segments can exceed it. */
+/**
+ * The maximum size of a repaired segment, because an index entry has only 31 bits for a file position. A repair can exceed this size if it
+ * puts the records of several missing segments into one segment.
+ */
 const maxSegmentBytes = 0x7fffffff;
 
 /**
@@ -38,10 +41,13 @@ export class SegmentRepair {
   readonly #host: LogHost;
   readonly #log: PartitionLog;
   readonly #segment: Segment;
-  /** A view of the whole log, because a replay of the producer states may start in an earlier segment. */
+  /**
+   * A view of all segments of the log, not just the damaged segment. Rebuilding the producer states may require a replay from an earlier
+   * segment.
+   */
   readonly #view: SegmentView<Segment>;
 
-  /** @throws StaleViewError unless one segment still has all of `ranges` */
+  /** @throws StaleViewError if `ranges` are no longer all among the damaged ranges of one segment */
   constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
     assert(ranges.length > 0, `a repair of ${log.name} has no damaged range (S17)`);
     const view = log.segments.view(0n);
@@ -55,8 +61,10 @@ export class SegmentRepair {
   }
 
   /**
-   * Accepts the loss of a range. Replaces the range with empty batches, and with the transaction markers that it may have had.
-   * @throws KafkaError INVALID_REQUEST if earlier damage must be handled first, or if the range has too few offsets for the abort markers
+   * Accepts the loss of a damaged range. Replaces the range with empty batches, and with new markers for the transactions that may have
+   * ended in the range.
+   * @throws KafkaError INVALID_REQUEST if an earlier damaged range must be handled first, or if the range has too few offsets to hold the
+   * abort markers
    * @throws the errors of {@link replace}
    */
   async giveUp(range: DamagedRange): Promise<void> {
@@ -70,8 +78,9 @@ export class SegmentRepair {
   }
 
   /**
-   * Rewrites the segment with the patches. Offsets without a patch stay damaged. The result is durable when the promise resolves.
-   * @throws StaleViewError if the log or its damage has changed meanwhile
+   * Rewrites the segment, replacing damaged offsets with the batches in `patches`. Damaged offsets that no patch covers stay damaged. The
+   * result is durable when the promise resolves.
+   * @throws StaleViewError if the log or its damaged ranges have changed meanwhile
    * @throws KafkaError KAFKA_STORAGE_ERROR if the result exceeds 2 GiB, or the disk is full or has failed
    */
   async replace(patches: readonly Patch[]): Promise<void> {
@@ -88,7 +97,8 @@ export class SegmentRepair {
       );
     if (segment === log.segments.active) log.roll();
     await view.wait(() => log.syncFiles());
-    // Move the recovery point past the segment. Otherwise the next start could truncate the remaining damage as a torn write.
+    // Save a recovery point that is past this segment. Otherwise the next start could mistake any remaining damage for a torn write, and
+    // truncate the log there.
     await view.wait(() => host.checkpoints.recoveryPoints.save());
     await view.wait(() => this.#prepareCompaction(patches));
     const copy = host.health.runNow(log.directory, () => new SegmentCopy(host, log.directory, log.config, segment));
@@ -98,7 +108,8 @@ export class SegmentRepair {
       const replays = segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent');
       if (replays) {
         await this.#run(this.#replay(copy.segment));
-        // Flush the rebuilt indexes and snapshots before the swap. After the swap, a restart trusts these files.
+        // Flush the rebuilt indexes and producer snapshots before the repaired segment replaces the damaged segment. From then on, a
+        // restart uses these files without rebuilding them.
         await view.wait(() => log.syncFiles());
         if (log.segments.firstUnsyncedOffset !== undefined) throw new StaleViewError('the new indexes are not on disk');
       } else {
@@ -119,7 +130,10 @@ export class SegmentRepair {
     await log.syncFiles();
   }
 
-  /** Call this only while the view is current, because a truncation changes the damage, the indexes and the cleaned offset. */
+  /**
+   * Asserts the invariants that must hold before the repaired segment replaces the damaged segment. Call this only after checking that
+   * `#view` is still current. A truncation of the log would change the damaged ranges, the indexes and the cleaned offset.
+   */
   #assertReadyToSwap(copy: Segment, patches: readonly Patch[], wasReplayed: boolean): void {
     const { compaction, logStartOffset } = this.#log;
     this.#assert(wasReplayed || !this.#segment.damage.hasUnreplayed, 'keeps producer states that lack damaged batches (S19)');
@@ -131,8 +145,11 @@ export class SegmentRepair {
   }
 
   /**
-   * Allows the offset gaps of the patches, and marks the log as dirty from each `equivalent` patch on. Such a patch can bring old values
-   * back. The cleaner must remove these values before it purges their tombstones (S10).
+   * Updates the compaction state of the log before the patches are written. If a patch has offset gaps, marks the log as allowing gaps.
+   *
+   * A patch of kind `equivalent` comes from a log that was compacted differently, so it can bring old values back. The method therefore
+   * marks the log as dirty from the start of such a patch. The cleaner then removes the old values before it removes their tombstones
+   * (S10).
    */
   async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
     const { compaction } = this.#log;
@@ -143,7 +160,10 @@ export class SegmentRepair {
     }
   }
 
-  /** Copies the intact batches. Writes the patches into each damaged range, and placeholders for the offsets that stay damaged. */
+  /**
+   * Writes the repaired version of the segment to `copy`. Intact batches are copied, and damaged ranges are replaced with the batches in
+   * `patches`. Damaged offsets that no patch covers get placeholder batches, which still read as damaged.
+   */
   *#write(copy: SegmentCopy, patches: readonly Patch[]): Steps<void> {
     const target = copy.segment;
     const unwritten = new Set(patches);
@@ -151,7 +171,8 @@ export class SegmentRepair {
       this.#assert(new RecordBatch(bytes).baseOffset >= target.endOffset, 'writes a batch out of order (S18)');
       this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
     };
-    // Close an offset gap before a damaged range and at the segment end. Otherwise the next start would count the gap as damage.
+    // Fills an offset gap with empty batches. This is needed before a range that stays damaged, and at the end of the segment. Otherwise
+    // the next start would treat the gap as damage.
     const fillUpTo = (endOffset: bigint) => {
       for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
     };
@@ -159,8 +180,8 @@ export class SegmentRepair {
       yield;
       if (part instanceof RecordBatch) add(part.buffer);
       if (part instanceof RecordBatch || part === undefined) continue;
-      // Start again if a reader has found damage in batches that are already copied. The copy would have their offsets twice.
-      // Corrupt base offsets can also make two ranges overlap.
+      // Abort this attempt if a reader has meanwhile found damage in batches that were already copied. The new segment would otherwise
+      // contain those offsets twice. Also abort if two damaged ranges overlap, which corrupt base offsets can cause.
       const { baseOffset, endOffset: segmentEnd, damage } = this.#segment;
       if (part.startOffset < target.endOffset || !ascendWithin(damage.all, { startOffset: baseOffset, endOffset: segmentEnd }))
         throw new StaleViewError('the damage has changed');
@@ -192,8 +213,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Replays the log with the repaired segment, to rebuild the producer states, their snapshots and the transaction indexes. The step that
-   * reaches the log end also installs the results, so the replay misses no concurrent append.
+   * Replays the log with the repaired segment, to rebuild the producer states, the producer snapshots and the transaction indexes. The
+   * generator does not yield between reaching the log end and installing the results. So the replay cannot miss a concurrent append.
    */
   *#replay(copy: Segment): Steps<void> {
     const { segments } = this.#log;
@@ -218,7 +239,8 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // Mark the ranges of the old segment as undecided too. Readers use that segment until the swap, and the swap may fail.
+    // Set `undecidedFrom` on the damaged ranges of the old segment too, because their transaction outcomes are equally unknown. Readers use
+    // the old segment until the repaired segment replaces it, and that replacement may fail.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -228,7 +250,10 @@ export class SegmentRepair {
     copy.abortedTransactions = this.#segment.abortedTransactions;
   }
 
-  /** Replays the log up to a range. Returns the transactions that are open there, and the leader epoch of the previous batch. */
+  /**
+   * Replays the log up to the start of a damaged range. Returns the transactions that are open at that offset, and the leader epoch of the
+   * last batch before the range.
+   */
   *#readUpTo(range: DamagedRange): Steps<{ open: OpenTransaction[]; epochBefore: number }> {
     const producers = new ProducerStates();
     loadSnapshot(producers, this.#log.segments, 0, this.#segment.baseOffset);
@@ -247,8 +272,9 @@ export class SegmentRepair {
   }
 
   /**
-   * Chooses the markers for the transactions that may have ended in a range. The transaction index gives their outcome. If the index was
-   * built without the range, the outcome is unknown, and these transactions are aborted (S15).
+   * Chooses replacement markers for the transactions that may have ended inside a damaged range. The transaction index normally tells
+   * whether each transaction was committed or aborted. If the index was rebuilt without the damaged batches, the outcomes are unknown, so
+   * the transactions get abort markers (S15).
    */
   *#findLostMarkers(range: DamagedRange, open: readonly OpenTransaction[]): Steps<LostMarker[]> {
     const { segments, logStartOffset } = this.#log;
@@ -282,8 +308,9 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the producer states from before the first undecided range, or the current states if there is none. Later states can show a
-   * transaction as committed although its abort marker is in that range.
+   * Returns the latest producer states that are unaffected by damage. Normally these are the current states. If a replay had to skip a
+   * damaged range, they are the states from before the first skipped range. A skipped range may contain an abort marker, so later states
+   * can wrongly show that transaction as committed.
    */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
@@ -294,7 +321,10 @@ export class SegmentRepair {
     return earlier;
   }
 
-  /** Finds the type of the next marker of each transaction, by producer id. The search ends at the next damaged range. */
+  /**
+   * For each given transaction, finds whether the producer's next marker after `from` is a commit or an abort. Returns the marker types by
+   * producer id. The search stops at the next damaged range.
+   */
   *#findNextMarkers(from: bigint, transactions: readonly OpenTransaction[]): Steps<Map<bigint, LostMarker['type']>> {
     const wanted = new Set(transactions.map(({ producerId }) => producerId));
     const types = new Map<bigint, LostMarker['type']>();
@@ -307,7 +337,9 @@ export class SegmentRepair {
     return types;
   }
 
-  /** Copies the damaged bytes to the quarantine, unless the patches restore their original batches. */
+  /**
+   * Copies the bytes of the damaged ranges to the quarantine. Skips each range for which the patches restore exactly the original batches.
+   */
   async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
@@ -318,14 +350,15 @@ export class SegmentRepair {
       const item = await this.#host.quarantine.add(this.#log, reason, { ranges: lost.map(({ from, to }) => ({ path, from, to })) });
       if (item === undefined) throw new NoSpaceError(path);
     } catch (error) {
-      // Skip the quarantine if the disk cannot read the bytes, because that must not prevent the repair.
+      // If the disk cannot read the damaged bytes, continue without a quarantine copy. Unreadable bytes must not prevent the repair.
       if (error instanceof DiskError && error.path === path && !error.isTransient) return;
       throw error instanceof KafkaError ? error : this.#host.health.handleDiskError(error, path);
     }
   }
 
   /**
-   * Returns the leader epochs for fillers and placeholders. The log has no epochs below its start offset, so `previousEpoch` applies there.
+   * Returns the leader epochs for the empty batches, markers and placeholders that a repair creates. The log's epoch cache does not cover
+   * offsets below the log start offset, so those offsets get `previousEpoch`.
    */
   #epochsAfter(previousEpoch: number): EpochCache {
     const { epochs } = this.#log;
@@ -333,7 +366,9 @@ export class SegmentRepair {
     return isComplete ? epochs : new EpochCache([{ epoch: Math.max(previousEpoch, 0), startOffset: 0n }, ...epochs.entries]);
   }
 
-  /** Yields the segments from an offset on, including those that the log rolls during the iteration. */
+  /**
+   * Yields the segment that contains `offset` and all later segments. This includes new segments that the log rolls during the iteration.
+   */
   *#segmentsFrom(offset: bigint): Generator<Segment> {
     const { segments } = this.#log;
     for (let index = segments.list.indexOf(segments.view(offset).segments[0]!); index < segments.count; index++)
@@ -349,7 +384,7 @@ export class SegmentRepair {
       if (part === undefined || (part instanceof RecordBatch ? part.lastOffset >= from : part.endOffset > from)) yield part;
   }
 
-  /** @param violation completes "the repair of FILE ..." */
+  /** @param violation the end of the error message, which starts with "the repair of FILE" */
   #assert(condition: boolean, violation: string): void {
     if (!condition) assert.fail(`the repair of ${this.#segment.location} ${violation}`);
   }

@@ -31,7 +31,7 @@ function pauseNextRead({ disk }: World): { resume: () => void } {
 }
 
 describe('reads while old segments are deleted', () => {
-  test('a read ahead of deleted records does not mark the log as corrupt', async () => {
+  test('a read-ahead whose records are deleted in the meantime does not mark the log as corrupt', async () => {
     const world = startWorld();
     const log = await createColdLog(world);
     const { promise: laterTurn, resolve } = Promise.withResolvers<void>();
@@ -97,7 +97,7 @@ test('the last stable offset is never below the log start offset', async () => {
   expect(log.lastStableOffset).toBe(2n);
 });
 
-test('a queued response does not send the file of a later compacted copy with the same name', async () => {
+test('a queued response does not send bytes from a compacted segment that has since taken over the same file name', async () => {
   const config = { cleanupPolicy: ['compact'] as const, minCleanableDirtyRatio: 0 };
   const { directory, log } = await createLog(startWorld(), config, { tailCacheBytes: 64 * 1024 });
   const appendSegment = async (value: string) => {

@@ -16,18 +16,21 @@ import { corruptSegmentError, type Segment } from './segment.ts';
 const windowBytes = 256 * 1024;
 const pageBytes = 4096;
 
-/** A file position between two batches, and the end offset of the earlier batch. */
+/** A point between two batches of a segment: the file position, and the offset that follows the earlier batch. */
 export interface Boundary {
   readonly position: number;
   readonly offset: bigint;
 }
 
-/** A verified batch or a damaged range. Undefined only lets the caller pause during a long search. */
+/**
+ * An item that the scan of a segment yields: a verified batch or a damaged range. During a long search, the scan also yields undefined, so
+ * that the caller can let other work run.
+ */
 export type SegmentPart = RecordBatch | DamagedRange | undefined;
 
 export interface DamageScanOptions {
   describeWrongEpoch(batch: RecordBatch): string | undefined;
-  /** Called for each new range, after the scan has added the range to the segment. */
+  /** Called for each newly found damaged range, after the scan has recorded the range in `Segment.damage`. */
   found?(range: DamagedRange): void;
 }
 
@@ -48,8 +51,9 @@ export class DamageScan {
   }
 
   /**
-   * Yields the parts between two file positions, including batches that are appended meanwhile. The scan starts at an intact, indexed
-   * batch, which may be before `from`. Adds new damage to the segment.
+   * Yields the intact batches and the damaged ranges between two file positions. This includes batches that are appended during the scan.
+   * The scan starts at an intact batch from the offset index, which may be before `from`. Newly found damage is recorded in
+   * `Segment.damage`.
    * @throws CorruptLogError if invalid bytes lie between batches with consecutive offsets
    */
   *parts(from = 0, until = Number.POSITIVE_INFINITY): Generator<SegmentPart> {
@@ -77,12 +81,18 @@ export class DamageScan {
     if (segment.damage.missing) yield segment.damage.missing;
   }
 
-  /** Like {@link parts}, but only adds the damage to the segment. @throws CorruptLogError */
+  /**
+   * Scans like {@link parts}, but only records the damaged ranges in `Segment.damage`, and yields no batches.
+   * @throws CorruptLogError
+   */
   *search(from: number, until: number): Steps<void> {
     for (const _ of this.parts(from, until)) yield;
   }
 
-  /** Searches the index backwards for an intact batch. The start offset of a damaged range is known only from the batch before it. */
+  /**
+   * Finds where a scan can start: searches the offset index backwards from `from` for an intact batch. A scan cannot start inside damage,
+   * because only the preceding intact batch tells at which offset a damaged range starts.
+   */
   *#findStart(from: number): Generator<undefined, Boundary> {
     const { offsetIndex, baseOffset, damage } = this.#segment;
     const before = damage.all.findLast(({ to }) => to <= from);
@@ -101,15 +111,16 @@ export class DamageScan {
   }
 
   /**
-   * Finds the bytes and the offsets of the damage that begins at `start`.
-   * @param end the next known damage, or the end of the segment
-   * @returns undefined if no offsets are missing
+   * Finds how far the damage that begins at `start` extends, in file positions and in offsets.
+   * @param end the start of the next known damaged range, or the end of the segment
+   * @returns undefined if the invalid bytes cover no offsets, because the next intact batch continues at the offset of `start`
    */
   *measure(start: Boundary, end: Boundary, fault: string): Generator<undefined, DamagedRange | undefined> {
     const { position: from, offset: startOffset } = start;
     const head = Buffer.from(this.#read(from, maxMarkerBytes, end));
     const header = head.length < recordBatchHeaderSize ? undefined : new RecordBatch(head);
-    // Try the length field of the damaged batch first. A search could mistake the value of a record for a batch.
+    // To find the next intact batch, first try the length field of the damaged batch. Search byte by byte only if that fails, because such
+    // a search could mistake a record's value for a batch.
     const { position: to, offset: endOffset } = (header && this.#followLength(header, start, end)) ?? (yield* this.#findIntact(start, end));
     assert(from < to && to <= end.position && endOffset <= end.offset, `damage in ${this.#segment.location} exceeds its bounds (S16)`);
     if (endOffset <= startOffset) return undefined;
@@ -130,7 +141,10 @@ export class DamageScan {
     };
   }
 
-  /** Returns the end of a damaged batch according to its length field; undefined unless the batch there continues the offsets. */
+  /**
+   * Returns where a damaged batch ends, according to its length field. Returns undefined if that field cannot be trusted, because no intact
+   * batch with the expected next offset starts there.
+   */
   #followLength({ sizeInBytes, lastOffset, lastOffsetDelta }: RecordBatch, start: Boundary, end: Boundary): Boundary | undefined {
     const position = start.position + sizeInBytes;
     if (sizeInBytes < recordBatchHeaderSize || position > end.position) return undefined;
@@ -140,7 +154,10 @@ export class DamageScan {
     return continues ? { position, offset: next.baseOffset } : undefined;
   }
 
-  /** Searches byte by byte for an intact batch that is followed by a valid header or by `end`. Returns `end` if there is none. */
+  /**
+   * Searches byte by byte for the next intact batch after damage. A match counts only if a valid batch header or `end` follows it. Returns
+   * `end` if there is no match.
+   */
   *#findIntact(start: Boundary, end: Boundary): Generator<undefined, Boundary> {
     for (let from = start.position + 1; from < end.position; from += windowBytes) {
       const bytes = this.#read(from, windowBytes + recordBatchHeaderSize, end);
@@ -167,7 +184,7 @@ export class DamageScan {
     return position === end.position ? end.offset : baseOffsetAt(this.#read(position, recordBatchHeaderSize, end), 0);
   }
 
-  /** Returns the verified batch at a position, or a description of its fault. */
+  /** Reads and verifies the batch at a file position. Returns the batch if it is intact, and otherwise a string that says what is wrong. */
   #check({ position, offset }: Boundary, end: Boundary): RecordBatch | string {
     const header = this.#read(position, recordBatchHeaderSize, end);
     const headerFault = describeInvalidHeader(header, 0, end.position - position);

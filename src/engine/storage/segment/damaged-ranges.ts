@@ -5,7 +5,9 @@ const producerIdPosition = 43;
 const recordCountPosition = 57;
 /** "DAMG" in ASCII. */
 const placeholderRecordCount = 0x44414d47;
-/** A transaction marker has 78 bytes, and a few more with a delete horizon. */
+/**
+ * An upper bound for the size of a transaction marker. A marker has 78 bytes, or a few more if compaction has set a delete horizon in it.
+ */
 export const maxMarkerBytes = 90;
 
 /** `endOffset` is exclusive. */
@@ -14,20 +16,27 @@ export interface OffsetRange {
   readonly endOffset: bigint;
 }
 
-/** Corrupt or missing bytes of a segment, with all offsets between the intact batches on both sides. */
+/**
+ * A stretch of corrupt or missing bytes in a segment. Its offset range covers all offsets between the intact batch before the damage and
+ * the intact batch after it.
+ */
 export interface DamagedRange extends OffsetRange {
-  /** File positions; `to` is exclusive. For offsets that are missing before the next segment, both equal the file size. */
+  /**
+   * `from` and `to` are the file positions of the damage; `to` is exclusive. If the range stands for offsets that are missing between this
+   * segment and the next, both equal the file size.
+   */
   readonly from: number;
   readonly to: number;
   /** A message that names the file and the first fault in the range. */
   readonly fault: string;
-  /** Size of the original batches in bytes; undefined if unknown. */
+  /** The size in bytes that the batches in this range had before the damage; undefined if unknown. */
   readonly originalBytes: number | undefined;
   /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * Set if the range is *undecided*: the broker has rebuilt the indexes or the producer states without its batches. The range may hide
-   * transaction markers. So the outcome of transactions is unknown from this offset up to the range.
+   * Set if the broker had to skip this range when it rebuilt the indexes or the producer states. Such a range is called *undecided*,
+   * because it may contain transaction markers that the broker has not seen. The outcome of transactions is then unknown from the offset
+   * `undecidedFrom` up to the range.
    */
   undecidedFrom?: bigint | undefined;
 }
@@ -40,7 +49,7 @@ export interface OpenTransaction {
 
 /** A read has reached a damaged range. The rest of the log stays usable, and a retry succeeds after the repair. */
 export class DamagedRangeError extends KafkaError {
-  /** Reads succeed again from this offset on. */
+  /** The first offset after the damaged range. Reads can continue from there. */
   readonly endOffset: bigint;
 
   constructor(range: DamagedRange) {
@@ -58,17 +67,26 @@ export class DamagedRanges {
     return this.#all;
   }
 
-  /** Whether a range is undecided. The indexes and later producer snapshots may then be wrong, so the next start must rebuild them. */
+  /**
+   * Whether the broker had to skip any of these ranges when it rebuilt the indexes or the producer states. The indexes and later producer
+   * snapshots may then be wrong, so the next start must rebuild them.
+   */
   get hasUnreplayed(): boolean {
     return this.#all.some(({ undecidedFrom }) => undecidedFrom !== undefined);
   }
 
-  /** The offsets that are missing between this segment and the next one. This range has no bytes. */
+  /**
+   * The damaged range for the offsets that are missing between this segment and the next segment, if any. That range covers no bytes of the
+   * file.
+   */
   get missing(): DamagedRange | undefined {
     return this.#all.find(({ from, to }) => from === to);
   }
 
-  /** Adds a range. @returns false, and adds nothing, if another reader has already reported some of its bytes */
+  /**
+   * Adds a damaged range, unless its bytes overlap a known range. That happens if another reader has reported the same damage first.
+   * @returns whether the range was added
+   */
   add(range: DamagedRange): boolean {
     assert(range.startOffset < range.endOffset, `a damaged range has no offsets: ${range.fault} (S16)`);
     assert(range.from < range.to || this.missing === undefined, `a segment has two ranges without bytes: ${range.fault} (S16)`);
@@ -86,7 +104,10 @@ export class DamagedRanges {
     return this.#all.find(({ to }) => to > position);
   }
 
-  /** Returns the nearest range before an offset, and the nearest one after it. @throws DamagedRangeError if the offset is damaged */
+  /**
+   * Returns the nearest damaged range before an offset, and the nearest damaged range after that offset.
+   * @throws DamagedRangeError if the offset itself is damaged
+   */
   around(offset: bigint): { before: DamagedRange | undefined; after: DamagedRange | undefined } {
     const after = this.#all.find(({ endOffset }) => endOffset > offset);
     if (after !== undefined && (after.startOffset <= offset || after.from === 0)) throw new DamagedRangeError(after);
@@ -94,7 +115,7 @@ export class DamagedRanges {
   }
 }
 
-/** Whether each part has offsets, lies within `bounds`, and starts at or after the end of the previous part. */
+/** Whether the offset ranges in `parts` are non-empty, in ascending order, free of overlaps, and all within `bounds`. */
 export function ascendWithin(parts: readonly OffsetRange[], bounds: OffsetRange): boolean {
   return parts.every(
     ({ startOffset, endOffset }, index) =>
@@ -107,7 +128,8 @@ export function describeOffsets({ startOffset, endOffset }: OffsetRange): string
 }
 
 /**
- * Finds the open transactions whose marker (KIP-98) may be in a range. Returns all of them unless the damaged bytes rule some out.
+ * Returns the open transactions whose commit or abort marker (KIP-98) may have been in a damaged range. By default, these are all open
+ * transactions. The result is smaller if the damaged bytes still show that they held no marker, or whose marker they held.
  * @param producers the producer states at the start of the range
  */
 export function findAffectedTransactions(range: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
@@ -117,8 +139,8 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
   if (head === undefined) return open;
   if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // Accept the header as that of a data batch if it has a sequence and no control flag. In a marker, both would have to be corrupt.
-  // A plausible timestamp and record count rule out garbage.
+  // Treat the damaged batch as a data batch, not a marker, if its header has a sequence number and no control flag. A marker would look
+  // like this only if both fields were corrupt. Also require a plausible timestamp and record count, to rule out random bytes.
   if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
     return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {
@@ -126,15 +148,16 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
     bytes.writeBigInt64BE(producerId, producerIdPosition);
     return batch.sizeInBytes === bytes.length && new RecordBatch(bytes).isValidCrc();
   };
-  // Trust the producer id only if the fields on both sides are not zero, because zeroed bytes look like producer id 0.
+  // Trust the producer id in the damaged header only if the nearby fields `maxTimestamp` and `baseSequence` are not zero. Otherwise the
+  // bytes may have been zeroed, which would look like producer id 0.
   const isTrusted = batch.maxTimestamp !== 0n && batch.baseSequence !== 0;
   const owner = open.find(fitsCrc) ?? open.find(({ producerId }) => producerId === batch.producerId && isTrusted);
   return owner === undefined ? open : [owner];
 }
 
 /**
- * Builds a placeholder: a batch header for offsets that stay damaged in a rewritten segment. Its CRC is wrong on purpose, so that every
- * reader finds the damage again.
+ * Builds a placeholder batch, which consists only of a header. When a repair rewrites a segment, placeholders stand in for the offsets that
+ * could not be repaired. The CRC is wrong on purpose, so that every reader detects the damage again.
  */
 export function buildPlaceholder(header: Parameters<typeof buildEmptyBatch>[0]): Buffer {
   const bytes = buildEmptyBatch(header);

@@ -4,9 +4,12 @@ import { copyToKeep, firstIndexWhere } from '#util';
 
 const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;
-/** An index page has one entry for every this many bytes of cache size. So even a small cache holds many pages. */
+/** The number of entries in an index page is the cache size divided by this number. So even a small cache holds many pages. */
 const cacheBytesPerPageEntry = 2048;
-/** Memory for the objects around a cached page. The pages of small segments are much smaller than this. */
+/**
+ * Estimated memory overhead of a cached page, for its JavaScript objects. For a small segment, this overhead is much larger than the page
+ * itself.
+ */
 const pageOverheadBytes = 512;
 const noBytes = Buffer.alloc(0);
 
@@ -17,7 +20,10 @@ export type EntryCondition = (bytes: Buffer, at: number) => boolean;
 export class IndexCache {
   readonly entriesPerPage: number;
   readonly #maxBytes: number;
-  /** Where each page is stored. An entry must not refer to the {@link IndexFile}, because that would keep a deleted segment in memory. */
+  /**
+   * For each cached page, the map that stores it. Never refer to the {@link IndexFile} here, because that would keep a deleted segment in
+   * memory.
+   */
   readonly #pages = new Map<Buffer, { readonly owner: Map<number, Buffer>; readonly index: number }>();
   #bytes = 0;
 
@@ -26,7 +32,7 @@ export class IndexCache {
     this.entriesPerPage = Math.max(minEntriesPerPage, Math.min(maxEntriesPerPage, Math.floor(maxBytes / cacheBytesPerPageEntry)));
   }
 
-  /** Stores a copy of a page in `owner`, and removes it from there when it is evicted. */
+  /** Stores a copy of a page in the map `owner`. When the cache evicts the page, it removes the page from that map. */
   add(owner: Map<number, Buffer>, index: number, page: Buffer): void {
     this.#bytes += page.length + pageOverheadBytes;
     for (const [oldest, place] of this.#pages) {
@@ -58,7 +64,7 @@ export class IndexFile {
   #bytes = 0;
   #firstEntries: Buffer = noBytes;
   #lastEntry: Buffer | undefined;
-  /** The CRC of each page in the file. All later pages are only in memory. */
+  /** The CRC of each page that has been written to the file. Pages beyond this list are only in memory. */
   #checksums: number[] = [];
   readonly #pages = new Map<number, Buffer>();
   #hasLostEntries = false;
@@ -80,7 +86,10 @@ export class IndexFile {
     return this.#lastEntry;
   }
 
-  /** Whether a damaged page was replaced by its first entry. The file must then get no checksum, so that the next start rebuilds it. */
+  /**
+   * Whether a damaged page has lost all entries but its first. No checksum may then be written for this index file, so that the next start
+   * rebuilds the index.
+   */
   get hasLostEntries(): boolean {
     return this.#hasLostEntries;
   }
@@ -144,7 +153,8 @@ export class IndexFile {
   }
 
   /**
-   * Returns the content for the file. Keeps all entries in memory until {@link markAsWritten}, because the file is about to be replaced.
+   * Returns the bytes to write to the index file. Keeps all entries in memory until {@link markAsWritten} is called, because the file is
+   * about to be replaced.
    * @throws DiskError if too many files are open
    */
   encode(): Buffer {
@@ -196,7 +206,7 @@ export class IndexFile {
     return firstIndexWhere(length, (index) => !holds(bytes, index * this.#entryBytes));
   }
 
-  /** The last page for whose first entry the condition holds; -1 if there is none. */
+  /** Finds the last page whose first entry meets the condition; -1 if there is none. */
   #findPage(holds: EntryCondition): number {
     return this.#countEntries(this.#firstEntries, this.#pageCount, holds) - 1;
   }
@@ -211,7 +221,7 @@ export class IndexFile {
     return Buffer.concat(index === this.#pageCount - 1 && bytes > first.length ? [first, this.#lastEntry!] : [first]);
   }
 
-  /** Makes a page the last one, and moves it into memory, so that it can change. */
+  /** Makes a page the last page of the index, and loads it into memory, so that it can be changed. */
   #reopenPage(index: number): Buffer {
     const page = copyToKeep(this.#page(index));
     this.#hasLostEntries ||= page.length < this.#bytesOfPage(index);
@@ -230,12 +240,15 @@ export class IndexFile {
     if (!this.#pages.has(index) && this.#isIntact(index, bytes)) this.#cache.add(this.#pages, index, bytes);
   }
 
-  /** Reads a part of the file. Returns no bytes after an error, unless the error is temporary and the caller can retry. */
+  /** Reads a part of the file. After an error, returns an empty buffer. Throws instead if the error is temporary and `canRetry` is true. */
   #read(position: number, length: number, { canRetry = false } = {}): Buffer {
     return this.#withFile('read', (file) => file.readNow(position, length), canRetry) ?? noBytes;
   }
 
-  /** Writes the pages that are only in memory, without an fsync. After an error, they stay there until the next page is full. */
+  /**
+   * Writes the pages that are only in memory, without an fsync. After an error, the pages stay in memory, and the write is retried when the
+   * next page is full.
+   */
   #writeFullPages(): void {
     this.#withFile('append-or-create', (file) => {
       for (let index = this.#checksums.length; index < this.#pageCount; index++) {

@@ -107,7 +107,10 @@ test('indexes without checksums, as Apache Kafka writes them, are rebuilt once',
 });
 
 describe.each(['.index', '.timeindex'] as const)('a %s file that is damaged while the broker runs', (suffix) => {
-  test.each(['deleted', 'corrupt'])('does not cause a wrong lookup or truncation if it is %s', async (damage) => {
+  test.each([
+    'deleted',
+    'corrupt',
+  ])('an index file that is %s while the broker runs causes no wrong lookup or truncation', async (damage) => {
     const { world } = await createClosedLog();
     const { log } = await reopenLog(world);
     if (damage === 'deleted') world.disk.remove(firstSegment + suffix);
@@ -136,7 +139,7 @@ test('the next start rebuilds an index whose file was deleted before its segment
   expect(reopened.partition('orders', 0)!.segments.list[0]!.offsetIndex.length).toBe(99);
 });
 
-test('an index loses no entries if its file cannot be opened when it is saved, because too many files are open', async () => {
+test('an index loses no entries if saving it fails because too many files are open', async () => {
   const world = startWorld();
   const { log } = await createLog(world, { indexIntervalBytes: 0 }, { tailCacheBytes: 256 * 1024 });
   for (let i = 0; i < 100; i++) log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
@@ -148,7 +151,7 @@ test('an index loses no entries if its file cannot be opened when it is saved, b
   expect(log.segments.list[0]!.offsetIndex.length).toBe(99);
 });
 
-test('an offset index behaves like a list of its entries, whatever is appended, truncated, saved and evicted', () => {
+test('an offset index behaves like a plain list of entries after any sequence of appends, truncations, saves and evictions', () => {
   const operation = fc.oneof(
     { weight: 3, arbitrary: fc.record({ append: fc.integer({ min: 1, max: 12 }) }) },
     fc.record({ truncate: fc.nat(60) }),
@@ -195,14 +198,14 @@ describe('the index cache with the tiny indexes of small segments', () => {
     return { file, page: file.findLast((bytes, at) => bytes[at]! <= 2).entry!.buffer };
   }
 
-  test('a page keeps neither a larger buffer nor its deleted segment in memory', async () => {
+  test('a cached index page does not keep a larger buffer or a deleted segment in memory', async () => {
     const host = { disk: startWorld().disk, indexCache: new IndexCache(1_000_000) };
 
     expect(await isCollected(new WeakRef(loadIndex(host).file))).toBe(true);
     expect(loadIndex(host).page.byteLength).toBe(3 * offsetIndexEntryBytes);
   });
 
-  test('the objects around each page count towards the size of the cache', () => {
+  test('the memory overhead of each cached page counts towards the size of the index cache', () => {
     const host = { disk: startWorld().disk, indexCache: new IndexCache(10_000) };
 
     const files = Array.from({ length: 100 }, () => loadIndex(host).file);
@@ -225,7 +228,7 @@ test('an index has at most segment.index.bytes, and a time index reserves its la
   expect(times.last).toEqual({ timestamp: 9n, relativeOffset: 9 });
 });
 
-test('the indexes in memory stay small, even those of the active segment, and after every batch was read', async () => {
+test('indexes use little memory, even for the active segment and even after every batch was read', async () => {
   const world = startWorld();
   const options = { config: { indexIntervalBytes: 0, segmentBytes: 1_000_000 }, tailCacheBytes: 1024 * 1024 };
   const { directory, log } = await createLog(world, options.config, options);

@@ -9,7 +9,7 @@ export interface IndexedPosition {
   /** Last offset of the batch, minus the base offset of the segment. */
   readonly lastOffset: number;
   readonly position: number;
-  /** File position in the next entry; undefined if there is none. */
+  /** The file position stored in the next index entry; undefined if this is the last entry. */
   readonly nextPosition: number | undefined;
 }
 
@@ -46,7 +46,7 @@ export class OffsetIndex {
     this.file.append(newEntry);
   }
 
-  /** Finds the last entry with at most this relative offset and this file position. */
+  /** Finds the last entry whose relative offset and file position do not exceed the given values. */
   lookup(relativeOffset: number, position = Number.POSITIVE_INFINITY): IndexedPosition {
     const { entry, next } = this.file.findLast(isWithin(relativeOffset, position));
     return {

@@ -27,9 +27,9 @@ export interface ReadableSegment {
 export class StaleViewError extends Error {}
 
 /**
- * The segments of a log from some offset on, as they were when the view was created. The list never changes. Only the last segment can grow.
- * Run the whole read, and each disk operation in it, with {@link wait}. No result or error of a stale view then reaches the caller, so it cannot
- * mistake a deleted file for corruption.
+ * The segments of a log from some offset on, as they were when the view was created. The list never changes. Only the last segment can
+ * grow. Wrap the whole read, and each disk operation in it, in {@link wait}. If the view becomes stale, the caller then gets neither the
+ * result nor the error of the operation. So the caller cannot mistake a deleted file for corruption.
  */
 export class SegmentView<Item extends ReadableSegment = ReadableSegment> {
   readonly segments: readonly Item[];
@@ -70,7 +70,7 @@ export class SegmentView<Item extends ReadableSegment = ReadableSegment> {
     }
   }
 
-  /** All records of a segment are below this offset. */
+  /** The end offset of a segment: all its records have lower offsets. */
   endOffsetOf(segment: Item): bigint {
     return this.segments[this.segments.indexOf(segment) + 1]?.baseOffset ?? this.#log.logEndOffset();
   }

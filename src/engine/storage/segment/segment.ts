@@ -27,7 +27,7 @@ import { TimeIndex, timeIndexEntryBytes } from './time-index.ts';
 export const maxRelativeOffset = 0x7fffffffn;
 
 const noBytes = Buffer.alloc(0);
-/** Size of the reads for the first and the last batches. */
+/** Number of bytes per read when only the first and the last batches of a segment are read. */
 const endBytes = 8192;
 
 export interface SegmentOptions {
@@ -70,11 +70,14 @@ export class Segment implements ReadableSegment {
   /** Whether the indexes in memory have changed since the index files were written. */
   hasUnsavedIndexes = true;
   /**
-   * Whether the `.checksum` file marks the indexes as provisional: they were built while batches of this or an earlier segment were
-   * damaged.
+   * Whether the `.checksum` file marks the indexes as provisional. Indexes are provisional if they were built while this segment or an
+   * earlier segment had damaged batches.
    */
   hasProvisionalIndexes = false;
-  /** Parts of the log file that were verified, or written by this process, and not read from the disk again since then. */
+  /**
+   * The parts of the log file that are known to be intact: this process has verified or written them. A part is forgotten when it is read
+   * from the disk again.
+   */
   readonly verifiedParts = new VerifiedParts();
   /** Whether the next append must create a new segment, because a truncation or a failed write may have left bytes after the last batch. */
   closed = false;
@@ -141,7 +144,7 @@ export class Segment implements ReadableSegment {
     }
   }
 
-  /** The file positions from `start` on, without the known damage. */
+  /** Yields the ranges of file positions from `start` on, and skips the ranges that are known to be damaged. */
   *intactSpans(start: number): Generator<{ from: number; to: number }> {
     for (let from = start; from < this.size; ) {
       const next = this.damage.nextFrom(from);
@@ -170,8 +173,9 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Finds the batch that contains `offset`, or the next one if compaction has removed it, synchronously. A damaged range counts as a batch.
-   * @returns its file position, its base offset (at most `offset`), and the offset after the previous batch
+   * Synchronously finds the batch that contains `offset`. If compaction has removed that batch, finds the next batch. A damaged range
+   * counts as a batch.
+   * @returns the file position of the batch, its base offset (at most `offset`), and the offset after the previous batch
    */
   findBatch(offset: bigint): { position: number; baseOffset: bigint; previousEnd: bigint } {
     const range = this.damage.all.findLast(({ startOffset, endOffset }) => startOffset <= offset && offset <= endOffset);
@@ -192,8 +196,8 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Creates an empty log file and opens it; see {@link open}. For a segment that replaces another one, pass a temporary suffix, and call
-   * {@link changeSuffix} when the old segment is durably renamed. Otherwise, a crash could mix the files of both segments.
+   * Creates an empty log file and opens it; see {@link open}. If this segment replaces an old segment, pass a temporary suffix. Call {@link
+   * changeSuffix} once the old segment is durably renamed. Otherwise, a crash could mix the files of both segments.
    */
   create(suffix: '' | typeof freshSuffix | typeof cleanedSuffix = ''): BufferedFile {
     assert(!this.#file);
@@ -229,7 +233,7 @@ export class Segment implements ReadableSegment {
     return (['.log', ...derivedSuffixes] as const).map((suffix) => this.path(suffix));
   }
 
-  /** Whether index entries of this segment can contain `offset`. */
+  /** Whether `offset` is close enough to the base offset to fit into an index entry of this segment. */
   canIndex(offset: bigint): boolean {
     return offset - this.baseOffset <= maxRelativeOffset;
   }
@@ -337,7 +341,8 @@ export class Segment implements ReadableSegment {
   /**
    * Reads the index files of the segment, if the `.checksum` file shows that they were written for this log file.
    * @param names the names of all files in the directory
-   * @returns false if the indexes must be rebuilt from the log. Apache Kafka writes no checksums, so this includes its indexes
+   * @returns false if the indexes must be rebuilt from the log. Indexes written by Apache Kafka are always rebuilt, because Kafka writes no
+   * `.checksum` file
    */
   loadIndexes(names: ReadonlySet<string>): boolean {
     const read = (suffix: SegmentSuffix) =>
@@ -411,11 +416,12 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Returns the content of the `.checksum` file: the CRC-32C of each index file, which Kafka's format lacks. It also covers the size of the
-   * log file and its last batch, to detect intact indexes that belong to other records.
+   * Returns the content of the `.checksum` file: the CRC-32C of each index file. Kafka's index format has no checksums. The file also
+   * covers the size and the last batch of the log file. This detects index files that are intact, but were written for other records.
    */
   #checksumOf(indexFiles: readonly Buffer[]): Buffer {
-    // Invert the CRCs, so that the zeros of a torn checksum file never match the empty index files of a torn write.
+    // Invert the CRCs, so that the checksum of an empty file is not zero. After torn writes, a zeroed checksum file could otherwise match
+    // empty index files.
     const crcs = indexFiles.map((file) => ~(file.length === 0 ? 0 : crc32c(file)));
     const values = [...crcs, this.size, this.relative(this.endOffset), this.lastEpoch, this.#lastCrc];
     const bytes = Buffer.alloc(4 * values.length);
@@ -424,7 +430,8 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Content of the `.checksum` file for provisional indexes. It validates no index, but shows that this program has written the segment.
+   * Content of the `.checksum` file for provisional indexes, which were built while batches were damaged. This content matches no index
+   * file. It only shows that this program has written the segment.
    */
   get #provisionalChecksum(): Buffer {
     return Buffer.from(`provisional ${this.size}\n`);
@@ -436,7 +443,7 @@ export class Segment implements ReadableSegment {
     this.#lastCrc = batch.crc;
   }
 
-  /** Reads the first batch, and those from a file position on. @returns false if any of them is invalid */
+  /** Reads the first batch of the segment, and all batches from `lastPosition` on. @returns false if any of these batches is invalid */
   #readEnds(lastPosition: number): boolean {
     const file = this.open();
     try {
@@ -453,13 +460,13 @@ export class Segment implements ReadableSegment {
 
   #addTimestamp(batch: RecordBatch): void {
     const { maxTimestamp } = batch;
-    // Ignore a batch from which compaction has removed all records. It still has its old maximum timestamp.
+    // Ignore a batch from which compaction has removed all records, because its header still has the old maximum timestamp.
     if (maxTimestamp <= this.maxTimestamp || batch.recordCount === 0) return;
     this.maxTimestamp = maxTimestamp;
     this.maxTimestampOffset = batch.lastOffset;
   }
 
-  /** Takes the maximum timestamp and the position for the next index entry from the last entries of the indexes. */
+  /** Prepares for further appends: restores the maximum timestamp and the last indexed file position from the last index entries. */
   #continueAfterIndexes(): void {
     const { timestamp = -1n, relativeOffset = 0 } = this.timeIndex.last ?? {};
     this.maxTimestamp = timestamp;

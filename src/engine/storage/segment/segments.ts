@@ -85,9 +85,12 @@ export class Segments {
   /** Counts the changes that make all views stale: truncations, compactions and {@link close}. */
   #version = 0;
   #logStartOffset: bigint;
-  /** The log start offset in the checkpoint file. Only segments below it may be deleted. */
+  /** The log start offset in the checkpoint file. Only segments below this offset may be deleted. */
   #savedLogStartOffset: bigint;
-  /** The log start offset from before a truncation lowered it. Kept until the removal of the old segments is durable. */
+  /**
+   * If a truncation has lowered the log start offset, this is the previous log start offset. Kept until the removal of the old segments is
+   * durable.
+   */
   #startOfOldSegments = 0n;
   #logStartEpoch: number;
   #logEndOffset: bigint;
@@ -97,7 +100,7 @@ export class Segments {
   /** Cached result of {@link epochBeforeStart}, so that a tiered log does not read its first snapshot for each read. */
   #beforeStart: { readonly segment: Segment; readonly epoch: number } | undefined;
 
-  // The changes that are not durable yet:
+  // The following fields track the changes that are not durable yet.
   #isPartitionUnsynced: boolean;
   #isDirectoryUnsynced = false;
   #isActiveFileUnsynced: boolean;
@@ -107,12 +110,12 @@ export class Segments {
   #isTruncating = false;
   /** Truncated segments, with the size to which each log file must be shortened. */
   readonly #toShorten = new Map<Segment, number>();
-  /** Files of truncated segments. They are renamed already. */
+  /** The files of truncated segments that must still be deleted. They have already been renamed. */
   #toDelete: readonly string[] = [];
   /** The compacted segment whose files are replacing the files of the original segments right now. */
   #replacement: Segment | undefined;
 
-  /** @param recovered undefined for a new log, which gets its files with its first records */
+  /** @param recovered undefined for a new log, whose files are created when its first records are appended */
   constructor({ host, name, directory, topicId, config }: SegmentsOptions, recovered?: RecoveredSegments) {
     this.config = config;
     this.#host = host;
@@ -147,14 +150,17 @@ export class Segments {
     return this.#logStartOffset;
   }
 
-  /** The log start offset for the checkpoint. If it were below the first segment on disk, recovery would report missing records. */
+  /**
+   * The log start offset to write to the checkpoint. It is never below the first segment on disk, because recovery would then report
+   * missing records.
+   */
   get logStartOffsetToSave(): bigint {
     return this.#startOfOldSegments > this.#logStartOffset ? this.#startOfOldSegments : this.#logStartOffset;
   }
 
   /**
-   * Upper bound for the leader epochs of the records deleted below the log start offset. Recovery uses it to recognize newer records at the
-   * same offsets.
+   * Upper bound for the leader epochs of the deleted records below the log start offset. Recovery uses this bound to tell the deleted
+   * records from newer records at the same offsets.
    */
   get logStartEpoch(): number {
     return this.#logStartEpoch;
@@ -175,7 +181,7 @@ export class Segments {
         const snapshot = this.readStartSnapshot();
         this.#beforeStart = { segment, epoch: snapshot === undefined ? -1 : epochOfSnapshot(snapshot) };
       } catch (error) {
-        // Either the directory is now offline, or too many files are open.
+        // After a KafkaError, report the epoch as unknown. Either the data directory is now offline, or too many files are open.
         if (error instanceof KafkaError) return -1;
         throw error;
       }
@@ -202,7 +208,7 @@ export class Segments {
     return this.#list.flatMap(({ damage }) => damage.all);
   }
 
-  /** Size of the batches from an offset on. It can include one index interval of earlier batches. */
+  /** Size in bytes of the batches from an offset on. The result can be too high by up to one index interval. */
   sizeFrom(offset: bigint): number {
     if (offset >= this.#logEndOffset) return 0;
     const segments = this.#list.slice(this.#indexOf(offset));
@@ -268,7 +274,10 @@ export class Segments {
     }
   }
 
-  /** Whether the log is open and still has a segment up to a file position. If not, the segment's file name may belong to another file. */
+  /**
+   * Whether the log is open and still contains a segment up to `endPosition`. If this is false, another file may now have the segment's
+   * file name.
+   */
   contains(segment: Segment, endPosition: number): boolean {
     return !this.#isClosed && endPosition <= segment.size && this.#list.includes(segment);
   }
@@ -299,15 +308,16 @@ export class Segments {
   }
 
   /**
-   * Creates the directory of a new log, its topic id and its first log file, without an fsync. Does nothing if the log has files. A log
-   * usually gets them with its first records, because creating files for thousands of unused partitions would take many seconds.
+   * Creates the directory of a new log, the file with its topic id, and its first log file, without an fsync. Does nothing if the log has
+   * files. This usually happens only at the first append, because creating files for thousands of unused partitions would take many
+   * seconds.
    */
   createFiles(): void {
     if (this.#activeFile) return;
     const { disk } = this.#host;
     const directory = this.#directory;
     this.#run(() => {
-      // An existing directory may contain records.
+      // Never reuse an existing directory, because it may contain records.
       if (disk.stat(directory)) throw new KafkaError('KAFKA_STORAGE_ERROR', `the partition directory ${directory} already exists`);
       try {
         disk.makeDirectory(directory);
@@ -321,9 +331,10 @@ export class Segments {
   }
 
   /**
-   * Checks whether the next batches need a new segment, because the active one is full or too old, or cannot index their offsets.
-   * @returns the base offset for {@link roll}; undefined if the batches fit. This is the log end offset even after an offset gap, so that
-   * recovery can detect lost records. Only a gap that is too large for an index moves it to the first batch
+   * Checks whether the next batches need a new segment, because the active segment is full or too old, or cannot index their offsets.
+   * @returns the base offset for {@link roll}; undefined if the batches fit. The base offset is the log end offset even if the batches
+   * start after an offset gap, so that recovery can detect lost records. Only if the gap is too large for an index entry is it the offset
+   * of the first batch
    */
   baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
     const { active, config } = this;
@@ -335,7 +346,10 @@ export class Segments {
     return lastOffset - this.#logEndOffset <= maxRelativeOffset ? this.#logEndOffset : batches[0]!.baseOffset;
   }
 
-  /** Whether the active segment is older than segment.ms, compared with a record timestamp, or with the clock if its records have none. */
+  /**
+   * Whether the active segment is older than segment.ms. Its age is measured up to `timestamp`, or up to `now` if its records have no
+   * timestamps.
+   */
   isActiveExpired(timestamp: bigint, now: number): boolean {
     const { active } = this;
     const segmentMs = segmentMsOf(this.config);
@@ -345,8 +359,9 @@ export class Segments {
   }
 
   /**
-   * Appends batches to the active segment. After an error, nothing was appended.
-   * @param memory contains `bytes`. With it, the bytes may be written later. Without it, they are in the page cache when this method returns
+   * Appends batches to the active segment. If this method throws, nothing was appended.
+   * @param memory the memory that contains `bytes`. If it is given, the write may be deferred. Otherwise, the bytes are in the page cache
+   * when this method returns
    */
   append(bytes: Buffer, batches: readonly RecordBatch[], memory: BlockMemory | undefined): void {
     this.createFiles();
@@ -379,10 +394,10 @@ export class Segments {
   }
 
   /**
-   * Removes the batch that contains `offset`, and all later ones. Empties the log if that batch starts below the log start offset. New
-   * batches go into a new segment, because lost sectors read as zeros only in a file that was never longer.
-   * @returns the offset below which no records were removed. After an offset gap, this is above the new log end offset. A segment never
-   * ends with a gap, because recovery would mistake the gap for lost records
+   * Removes the batch that contains `offset`, and all later batches. Empties the log if that batch starts below the log start offset. New
+   * batches go into a new segment. In a shortened file, sectors that a crash loses could show old data instead of zeros.
+   * @returns the offset below which no records were removed. If an offset gap precedes the removed batches, this offset is above the new
+   * log end offset. A segment never ends with a gap, because recovery would mistake the gap for lost records
    * @throws CorruptLogError
    */
   truncateTo(offset: bigint): bigint {
@@ -436,7 +451,7 @@ export class Segments {
    */
   async saveLogStartOffset(save: () => Promise<void>): Promise<void> {
     const offset = this.#logStartOffset;
-    // A truncation may lower the log start offset during each wait.
+    // Compute the limit again after each await, because a truncation may have lowered the log start offset in the meantime.
     const limit = () => (offset < this.#logStartOffset ? offset : this.#logStartOffset);
     if (offset > this.#savedLogStartOffset && !this.#isClosed) this.#markLogStart(offset);
     try {
@@ -452,7 +467,10 @@ export class Segments {
     this.deleteUnusedSegments();
   }
 
-  /** Deletes the segments below the saved log start offset. A compaction or a truncation may have prevented this earlier. */
+  /**
+   * Deletes the segments below the saved log start offset. They may still exist because a compaction or a truncation has delayed their
+   * deletion.
+   */
   deleteUnusedSegments(): void {
     this.#deleteSegmentsBelow(this.#savedLogStartOffset, Number.POSITIVE_INFINITY);
   }
@@ -480,7 +498,10 @@ export class Segments {
     return { rest: this.view(this.#list[first + 1]!.baseOffset), synced };
   }
 
-  /** Replaces the transaction indexes of the last segments, and the producer snapshots after the first of them. {@link sync} writes them. */
+  /**
+   * Replaces the transaction indexes of the replayed segments at the end of the log. Also replaces the producer snapshots above the base
+   * offset of the first replayed segment. {@link sync} writes the new files.
+   */
   replaceTransactionState(replayed: readonly { segment: Segment; snapshot: Buffer; aborted: AbortedTransaction[] }[]): void {
     const { baseOffset } = replayed[0]!.segment;
     this.#runOrGoOffline(() => this.#snapshots.remove((offset) => offset > baseOffset));
@@ -492,15 +513,18 @@ export class Segments {
     }
   }
 
-  /** Lets the next {@link sync} write the real checksums after a repair, so that the next start need not read these segments. */
+  /**
+   * After a repair, makes the next {@link sync} replace the provisional checksums of indexes with real ones. The next start then does not
+   * have to read these segments.
+   */
   confirmIndexes(): void {
     if (this.#isClosed || this.#list.some(({ damage }) => damage.hasUnreplayed)) return;
     for (const segment of this.#list) if (segment.hasProvisionalIndexes) this.#saveIndexesAgain(segment);
   }
 
   /**
-   * Lets the next {@link sync} also write what a start after a clean shutdown needs: the indexes of the active segment, and a producer
-   * snapshot.
+   * Makes the next {@link sync} also write the indexes of the active segment, and a producer snapshot. A start after a clean shutdown needs
+   * both.
    * @param snapshot becomes the newest snapshot. Its offset is usually the log end offset
    */
   prepareCleanShutdown(snapshot: { readonly offset: bigint; readonly encode: () => Buffer }): void {
@@ -517,8 +541,9 @@ export class Segments {
   /**
    * Makes all changes before this call durable. Only one call may run at a time. Index files and snapshots that do not fit on the disk are
    * left to the next call.
-   * @param saveTruncation makes a truncation durable outside of the partition directory: in the journal and the checkpoints. If files were
-   * shortened before that, a crash could restore truncated records, or leave a log that ends below its recovery point
+   * @param saveTruncation durably records a truncation in the journal and the checkpoints, which are outside the partition directory. It
+   * runs before any file is shortened. Otherwise, a crash could restore truncated records, or leave a log that ends below its recovery
+   * point
    */
   async sync(saveTruncation: () => Promise<void>): Promise<void> {
     if (this.#isPartitionUnsynced && this.hasFiles) await this.syncPartition();
@@ -535,7 +560,8 @@ export class Segments {
     this.#mustSaveActiveIndexes = false;
     try {
       const finishTruncation = this.#isTruncating ? await this.#writeTruncation(logFiles, saveTruncation) : undefined;
-      // If another truncation has started, a crash could combine new snapshots with the truncated segments.
+      // Write no indexes and snapshots if another truncation has started. A crash could otherwise leave the new snapshots next to the
+      // truncated segments.
       const isComplete = version === this.#version && this.#writeIndexesAndSnapshots(indexed, otherFiles);
       if (hasNewNames || otherFiles.length > 0) await this.#syncDirectory();
       await this.#syncFiles(otherFiles.length === 0 ? logFiles : [...logFiles, ...otherFiles]);
@@ -553,7 +579,10 @@ export class Segments {
     }
   }
 
-  /** Fsyncs the topic id and the name of a new partition. Creating a topic does not, because thousands of fsyncs would take many seconds. */
+  /**
+   * Fsyncs the topic id file and the directory name of a new partition. Topic creation skips this, because thousands of fsyncs would take
+   * many seconds.
+   */
   async syncPartition(): Promise<void> {
     const { disk, monitor, syncDataDirectory } = this.#host;
     await this.#syncDirectory();
@@ -590,7 +619,10 @@ export class Segments {
     return this.#syncDirectory();
   }
 
-  /** Leaves evidence that no segment is missing below an offset. The checkpoints may be stale, or may not fit on the disk. */
+  /**
+   * Writes a marker file that tells recovery that the segments below an offset were deleted, not lost. The checkpoints are not enough,
+   * because they may be stale, or may not fit on the disk.
+   */
   #markLogStart(offset: bigint): void {
     const { disk, health } = this.#host;
     const path = `${this.#directory}/${segmentFileName(offset, logStartSuffix)}`;
@@ -599,7 +631,7 @@ export class Segments {
       if (old === undefined) disk.open(path, 'create').close();
       else if (!path.endsWith(old)) disk.rename(`${this.#directory}/${old}`, path);
     } catch (error) {
-      // Do not throw. On a full disk, the segments must go even without this file.
+      // Do not throw, because on a full disk the segments must be deleted even without this marker file.
       health.handleDiskError(error, path);
     }
   }
@@ -617,7 +649,7 @@ export class Segments {
     return this.#list.findLast(({ baseOffset, size }) => baseOffset < offset && size > 0)?.lastEpoch ?? -1;
   }
 
-  /** @param offset the base offset of a segment, or the log end offset */
+  /** Adds the topic id and the leader epoch to a producer snapshot. @param offset the base offset of a segment, or the log end offset */
   #stamp(offset: bigint, snapshot: Buffer): Buffer {
     return stampProducerSnapshot(snapshot, { topicId: this.#topicId, epoch: this.#epochBefore(offset) });
   }
@@ -660,7 +692,10 @@ export class Segments {
     this.#unsynced.add(segment);
   }
 
-  /** Adds a snapshot. Keeps only the latest of the snapshots from earlier shutdowns, and all snapshots at base offsets. */
+  /**
+   * Adds a producer snapshot, and removes outdated snapshots. All snapshots at the base offsets of segments stay. Of the snapshots from
+   * earlier shutdowns, only the latest stays.
+   */
   #addSnapshot(offset: bigint, encode: () => Buffer): void {
     if (offset === 0n || this.#snapshots.has(offset)) return;
     const bases = new Set(this.#list.map((segment) => segment.baseOffset));
@@ -726,8 +761,8 @@ export class Segments {
   }
 
   /**
-   * Deletes segments whose records are all below `offset`, the oldest first. Keeps a segment until its truncation is durable, because the log
-   * on disk would otherwise end below its recovery point.
+   * Deletes the segments whose records are all below `offset`, oldest first. Keeps a truncated segment until the truncation is durable.
+   * Otherwise, the log on disk would end below its recovery point.
    * @returns whether any segment was deleted
    */
   #deleteSegmentsBelow(offset: bigint, maxCount: number): boolean {
@@ -779,7 +814,7 @@ export class Segments {
     const start = this.#logStartOffset;
     if (this.#startOfOldSegments > start) {
       await this.#syncDirectory();
-      // Another truncation may have lowered the start again.
+      // Another truncation may have lowered the log start offset again in the meantime.
       if (!this.#isClosed) this.#startOfOldSegments = start;
     }
     // A log file must not be shortened while it is being written.
@@ -790,7 +825,7 @@ export class Segments {
     for (const segment of fresh) {
       // Another truncation may have removed this segment in the meantime.
       if (segment.isFresh && !this.#isClosed) segment.changeSuffix('');
-      // Fsync after each rename, so that a power failure never keeps a new segment without the new segments before it.
+      // Fsync after each rename. Otherwise, a power failure could keep a later new segment, but lose an earlier one.
       await this.#syncDirectory();
     }
     // Delete the old files last, because recovery needs them to distinguish truncated records from lost ones.
@@ -802,7 +837,10 @@ export class Segments {
     };
   }
 
-  /** Adds the written files to `opened`. @returns false if the disk is full, too many files are open, or the log is closed */
+  /**
+   * Writes index files and producer snapshots, and adds the written files to `opened`. @returns false if the disk is full, too many files
+   * are open, or the log is closed
+   */
   #writeIndexesAndSnapshots(segments: readonly Segment[], opened: DiskFile[]): boolean {
     if (this.#isClosed) return false;
     try {
@@ -834,7 +872,10 @@ export class Segments {
     return this.#syncUnlessClosed(() => monitor.trackSync(() => fsync(this.#directory, () => disk.syncDirectory(this.#directory))));
   }
 
-  /** Ignores a closed log and its errors, because its directory may have been renamed. */
+  /**
+   * Runs `sync` unless the log is closed. Ignores an error if the log was closed in the meantime, because its directory may have been
+   * renamed.
+   */
   async #syncUnlessClosed(sync: () => Promise<void>): Promise<void> {
     try {
       if (!this.#isClosed) await sync();

@@ -5,7 +5,9 @@ import { deletedSuffix, segmentFileName } from '../format/file-names.ts';
 export class SnapshotFiles {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** The snapshots by offset: their content if it is not written yet, otherwise undefined. */
+  /**
+   * The snapshots by offset. The value is the content of a snapshot that is not written yet, or undefined for a snapshot that is written.
+   */
   readonly #snapshots: Map<bigint, Buffer | undefined>;
 
   constructor(disk: Disk, directory: string, offsets: readonly bigint[]) {

@@ -14,14 +14,15 @@ import { describeAcls } from '#protocol/apis/describe-acls.ts';
 import { type Acl, type AclResource, type AclRule, toAclCreation, toUserPrincipal } from '#security';
 
 /**
- * Codes in ACL filters: ANY for a resource type, pattern type, operation or permission, and MATCH for all patterns that apply to a name.
+ * Codes in ACL filters. ANY matches every resource type, pattern type, operation or permission. MATCH selects all patterns that apply to a
+ * resource name.
  */
 const any = 1;
 const matchingPatterns = 2;
 
 export type AclFilter = RequestInput<typeof describeAcls>;
 
-/** Selects ACLs that match one element of each list. A missing or empty list selects all ACLs. */
+/** Selects the ACLs that match at least one element in each of these lists. A missing or empty list matches all ACLs. */
 export interface AclSelection {
   readonly resources?: readonly AclResource[] | undefined;
   readonly rules?: readonly AclRule[] | undefined;

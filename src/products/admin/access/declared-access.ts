@@ -1,6 +1,7 @@
 /**
- * Declared users and ACLs: those in init files and variables, and the first admin. Every broker reads these declarations at every start, so
- * the cluster records which were applied. If a recorded user or ACL is missing, someone has removed it, and it is not created again.
+ * Creates the users and ACLs that are declared in init files and environment variables, and the first admin. Every broker reads these
+ * declarations at every start, so the cluster records which of them it has already applied. If an applied user or ACL is missing later,
+ * someone has removed it, and it is not created again.
  */
 import { createHash } from 'node:crypto';
 import { type Cluster, createRequestError, sendToController, settingsOwnerCodes } from '#client';
@@ -17,18 +18,21 @@ const hashLength = 8;
 export interface DeclaredUser {
   readonly name: string;
   readonly password: string;
-  /** Overrides `password`. Only Kafka's tools set a password for one mechanism. */
+  /** A separate password for each SCRAM mechanism. Overrides `password`. Only Kafka's tools set passwords in this way. */
   readonly passwordsByMechanism?: ReadonlyMap<ScramMechanism, string>;
 }
 
 export interface DeclaredAccessOptions {
   readonly random: Random;
-  /** Returns the metadata of a broker that has caught up. Kafka's protocol cannot tell whether a user has a certain password. */
+  /**
+   * Returns the metadata image of a broker that has caught up. The image is needed because Kafka's protocol cannot check whether a user has
+   * a certain password.
+   */
   image(): Pick<MetadataImage, 'configs' | 'scramCredentials' | 'acls'>;
   warn(message: string): void;
   /**
-   * True for a test cluster, which always gets the users and ACLs in its options. It neither reads nor writes the record of applied
-   * declarations.
+   * True for a test cluster, which always creates the users and ACLs in its options, even if someone has removed them. Such a cluster
+   * neither reads nor writes the list of applied declarations.
    */
   readonly undoesRemovals?: boolean | undefined;
 }
@@ -40,7 +44,8 @@ export async function findDeclaredUserState(
   user: DeclaredUser,
   options: Omit<DeclaredAccessOptions, 'random' | 'warn'>,
 ): Promise<DeclaredUserState> {
-  // Read the credentials and the record from the same image. A later image may already record a user that another broker is creating.
+  // Read the credentials and the list of applied users from the same image. A later image may already list a user that another broker is
+  // creating right now.
   const image = options.image();
   if (image.scramCredentials.of(user.name) === undefined)
     return isRecordedIn(image, 'cluster.init.users', options)(user.name) ? 'removed' : 'never created';
@@ -50,7 +55,8 @@ export async function findDeclaredUserState(
 }
 
 /**
- * Creates the users that the cluster has never had. Keeps a password that was changed, because the old one may have leaked.
+ * Creates the declared users that the cluster has never had. If the password of a user was changed, the change stays, because the declared
+ * password may have leaked.
  * @returns the state of each user afterwards
  * @throws KafkaError, NetworkError
  */
@@ -64,7 +70,8 @@ export async function addDeclaredUsers(
     const { name } = user;
     const state = await findDeclaredUserState(user, options);
     if (state === 'removed' || state === 'other password') return state;
-    // Until the user is recorded, a missing mechanism is the result of a crash. After that, an administrator has removed it.
+    // Add a missing SCRAM mechanism only if the user is not yet recorded as applied: a crash has then interrupted its creation. If the user
+    // is recorded, an administrator has removed the mechanism.
     for (const [password, mechanisms] of passwordsOf(user)) {
       const isIncomplete = mechanisms.some((mechanism) => image().scramCredentials.get(name, mechanism) === undefined);
       if (isIncomplete && !isRecordedIn(image(), 'cluster.init.users', options)(name))
@@ -83,8 +90,8 @@ export async function addDeclaredUsers(
 }
 
 /**
- * Creates the ACLs that the cluster has never had.
- * @returns the ACLs that stay removed
+ * Creates the declared ACLs that the cluster has never had.
+ * @returns the declared ACLs that were not created, because someone has removed them
  * @throws KafkaError, NetworkError
  */
 export async function addDeclaredAcls(cluster: Cluster, acls: readonly Acl[], options: DeclaredAccessOptions): Promise<Acl[]> {
@@ -122,8 +129,8 @@ function isRecordedIn(
 }
 
 /**
- * Records users or ACLs as applied. Call it after creating them, or a crash would make a user look removed. Appends, because brokers start
- * concurrently.
+ * Records users or ACLs as applied. Call this only after creating them. Otherwise, a crash in between would make a user look removed.
+ * Appends to the config value instead of replacing it, because brokers start concurrently.
  */
 async function record(cluster: Cluster, name: InitConfigName, keys: readonly string[], options: DeclaredAccessOptions): Promise<void> {
   const isRecorded = isRecordedIn(options.image(), name, options);

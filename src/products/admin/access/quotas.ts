@@ -20,11 +20,11 @@ export interface Quotas {
 const entityTypes = ['user', 'client-id', 'ip'];
 
 /**
- * Finds quotas, sorted by user, client id and IP address. Brokers return them in the order of a hash table.
- * @param options.isExact whether to return only the quotas of exactly this entity, and not of other combinations with it
+ * Finds quotas, and sorts them by user, client id and IP address, because brokers return them in hash table order.
+ * @param options.isExact whether to return only the quotas of exactly this entity, and no quotas that combine it with another entity
  */
 export async function findQuotas(cluster: Cluster, entity: readonly QuotaEntity[], { isExact }: { isExact: boolean }): Promise<Quotas[]> {
-  // matchType 0: this name, 1: the default.
+  // matchType 0 selects the entity with this name, and matchType 1 selects the default entity.
   const components = entity.map(({ entityType, entityName }) => ({
     entityType,
     matchType: entityName === null ? 1 : 0,

@@ -15,8 +15,8 @@ export interface User {
 
 /**
  * Returns the existing users among `names`, sorted by name.
- * @param names empty for all users. The request supports null, too, but Apache Kafka 4.3 does not respond to it if the caller lacks
- * DESCRIBE
+ * @param names empty for all users. The request also accepts null for all users, but Apache Kafka 4.3 never responds to null if the caller
+ * lacks DESCRIBE
  */
 export async function findUsers(cluster: Cluster, names: readonly string[]): Promise<User[]> {
   const users = [...new Set(names)].map((name) => ({ name }));
@@ -39,7 +39,7 @@ export async function findUsers(cluster: Cluster, names: readonly string[]): Pro
 interface NewPassword {
   readonly user: string;
   readonly password: string;
-  /** In the order in which they are changed. */
+  /** The mechanisms to set the password for, in the order in which they are changed. */
   readonly mechanisms: readonly ScramMechanism[];
   readonly iterations: number;
   readonly random: Random;

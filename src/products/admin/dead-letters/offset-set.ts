@@ -9,7 +9,7 @@ export interface Span {
  * listed in its metadata.
  */
 export class OffsetSet {
-  /** Ascending, with a gap between all neighbors. */
+  /** The spans in ascending order. Neighboring spans never touch. */
   readonly #spans: Span[] = [];
 
   /** Restores a set from {@link toCommit}. Ignores metadata in another format. */
@@ -38,8 +38,8 @@ export class OffsetSet {
   }
 
   /**
-   * Counts the leading spans that match. Uses binary search, because a broker adds all ranges of an HTTP request in one turn of its event
-   * loop.
+   * Counts the spans at the start of the list that match. Uses binary search for speed, because a broker adds all ranges of an HTTP request
+   * without yielding to the event loop.
    */
   #countLeading(matches: (span: Span) => boolean): number {
     let [low, high] = [0, this.#spans.length];
@@ -63,7 +63,10 @@ export class OffsetSet {
     return next < until ? [...missing, { from: next, until }] : missing;
   }
 
-  /** The first offset that is missing, and the offsets above it as text, such as `7-7,9-12`. */
+  /**
+   * Encodes the set as a committed offset. `offset` is the first offset that is not in the set. `metadata` lists the higher offsets in the
+   * set, such as `7-7,9-12`.
+   */
   toCommit(): { readonly offset: bigint; readonly metadata: string } {
     const offset = this.#spans[0]?.from === 0n ? this.#spans[0].until : 0n;
     const above = this.#spans.filter(({ from }) => from > offset);

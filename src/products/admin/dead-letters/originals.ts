@@ -26,7 +26,7 @@ const maxOffset = 2n ** 63n - 1n;
 /** Why a dead letter cannot be resent. */
 export interface Refusal {
   readonly reason: string;
-  /** The topic named in the dead letter's headers. Set only if the user can fix the refusal by allowing this topic. */
+  /** The topic named in the dead letter's headers. Set only if the dead letter could be resent once the user allows this topic. */
   readonly unconfirmedTopic?: string;
 }
 
@@ -38,8 +38,8 @@ export interface Original {
 }
 
 /**
- * Reads the first committed batches of a span. Offsets that were deleted are returned as an empty batch.
- * @returns no batches if the span starts at the end of the log
+ * Reads the first committed batches of an offset range. Offsets that were deleted are returned as an empty batch.
+ * @returns no batches if the range starts at the end of the log
  * @throws KafkaError, NetworkError
  */
 export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number, { from, until }: Span) {
@@ -53,9 +53,9 @@ export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number,
 }
 
 /**
- * Returns a function that finds the {@link keptPartition} of a record from its source partition and offset. The user may have edited the
- * key, or read the record in another cluster. So the function reads the original record, or later records with the same key if compaction
- * has removed the original.
+ * Returns a function that finds the partition for a copy of a record (see {@link keptPartition}), given the source partition and offset.
+ * The key of the copy is not enough: the user may have edited the key, or read the record in another cluster. So the function reads the
+ * original record. If compaction has removed the original, it uses later records with the same key.
  */
 export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
   const lastReads = new BoundedMap<number, Span & { readonly byKey: ReadonlyMap<string | undefined, LogRecord> }>(100);
@@ -74,9 +74,9 @@ export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
 /** Restores the original records of dead letters. */
 export class Originals {
   readonly #cluster: Cluster;
-  /** By name: the topic, or why it cannot be used. */
+  /** For each topic name: the topic, or the reason why the topic cannot be used. */
   readonly #topics = new BoundedMap<string, KnownTopic | string>(100);
-  /** The topics that each share group reads, by group name. Only for groups that use this dead-letter topic. */
+  /** The topics that each share group reads, by group name. Contains only the groups that use this dead-letter topic. */
   readonly #topicsOfGroups = new BoundedMap<string, ReadonlySet<string>>(100);
   readonly #letterTopic: string;
   readonly #namedTopics: readonly string[];
@@ -89,8 +89,9 @@ export class Originals {
   }
 
   /**
-   * Removes the headers that were added to a dead letter. A dead letter of a share group may have no value, for example without
-   * errors.deadletterqueue.copy.record.enable. The record is then read from its topic, so that no tombstone is written by mistake.
+   * Returns the original record of a dead letter, without the headers that were added to the dead letter. A dead letter of a share group
+   * may have no value, for example without errors.deadletterqueue.copy.record.enable. The record is then read from its original topic, so
+   * that no tombstone is written by mistake.
    * @returns the reason if the dead letter cannot be resent
    * @throws KafkaError, NetworkError
    */
@@ -99,7 +100,8 @@ export class Originals {
     if (origin === undefined) return { reason: 'the headers name no original topic' };
     const topic = await this.#findTopic(origin.topic);
     if (typeof topic === 'string') return { reason: topic };
-    // Require evidence for the topic. Otherwise, a forged dead letter could write to any topic with the rights of the resending user.
+    // Accept the topic in the headers only if the user or a share group confirms it. Otherwise, a forged dead letter could write to any
+    // topic with the rights of the resending user.
     const isNamed = this.#namedTopics.includes(topic.name);
     const unconfirmed = { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
     if (!isNamed && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name))) return unconfirmed;
@@ -111,13 +113,13 @@ export class Originals {
       return { topic, partition, record: { key: letter.key, value: letter.value, headers } };
     }
     if (origin.offset === undefined) return unconfirmed;
-    // Compare the value with the original record, because a worker can subscribe its group to any topic. The worker may then get a real
-    // record resent, but never a forged record.
+    // Compare the value with the original record, because a malicious worker can subscribe its group to any topic. With this check, such a
+    // worker can at most get a real record resent, but never a forged record.
     const span = { from: origin.offset, until: origin.offset + 1n };
     const batches = kept === undefined ? [] : await readSpan(this.#cluster, topic, kept, span).catch(withoutEvidence);
     const source = batches.flatMap(({ records }) => records)[0];
     if (letter.value !== null && !source?.value?.equals(letter.value)) return unconfirmed;
-    // A record that is newer than its dead letter belongs to a new topic with the same name.
+    // If the record is newer than its dead letter, it is not the original: the topic has been recreated with the same name.
     if (source === undefined || (letter.value === null && source.timestamp > letter.timestamp + maxClockSkewMs))
       return { reason: `the dead letter has no value, and its record cannot be read from ${topic.name}` };
     return { topic, partition, record: { key: source.key, value: source.value, headers: source.headers } };

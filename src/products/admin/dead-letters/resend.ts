@@ -17,7 +17,7 @@ import { OffsetSet, type Span } from './offset-set.ts';
 import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
 
 const maxBatchBytes = 256 * 1024;
-/** A little less than the default of offset.metadata.max.bytes, so that there is room for another span. */
+/** Slightly below the default of offset.metadata.max.bytes, so that the metadata has room for one more offset range. */
 const maxMetadataLength = 4_000;
 /** Errors that a single dead letter can cause, with its contents or with the topic in its headers. */
 const recordErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -39,7 +39,7 @@ export interface ResendOptions {
   readonly limit?: number | undefined;
   /** Whether to include dead letters that were resent before. */
   readonly again?: boolean | undefined;
-  /** The topics that may get records, besides those that the share groups of this dead-letter topic read. */
+  /** Further topics to which records may be resent. The topics read by the share groups of this dead-letter topic are always allowed. */
   readonly allowedTopics?: readonly string[] | undefined;
   readonly isDryRun?: boolean | undefined;
 }
@@ -48,7 +48,10 @@ export interface ResendOptions {
 export interface ResendResult {
   /** Number of records for each original topic. */
   readonly resent: { readonly topic: string; records: number }[];
-  /** Dead letters that cannot be resent, grouped by reason, with the first dead letter of each group. A later resend tries them again. */
+  /**
+   * The dead letters that cannot be resent, with one entry per reason. Each entry names the first dead letter with that reason. A later
+   * resend tries these dead letters again.
+   */
   readonly skipped: (Refusal & { records: number; readonly partition: number; readonly offset: bigint })[];
   /** Number of selected offsets that were left out, because they were resent before. */
   resentBefore: number;
@@ -56,16 +59,19 @@ export interface ResendResult {
   readonly remaining: LetterRange[];
 }
 
-/** A record to write, and the offsets of the dead-letter topic that this write completes: its dead letter, and any gap before it. */
+/**
+ * A record to resend, with the offsets of the dead-letter topic that are done once it is written. These are the offset of its dead letter,
+ * and any offset gap before it.
+ */
 interface Pending extends Original {
   readonly span: Span;
 }
 
 /**
- * Sends dead letters back to the topic and partition in their headers, if a group or the user confirms that topic. The dead letters stay in
- * their topic, so the group {@link resendGroupOf} stores the progress after each write. Records can be written twice if a resend is killed
- * between the write and the commit, or if two resends run at once. Transactions would not help: share groups read aborted records by
- * default.
+ * Sends dead letters back to the topic and partition in their headers, if a share group reads that topic or the user allows it. The dead
+ * letters stay in the dead-letter topic. So the progress is committed after each write, as offsets of the group {@link resendGroupOf}.
+ * Records can be written twice if a resend is killed between the write and the commit, or if two resends run at once. Transactions would
+ * not help: share groups read aborted records by default.
  * @throws KafkaError, NetworkError, UnknownOutcomeError
  */
 export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, options: ResendOptions = {}): Promise<ResendResult> {
@@ -100,7 +106,7 @@ export function countOffsets(spans: readonly Span[]): number {
   return spans.reduce((sum, { from, until }) => sum + Number(until - from), 0);
 }
 
-/** One call of {@link resendDeadLetters}. */
+/** The state of one call of {@link resendDeadLetters}. */
 class Resend {
   readonly result: ResendResult = { resent: [], skipped: [], resentBefore: 0, remaining: [] };
   readonly #cluster: Cluster;
@@ -139,7 +145,7 @@ class Resend {
     }
   }
 
-  /** Resends the dead letters of one read. @returns the offset at which to continue */
+  /** Fetches dead letters once, and resends them. @returns the offset at which to continue */
   async #resendSome(partition: number, span: Span, done: OffsetSet): Promise<bigint> {
     let next = span.from;
     let pending: Pending[] = [];
@@ -168,7 +174,7 @@ class Resend {
       throw new KafkaError('MESSAGE_TOO_LARGE', `a batch of ${this.#topic.name}-${partition} is too large for HTTP, use "topic resend"`);
     // A new leader can have a lower high watermark for a moment.
     if (last === undefined) throw new KafkaError('OFFSET_NOT_AVAILABLE', `${this.#topic.name}-${partition} has no offset ${next} yet`);
-    // Transaction markers and compacted records
+    // Mark the remaining offsets as done, too. They are transaction markers, or records that compaction has removed.
     done.add({ from: next, until: last.nextOffset });
     return last.nextOffset;
   }

@@ -25,26 +25,29 @@ export interface StructCell {
   [name: string]: Cell | undefined;
 }
 
-/** Encodes the rows of a file in groups. The caller must write the bytes before the next call. */
+/** Encodes the rows of a file, one group of rows at a time. The caller must write the returned bytes before the next call. */
 export interface RowEncoder {
-  /** The estimated memory of the rows that the encoder wants at once. */
+  /** The preferred size of a group of rows, as estimated memory in bytes. */
   readonly groupBytes: number;
   encode(rows: readonly StructCell[]): Buffer;
-  /** The end of the file. */
+  /** Returns the last bytes of the file. */
   finish(): Buffer;
 }
 
 /** The keys and indexes on the way to a value. */
 export type ValuePath = (string | number)[];
 
-/** Most query engines have no larger decimals. */
+/** Most query engines do not support decimals with more digits. */
 const maxDecimalDigits = 38;
 
-/** Replaces the types that Parquet or query engines lack. SQL ignores the case of names. */
+/**
+ * Replaces the types that Parquet or query engines do not support. A struct becomes JSON if its field names differ only in case, because
+ * SQL ignores the case of names.
+ */
 export function toColumnType(type: ValueType): ValueType {
   if (type.kind === 'null') return jsonType;
   if (type.kind === 'decimal') return type.precision > maxDecimalDigits ? { kind: 'string' } : type;
-  // Parquet stores milliseconds of a day in another physical type.
+  // Use at least microseconds, because Parquet stores a time in milliseconds with a different physical type.
   if (type.kind === 'time') return { kind: 'time', digits: Math.max(type.digits, 6) };
   if ('items' in type) return { kind: type.kind, items: toColumnType(type.items) };
   if (type.kind !== 'struct') return type;
@@ -66,7 +69,7 @@ export function toCell(type: ValueType, node: JsonNode, misfits: ValuePath[]): C
   if (type.kind === 'map' && node.type === 'object')
     return new Map(Array.from(node.members, ([key, item]) => [key, convertPart(type.items, item, key)]));
   if (type.kind === 'struct' && node.type === 'object') {
-    // A field may have the name of a property that all objects inherit.
+    // Use no prototype, because a field may have the name of a property that all objects inherit.
     const cell: StructCell = Object.create(null);
     for (const [name, member] of node.members) cell[name] = convertPart(type.fields.get(name), member, name);
     return cell;

@@ -9,7 +9,7 @@ export class ExportSchemas {
   readonly #topic: string;
   readonly #access: SchemaAccess;
   readonly #decoder: RecordDecoder;
-  /** By the name of the Protobuf message. */
+  /** Caches the types of each schema, by the name of the Protobuf message. */
   readonly #types = new WeakMap<ParsedSchema, Map<string | undefined, ValueType | undefined>>();
 
   constructor(topic: string, access: SchemaAccess) {
@@ -18,7 +18,7 @@ export class ExportSchemas {
     this.#decoder = new RecordDecoder(access);
   }
 
-  /** Returns a promise only if a schema must be loaded. */
+  /** Decodes a record. Returns a promise only if a schema must be loaded first. */
   decode(partition: number, record: LogRecord): ExportedRecord | Promise<ExportedRecord> {
     const decodeWith = (schemas: RecordSchemas = {}): ExportedRecord => {
       const decoded = decodeRecord(record, schemas);
@@ -33,8 +33,8 @@ export class ExportSchemas {
   }
 
   /**
-   * Merges all versions of the topic's subjects, the latest one first, and the schemas of the first records. Those records also show which
-   * Protobuf messages the topic has.
+   * Finds the types of the key and the value. Merges all schema versions of the topic's subjects, latest first, and then the schemas of
+   * `firstRecords`. These records also show which Protobuf messages the topic has.
    */
   async findTypes(firstRecords: readonly ExportedRecord[]): Promise<PartTypes> {
     const find = async (part: RecordPart) => {

@@ -5,7 +5,8 @@ import type { RowEncoder, StructCell } from './cells.ts';
 type SchemaElement = ParquetWriter['schema'][number];
 
 /**
- * Types without statistics, because their values can be large. The writer keeps the minimum and maximum of each row group until the end.
+ * The types that get no column statistics, because their values can be large. The writer would keep the minimum and maximum of each row
+ * group in memory until the file ends.
  */
 const kindsWithoutStatistics: readonly ValueType['kind'][] = ['string', 'bytes', 'json', 'list', 'map', 'struct'];
 
@@ -28,13 +29,14 @@ export class ParquetEncoder implements RowEncoder {
       data: rows.map((row) => row[name] ?? null),
       statistics: !kindsWithoutStatistics.includes(kind),
     }));
-    // The writer is synchronous, because its target is memory.
+    // No await is needed, because the writer is synchronous when it writes to memory.
     void this.#writer.write({ columnData, rowGroupSize: rows.length });
     return this.#takeBytes();
   }
 
   finish(): Buffer {
-    // DuckDB needs this older annotation. If it were set earlier, the writer would format the text as JSON again.
+    // Add the legacy annotation `converted_type`, because DuckDB needs it. Add it only now, or the writer would encode the JSON text as
+    // JSON a second time.
     for (const element of this.#writer.schema) if (element.logical_type?.type === 'JSON') element.converted_type = 'JSON';
     void this.#writer.finish();
     return this.#takeBytes();
@@ -47,7 +49,7 @@ export class ParquetEncoder implements RowEncoder {
   }
 }
 
-/** The elements of a type in depth-first order: https://parquet.apache.org/docs/file-format/types/logicaltypes/ */
+/** Returns the Parquet schema elements of a type, in depth-first order: https://parquet.apache.org/docs/file-format/types/logicaltypes/ */
 function elementsOf(name: string, type: ValueType): SchemaElement[] {
   const element = { name, repetition_type: 'OPTIONAL' } as const;
   switch (type.kind) {

@@ -3,9 +3,11 @@ import type { RowEncoder, StructCell } from './cells.ts';
 import { createEncoder, type ExportFormat } from './formats.ts';
 import { type ExportedRecord, type PartTypes, Table } from './table.ts';
 
-/** Size of the initial sample of records whose schemas contribute to the columns. */
+/** The columns are derived from the schemas of the first records. This is the size of that sample, in bytes. */
 const sampleBytes = 4 * 1024 * 1024;
-/** Estimated memory of a row: for each of its columns and headers, and for each character of JSON that becomes objects. */
+/**
+ * Constants for estimating the memory of a row: bytes per column or header, and bytes per character of JSON that is parsed into objects.
+ */
 const bytesPerCell = 32;
 const bytesPerHeader = 160;
 const bytesPerJsonCharacter = 4;
@@ -16,7 +18,7 @@ export interface RowWriterOptions {
   findTypes(firstRecords: readonly ExportedRecord[]): Promise<PartTypes>;
 }
 
-/** Turns records into rows, and writes them in groups of bounded memory. Await each call before the next one. */
+/** Turns records into rows, and writes the rows in groups, so that memory use is bounded. Await each call before the next one. */
 export class RowWriter {
   count = 0;
   /** The number of rows with an error, and the first of them. */
@@ -33,7 +35,7 @@ export class RowWriter {
     this.#options = options;
   }
 
-  /** Returns a promise only if it writes. */
+  /** Adds a record. Returns a promise only if this call writes rows to the file. */
   add(record: ExportedRecord): Promise<void> | undefined {
     this.count++;
     if (this.#output !== undefined) return this.#addRow(record);

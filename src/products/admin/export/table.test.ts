@@ -36,7 +36,7 @@ test.each([
   { old: 'long', now: 'float', kind: 'double' },
   { old: 'string', now: 'bytes', kind: 'json' },
   { old: 'long', now: { type: 'long', logicalType: 'timestamp-millis' }, kind: 'json' },
-])('a field that was $old and is now $now has the type $kind', ({ old, now, kind }) => {
+])('a field whose type has changed from $old to $now gets a column of the type $kind', ({ old, now, kind }) => {
   const value = mergeTypes(avroType({ field: now }), avroType({ field: old }));
 
   expect(new Table({ key: undefined, value }).columns.get('field')).toEqual({ kind });
@@ -48,7 +48,7 @@ test.each([
   { schema: { type: 'number' }, json: '12345678901234567890123', path: 'value.field' },
   { schema: { type: 'string', format: 'date-time' }, json: '"yesterday"', path: 'value.field' },
   { schema: { type: 'array', items: { properties: { a: { type: 'string' } } } }, json: '[{"b":1}]', path: 'value.field[0].b' },
-])('$json fits no column for $schema, so the row has the whole JSON', ({ schema, json, path }) => {
+])('if $json does not fit the columns of $schema, the row contains the whole JSON', ({ schema, json, path }) => {
   const whole = `{"other":true,"field":${json}}`;
 
   const row = rowOf(typeOf('JSON', { properties: { other: { type: 'boolean' }, field: schema } }), whole);
@@ -56,13 +56,13 @@ test.each([
   expect(row).toMatchObject({ other: true, value: whole, error: `No column can hold ${path}.` });
 });
 
-test('a string of an unknown schema is not mistaken for the base64 of a bytes column', () => {
+test('a string from a record with an unknown schema is not decoded as base64 into a bytes column', () => {
   const row = rowOf(avroType({ field: 'bytes' }), '{"field":"abcd"}', avroType({ field: 'string' }));
 
   expect([row['field'], row['value']]).toEqual([undefined, '{"field":"abcd"}']);
 });
 
-test('a schema that doubles at each level has a bounded type', () => {
+test('the column type stays bounded for a schema whose size doubles at each nesting level', () => {
   let schema = avroRecord({ leaf: 'int' }, 'R0');
   for (let level = 1; level < 40; level++) schema = avroRecord({ a: schema, b: `R${level - 1}` }, `R${level}`);
   const count = (type: ValueType): number =>

@@ -6,7 +6,7 @@ import type { DecodedPart } from '#text';
 import { getOrInsert } from '#util';
 import { type Cell, type StructCell, toCell, toColumnType, type ValuePath } from './cells.ts';
 
-/** A key or value that names a schema, with the type of this schema. */
+/** A decoded key or value, with the type of the schema that it refers to. */
 export type TypedPart = DecodedPart & { readonly type?: ValueType | undefined };
 
 export interface ExportedRecord {
@@ -16,7 +16,7 @@ export interface ExportedRecord {
   readonly value: TypedPart | undefined;
 }
 
-/** The merged types of the schemas of a topic. A part without a schema has none. */
+/** The types of a topic's key and value, each merged from the topic's schemas. A key or value without a schema has no type. */
 export interface PartTypes {
   readonly key: ValueType | undefined;
   readonly value: ValueType | undefined;
@@ -102,14 +102,14 @@ export class Table {
 }
 
 interface ConvertedPart {
-  /** As much of the part as its type can hold. */
+  /** As much of the key or value as the column type can hold. */
   readonly cell: Cell;
-  /** The whole part: its decoded JSON, or its bytes if they are text. */
+  /** The whole key or value: its decoded JSON, or its bytes if they are text. */
   readonly text: string | null;
   readonly error?: string;
 }
 
-/** Converts the keys or the values. */
+/** Converts either the keys or the values of records to cells. */
 class PartColumn {
   readonly type: ValueType | undefined;
   readonly #name: string;
@@ -141,7 +141,8 @@ class PartColumn {
   }
 
   /**
-   * Whether the merged column type covers `type`. JSON does not show all types, so a string of another schema could be mistaken for base64.
+   * Whether the merged column type can hold values of `type`. The decoded JSON alone does not show this: a string from another schema could
+   * be mistaken for base64 bytes.
    */
   #covers(type: ValueType | undefined): boolean {
     const merged = this.#merged;
@@ -150,7 +151,10 @@ class PartColumn {
   }
 }
 
-/** Returns the bytes as text, or null if they are binary. Zero bytes mean binary, because small binary integers are valid UTF-8 too. */
+/**
+ * Returns the bytes as text, or null if they are binary. Content with a NUL byte counts as binary, because small binary integers are valid
+ * UTF-8 too.
+ */
 function toText(content: Buffer | null): string | null {
   return content !== null && isUtf8(content) && !content.includes(0) ? content.toString() : null;
 }

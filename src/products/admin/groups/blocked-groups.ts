@@ -13,7 +13,7 @@ import { findTopicGroups } from './topic-groups.ts';
 
 /** Start offsets and groups are omitted if they are not available quickly. */
 const requestTimeoutMs = 3_000;
-/** The search for groups asks all coordinators once for each topic. */
+/** Limits the number of topics for which groups are searched, because each topic needs a request to every coordinator. */
 const maxTopicsWithGroups = 10;
 
 /**

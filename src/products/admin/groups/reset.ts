@@ -53,7 +53,7 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
   const places = new Map<string, TopicPartition>();
   const wholeTopics = new Set<string>();
   for (const { topic, partitions } of scope) {
-    // Expand each topic only once. A short list that repeats a large topic would cause millions of steps.
+    // List the partitions of each topic only once. Otherwise, a short scope that repeats a large topic would take millions of steps.
     if (partitions === 'all' && wholeTopics.has(topic)) continue;
     if (partitions === 'all') wholeTopics.add(topic);
     await cluster.clock.scheduler.pause();

@@ -22,7 +22,7 @@ export interface TopicGroup extends GroupState {
 const groupsPerRequest = 100;
 
 /**
- * Finds the groups that have committed offsets for a topic, or members to which its partitions are assigned. Sorted by group id.
+ * Finds the groups that have committed offsets for a topic, or whose members are assigned partitions of the topic. Sorted by group id.
  * @throws KafkaError, NetworkError if a broker does not return its groups
  */
 export async function findTopicGroups(
@@ -50,7 +50,7 @@ export async function findTopicGroups(
 
 type Topic = Parameters<typeof findTopicGroups>[1];
 
-/** Requests the offsets at which several groups continue in one topic. Omits groups that the client may not describe. */
+/** Requests the offsets from which several groups will continue to read one topic. Omits groups that the client may not describe. */
 async function readOffsets(
   cluster: Cluster,
   coordinator: number,

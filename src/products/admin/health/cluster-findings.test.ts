@@ -82,11 +82,11 @@ test.each([
     { reason: 'connecting to kafka-2:9092: the certificate has expired', isSecurityError: true },
     'cannot connect to kafka-2:9092: the certificate has expired',
   ],
-])('doctor explains why a broker is unreachable from this machine only: %j', (failure, expected) => {
+])('doctor explains why only this machine cannot reach a broker: %j', (failure, expected) => {
   expect(format({ brokers: [broker(2, failure)] })[0]).toBe(`fail Broker 2: ${expected}`);
 });
 
-test('doctor reports that the user may not describe the cluster, instead of a missing controller', () => {
+test('if the user may not describe the cluster, doctor says so, and does not report a missing controller', () => {
   const findings = format({ mayDescribe: false, controller: -1, voters: undefined }).join();
 
   expect(findings).toContain('warn Permissions: this user may not describe the cluster');
@@ -117,7 +117,7 @@ test.each([
   expect(format({ directories: [{ ...directory, ...state }] }).filter((line) => line.includes('Disk'))).toEqual([expected]);
 });
 
-test('doctor reports an open goal, and warns with the fix if it is blocked', () => {
+test('doctor reports an unfinished goal, and if the goal is blocked, warns and shows the fix', () => {
   const goals = { retiring: [3], balance: true, replicationFactors: [], remainingMoves: 2, obstacles: [] };
   const obstacles = [{ kind: 'broker-down', brokerId: 2, message: 'Start broker 2.' }];
 

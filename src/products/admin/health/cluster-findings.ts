@@ -10,7 +10,10 @@ const maxListedNames = 5;
 /** In a cluster with fewer brokers, one replica per broker is enough. */
 const expectedReplicas = 3;
 
-/** Replaces findings with the health verdict's problems about the same subject, so that `doctor` never contradicts the verdict. */
+/**
+ * Adds the problems from the cluster's health report to the findings. A problem replaces any finding about the same subject, so that
+ * `doctor` never contradicts the health report.
+ */
 export function withVerdict(findings: readonly Finding[], problems: readonly Problem[]): Finding[] {
   const ofVerdict = problems.map(({ kind, text, advice, broker }): Finding => {
     const { subject, level } = describeKind(kind);
@@ -19,12 +22,12 @@ export function withVerdict(findings: readonly Finding[], problems: readonly Pro
   return [...findings.filter(({ what }) => ofVerdict.every((each) => each.what !== what)), ...ofVerdict];
 }
 
-/** Describes what `doctor` has seen from this machine. The health verdict reports the problems of the cluster itself. */
+/** Describes what `doctor` has seen from this machine. Problems of the cluster itself come from the cluster's health report instead. */
 export function clusterFindings(cluster: InspectedCluster): Finding[] {
   const { brokers, controller, mayDescribe, voters, observers, directories, goals, lacksGoals } = cluster;
   // If no voter is a broker, all brokers are meant to be observers.
   const hasSeparateControllers = voters?.every((voter) => brokers.every(({ id }) => id !== voter.id));
-  // Skip voters that are fenced brokers, because the health verdict already reports them.
+  // Skip voters that are fenced brokers, because the cluster's health report already lists them.
   const unexplained = voters?.filter((voter) => brokers.every(({ id, isFenced }) => id !== voter.id || !isFenced)) ?? [];
   return [
     ...brokers.map(brokerFinding),

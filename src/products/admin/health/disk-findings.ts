@@ -13,7 +13,7 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
   });
 }
 
-/** Lists the bytes that a broker has set aside. Only the last line has the advice, because it is the same for all. */
+/** Lists the quarantined data of a broker. Only the last finding has the advice, because the advice is the same for all findings. */
 export function quarantineFindings(what: string, items: NonNullable<DirectoryStatus['setAside']>): Finding[] {
   const advice =
     'Brokers never use these bytes again. They may be the only copy of lost records, so delete them only if no records are missing.';

@@ -5,9 +5,9 @@ import { KafkaError } from '#protocol';
 /** The result of one check. */
 export interface Finding {
   readonly what: string;
-  /** A `note` is no problem. It describes a choice that has a risk, or something that needs no action yet. */
+  /** A `note` is not a problem. It describes a choice that has a risk, or something that needs no action yet. */
   readonly level: 'ok' | 'note' | 'warn' | 'fail';
-  /** Set if the finding comes from a problem in the health verdict. */
+  /** Set if the finding comes from a problem in the cluster's health report. */
   readonly kind?: Problem['kind'] | undefined;
   readonly seen: string;
   /** How to fix the problem. */

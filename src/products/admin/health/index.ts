@@ -1,4 +1,7 @@
-/** The findings of `doctor`: the health verdict, and the checks that need a client or take too long for a broker. */
+/**
+ * The findings of `doctor`. They come from the cluster's health report, and from further checks that need a client or would take a broker
+ * too long.
+ */
 
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '#client';
 import type { Address } from '#platform';
@@ -50,8 +53,8 @@ export async function checkHealth(cluster: Cluster, probes: BrokerProbes, comman
     ...peers,
     ...others.flat(),
   ];
-  // Omit the verdict's group problems. groupFindings applies the same rule to the groups that this user may describe, and lists all their
-  // causes.
+  // Omit the group problems of the cluster's health report. groupFindings applies the same rule to the groups that this user may describe,
+  // and also lists all causes of their lag.
   const { problems } = verdict ?? judgeFromOutside(inspected);
   return withVerdict(
     findings,

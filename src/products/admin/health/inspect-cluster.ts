@@ -28,7 +28,7 @@ export interface BrokerReachability extends BrokerAddress {
   readonly isFenced: boolean;
   /** Why the broker was not reached. */
   readonly reason?: string;
-  /** Whether TLS or the login failed. The reason then says what to do. */
+  /** Whether TLS or the login failed. If so, `reason` says what to do. */
   readonly isSecurityError?: boolean;
   readonly supportsGoals?: boolean;
 }
@@ -62,9 +62,9 @@ export type OpenGoals = Pick<GoalProgress, 'retiring' | 'balance' | 'replication
 /** The state of a cluster, as Kafka's APIs report it. */
 export interface InspectedCluster {
   readonly brokers: readonly BrokerReachability[];
-  /** -1 if there is none. */
+  /** The id of the controller; -1 if there is none. */
   readonly controller: number;
-  /** Whether the user may describe the cluster. Otherwise, the cluster does not report its quorum, disks and layout. */
+  /** Whether the user may describe the cluster. Without this permission, the cluster does not report its quorum, disks and layout. */
   readonly mayDescribe: boolean;
   readonly voters: readonly VoterStatus[] | undefined;
   /** Ids of the observers of the metadata log. */
@@ -75,13 +75,13 @@ export interface InspectedCluster {
   /** The smallest replication factor of each topic. */
   readonly replicationFactors: ReadonlyMap<string, number>;
   readonly layout?: Layout | undefined;
-  /** Undefined in Apache Kafka, and if the controller fails at this moment. */
+  /** The unfinished goals. Undefined for Apache Kafka, and if the controller is failing right now. */
   readonly goals?: OpenGoals | undefined;
   /** True in Apache Kafka, where `cluster retire`, `cluster balance` and `topic alter --replication-factor` do not work. */
   readonly lacksGoals: boolean;
 }
 
-/** Collects the state of a cluster. @param options.lacksController skips the requests that would only time out */
+/** Collects the state of a cluster. @param options.lacksController true to skip the requests that would time out without a controller */
 export async function inspectCluster(cluster: Cluster, { lacksController = false } = {}): Promise<InspectedCluster> {
   const { brokers: live, topics, controllerId } = await cluster.send('anyone', metadata, { topics: null, allowAutoTopicCreation: false });
   // A Metadata response omits fenced brokers.
@@ -99,7 +99,7 @@ export async function inspectCluster(cluster: Cluster, { lacksController = false
   const quorum = mayDescribe ? quorumOrDenied : undefined;
   const hasController = (quorum?.leader ?? -1) >= 0;
   const goals = hasController ? await ifAvailable(() => readGoalProgress(new ClusterWithTimeouts(cluster, 0, brokerTimeoutMs))) : undefined;
-  // Metadata also lists the replicas that a move is still adding.
+  // Use the replicas from before each move, because Metadata also lists the replicas that the move is still adding.
   const replicasBeforeMove = new Map(goals?.runningMoves.map((move) => [nameOf(move), move.from.length]));
   const all = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr }) => {
@@ -204,7 +204,7 @@ async function requestQuorum(cluster: Cluster): Promise<QuorumStatus | 'denied' 
 type Voter = ResponseOf<typeof describeQuorum>['topics'][number]['partitions'][number]['currentVoters'][number];
 
 function toVoterStatus({ replicaId, logEndOffset, lastFetchTimestamp, lastCaughtUpTimestamp }: Voter, leader: Voter): VoterStatus {
-  // For itself, the leader returns the current time of its clock as the last fetch and last caught-up timestamps.
+  // In the leader's own entry, the last fetch and last caught-up timestamps are the current time on the leader's clock.
   const since = (timestamp: bigint, now: bigint) => {
     if (now < 0n) return undefined;
     return timestamp < 0n ? Number.POSITIVE_INFINITY : Number(now - timestamp);

@@ -8,7 +8,7 @@ import { type DirectoryStatus, type InspectedCluster, inspectCluster } from './i
 const lowSpaceShare = 0.15;
 const lowSpaceBytes = 4 * 1024 ** 3;
 
-/** The verdict on health. DescribeHealth describes the fields. */
+/** The health report of a cluster. The fields are documented in the DescribeHealth API. */
 export interface Health {
   readonly controllerId: number | null;
   readonly hasNames: boolean;
@@ -16,8 +16,8 @@ export interface Health {
 }
 
 /**
- * Asks a broker for the health verdict. If the broker lacks our private APIs, as in Apache Kafka, this function applies the same rules
- * itself.
+ * Asks a broker for the health report. If the broker lacks our private APIs, as Apache Kafka does, this function computes the report with
+ * the same rules.
  */
 export async function readHealth(cluster: Cluster): Promise<Health> {
   return (await requestHealth(cluster)) ?? judgeFromOutside(await inspectCluster(cluster));
@@ -47,7 +47,7 @@ export async function requestHealth(cluster: Cluster): Promise<Health | undefine
   }
 }
 
-/** Computes the health verdict from Kafka's standard APIs. These report nothing about damage, backups and slow disks. */
+/** Computes the health report from Kafka's standard APIs. These APIs report nothing about damaged logs, backups and slow disks. */
 export function judgeFromOutside({
   brokers,
   controller,
@@ -64,7 +64,8 @@ export function judgeFromOutside({
   const ofCluster = judgeCluster({
     brokers: brokers.map(({ id, isFenced, reason }) => ({
       id,
-      // Count an unreachable broker as silent only without a controller. A controller would have fenced it if it were down.
+      // An unreachable broker gets the state `silent` only if there is no controller. If there is a controller and the broker were down,
+      // the broker would be fenced.
       state: isFenced ? 'fenced' : reason !== undefined && lacksController ? 'silent' : 'running',
       isCordoned: directories.some(({ broker, isCordoned }) => broker === id && isCordoned),
       hasSlowDisk: false,

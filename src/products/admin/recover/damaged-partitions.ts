@@ -5,22 +5,28 @@ import type { OffsetRange } from '#storage';
 import type { DescribedTopic } from '../describe-topics.ts';
 import type { OfflinePartition } from './offline-partition.ts';
 
-/** The damaged offsets of a partition that its leader has not repaired. */
+/** Describes a partition with damaged offsets that the partition leader has not been able to repair. */
 export interface DamagePlan {
   readonly partition: Pick<OfflinePartition, 'topic' | 'topicId' | 'partition' | 'leaderEpoch'>;
   readonly leader: number;
-  /** Giving up a range may abort the transactions that are open from `undecidedOffset` up to the range. */
+  /**
+   * The damaged ranges. If the operator accepts the loss of a range, transactions that are open between its `undecidedOffset` and the range
+   * may be aborted.
+   */
   readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
   /** The replicas that are down. They may have intact copies. */
   readonly downBrokers: readonly number[];
   /** Why the leader has not repaired the ranges. */
   readonly obstacles: readonly string[];
-  /** False if the leader has found a copy, or waits for a live source. It then refuses to give up the ranges. */
+  /**
+   * Whether the leader would accept the loss of the damaged ranges. False if the leader has found intact batches for a repair, or cannot
+   * yet read a live replica or the bucket.
+   */
   readonly canGiveUp: boolean;
   readonly election?: undefined;
 }
 
-/** Asks the leaders of these topics for their damaged ranges. */
+/** Asks the partition leaders of the given topics which damaged offset ranges their logs have. */
 export async function inspectDamagedPartitions(cluster: Cluster, topics: readonly DescribedTopic[]): Promise<DamagePlan[]> {
   const { brokers } = await readMetadata(cluster, []);
   const leaders = new Set(topics.flatMap(({ partitions }) => partitions.map(({ leader }) => leader)).filter((id) => brokers.has(id)));

@@ -1,4 +1,4 @@
-/** `topic recover`: brings back partitions without a leader, and gives up damaged offsets without a copy. */
+/** `topic recover`: brings partitions without a leader back online, and accepts the loss of damaged offsets that no replica has intact. */
 export type { DamagePlan } from './damaged-partitions.ts';
 export { isLive, type LiveReplica, lastEpochOf, type OfflinePartition, type Replica } from './offline-partition.ts';
 export { type Election, type Evidence, type Loss, type LostTail, type Plan, planRecovery } from './plan.ts';

@@ -1,6 +1,6 @@
 import type { LogSummary } from '#storage';
 
-/** A replica whose broker has described its log. `replaced`: the broker has started with another data directory. */
+/** A replica whose broker has described its log. The state `replaced` means that the broker has started with another data directory. */
 export interface LiveReplica extends LogSummary {
   readonly broker: number;
   readonly state: 'intact' | 'corrupt' | 'replaced';
@@ -8,7 +8,10 @@ export interface LiveReplica extends LogSummary {
   readonly brokerEpoch: bigint;
 }
 
-/** A replica whose records are unknown. `unavailable`: the broker is registered, but does not respond or cannot open the log. */
+/**
+ * A replica whose records are unknown. The state `unavailable` means that the broker is registered, but does not respond or cannot open the
+ * log.
+ */
 export interface UnknownReplica {
   readonly broker: number;
   readonly state: 'down' | 'unavailable';
@@ -25,7 +28,7 @@ export interface OfflinePartition {
   readonly leaderEpoch: number;
   /** The brokers in the ISR or the ELR. Their replicas had all committed records. */
   readonly eligible: readonly number[];
-  /** The broker that was the leader last; null if the metadata does not say. */
+  /** The last leader of the partition; null if the metadata does not say. */
   readonly lastLeader: number | null;
   readonly replicas: readonly Replica[];
   /** The group with the highest committed offset, among those whose coordinators respond. */

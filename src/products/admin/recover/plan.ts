@@ -1,10 +1,13 @@
-/** Decides which replica of an offline partition to elect, and which offsets that loses. Claims only what the known logs prove. */
+/**
+ * Decides which replica of an offline partition to elect, and which offsets the election loses. A plan states only what the known logs
+ * prove.
+ */
 
 import { maxOffset, minOffset } from '#protocol';
 import type { OffsetRange } from '#storage';
 import { isLive, type LiveReplica, lastEpochOf, type OfflinePartition } from './offline-partition.ts';
 
-/** Proof that a partition has had the offsets below `endOffset`. */
+/** Proof that a partition once contained the offsets below `endOffset`. */
 export type Evidence = { readonly endOffset: bigint } & (
   | { readonly source: 'log' | 'high watermark' | 'former log'; readonly broker: number }
   | { readonly source: 'group'; readonly group: string }
@@ -13,21 +16,21 @@ export type Evidence = { readonly endOffset: bigint } & (
 /** The offsets at the end of a partition that an election loses. New records reuse them. */
 export interface LostTail {
   readonly startOffset: bigint;
-  /** The highest offset that is known to have existed. Null if nothing shows that there were any records from `startOffset` on. */
+  /** Proof of the highest offset that is known to have existed. Null if nothing shows that there were any records from `startOffset` on. */
   readonly evidence: Evidence | null;
-  /** True if there were no records after those of `evidence`. */
+  /** True if it is certain that the partition had no records beyond the end offset in `evidence`. */
   readonly isEndExact: boolean;
 }
 
 /** What is lost if a certain replica becomes the leader. */
 export interface Loss {
-  /** Offsets within the log of the replica whose records are unusable. They stay without records. */
+  /** The offset ranges in the replica's log whose records are damaged. These offsets stay empty after the election. */
   readonly damagedRanges: readonly OffsetRange[];
-  /** Null if the replica is known to have the end of the log. */
+  /** The offsets that are lost at the end of the log. Null if the replica is known to have all records up to the end. */
   readonly tail: LostTail | null;
   /**
    * Offsets that the replica has, but that may be uncommitted. A later leader, whose log is unknown, may have committed other records at
-   * these offsets. Null if that is impossible.
+   * these offsets. Null if no later leader can have done so.
    */
   readonly unconfirmed: OffsetRange | null;
 }
@@ -41,7 +44,7 @@ export interface Plan {
   readonly partition: OfflinePartition;
   /** The possible elections, best first: the highest leader epoch, then the longest log, then the least damage. */
   readonly candidates: readonly Election[];
-  /** Undefined if no replica is live, or if the replica that the operator requested is not live. */
+  /** The chosen election. Undefined if no replica is live, or if the replica that the operator requested is not live. */
   readonly election: Election | undefined;
 }
 
@@ -67,7 +70,7 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
   const { eligible, lastLeader, furthestGroup } = partition;
   const live = partition.replicas.filter(isLive);
   const hasCommittedRecords = ({ broker, state }: LiveReplica) => state !== 'replaced' && eligible.includes(broker);
-  // Only the last leader also has the records that were acknowledged with acks=1.
+  // Only the log of the last leader counts as complete, because other replicas may lack records that were acknowledged with acks=1.
   const complete = live.find((replica) => hasCommittedRecords(replica) && replica.broker === lastLeader && replica.isFormerEndExact);
 
   let startOffset = leader.logEndOffset;
@@ -75,9 +78,10 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
   for (const replica of live) {
     const { broker, highWatermark, formerEndOffset, logEndOffset } = replica;
     const commonEnd = findCommonEnd(leader, replica);
-    // A log that has lost its end does not diverge there.
+    // If this replica's log is only a prefix of the new leader's log, the two do not diverge. Any loss then starts at the end of the new
+    // leader's log.
     const lostFrom = commonEnd < logEndOffset ? commonEnd : leader.logEndOffset;
-    // The uncommitted records of an older log do not count: a later leader has already replaced them.
+    // Do not count the uncommitted records of an outdated replica as lost, because a later leader has already replaced them.
     const isCurrent = hasCommittedRecords(replica) || compareLogs(replica, leader) >= 0;
     const found: Evidence =
       isCurrent && formerEndOffset >= highWatermark
@@ -87,16 +91,18 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
     evidence.push(found);
     startOffset = minOffset(startOffset, lostFrom);
   }
-  // Use a group's offset as evidence only if no log shows the end, because a client can commit any offset.
+  // Use a group's committed offset as proof of lost records only if no replica has the complete log. A client can commit any offset, so
+  // this proof is weak.
   if (complete === undefined && furthestGroup !== null && furthestGroup.offset > leader.logEndOffset)
     evidence.push({ source: 'group', group: furthestGroup.group, endOffset: furthestGroup.offset });
 
-  // The partition's current leader epoch has no leader, so records of the previous epoch come from the last leader.
+  // The partition has no leader in its current leader epoch. So records of the previous epoch were written by the last leader.
   const followsLastLeader = hasCommittedRecords(leader) || lastEpochOf(leader) >= partition.leaderEpoch - 1;
   const confirmedEnd = maxOffset(leader.highWatermark, complete?.logEndOffset ?? 0n);
   const unconfirmed = followsLastLeader || confirmedEnd >= startOffset ? null : { startOffset: confirmedEnd, endOffset: startOffset };
 
-  // Retention or DeleteRecords has already deleted the offsets below the start of another log.
+  // Offsets below the log start offset of another replica do not count as lost, because retention or DeleteRecords had already deleted
+  // them.
   for (const { logStartOffset } of live)
     if (logStartOffset > startOffset && startOffset >= leader.logEndOffset) startOffset = logStartOffset;
   const best = evidence.filter(({ endOffset }) => endOffset > startOffset).sort((a, b) => Number(b.endOffset - a.endOffset))[0] ?? null;
@@ -113,6 +119,6 @@ function findCommonEnd(a: LiveReplica, b: LiveReplica): bigint {
   const endsInB = new Map(b.epochs.map(({ leaderEpoch, endOffset }) => [leaderEpoch, endOffset]));
   const common = a.epochs.findLast(({ leaderEpoch }) => endsInB.has(leaderEpoch));
   if (common !== undefined) return minOffset(common.endOffset, endsInB.get(common.leaderEpoch)!);
-  // The logs share no records. So they differ wherever both have some.
+  // The logs have no leader epoch in common. So they differ at every offset that both contain.
   return minOffset(a.logEndOffset, maxOffset(a.logStartOffset, b.logStartOffset));
 }

@@ -14,7 +14,10 @@ type Outcome = { readonly errorCode: ErrorName; readonly errorMessage: string | 
 /** Why plans were not carried out. */
 export type Failures = Map<Recovery, Outcome | 'no replica'>;
 
-/** Finds what `topic recover` would do for these topics. Changes nothing. @param broker the replica to elect; by default the best one */
+/**
+ * Finds what `topic recover` would do for these topics. Changes nothing. @param broker the broker whose replica to elect; by default the
+ * best replica
+ */
 export async function planRecoveries(cluster: Cluster, topics: readonly DescribedTopic[], broker?: number): Promise<Recovery[]> {
   const offline = await inspectOfflinePartitions(cluster, topics);
   return [...offline.map((partition) => planRecovery(partition, broker)), ...(await inspectDamagedPartitions(cluster, topics))];
@@ -28,7 +31,7 @@ export function isElectable(plan: Recovery): plan is ElectablePlan {
   return plan.election !== undefined;
 }
 
-/** Runs the planned unclean elections, and gives up the planned offsets. Both can lose records. */
+/** Runs the planned unclean elections, and accepts the loss of the planned damaged offsets. Both actions can lose records. */
 export async function executeRecoveries(cluster: Cluster, plans: readonly Recovery[]): Promise<Failures> {
   const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan) && !isDamagePlan(plan)).map((plan) => [plan, 'no replica']));
   const check = (plan: Recovery, outcome: Outcome) => {

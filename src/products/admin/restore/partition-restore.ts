@@ -16,11 +16,13 @@ export interface RestoreTarget {
 
 export interface PartitionRestoreOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Called with the bytes that are done since the last call. */
+  /** Called with the number of bytes restored since the last call. */
   onBytes(bytes: number): void;
 }
 
-/** Sends RestoreRecords to the leader, with retries. The response says where the log ends, whether or not this request has appended. */
+/**
+ * Sends RestoreRecords to the leader, with retries. The response contains the log end offset, even if this request has appended nothing.
+ */
 export function sendRestoredRecords(target: RestoreTarget, records: Buffer | null): Promise<ResponseOf<typeof restoreRecords>> {
   const { cluster, topic, partition, restoreId } = target;
   const request = { topicId: topic.id, partition, restoreId, timeoutMs: commitTimeoutMs, records };
@@ -38,7 +40,7 @@ export function sendRestoredRecords(target: RestoreTarget, records: Buffer | nul
 
 /**
  * Appends the batches of a restore point that the partition lacks.
- * @returns the lowest maximum timestamp of the batches that were read; undefined if none has one
+ * @returns the oldest `maxTimestamp` among the batches that were read; undefined if no batch has a timestamp
  */
 export async function restorePartition(
   target: RestoreTarget,
@@ -57,8 +59,8 @@ export async function restorePartition(
       end = endOffset;
     }
   };
-  // Start where `read` sees all open transactions, so that it can end them. The offsets of its markers also depend on the transactions that
-  // it has already ended.
+  // Start early enough that `point.read` sees all open transactions, because it adds the markers that end them. If some of these markers
+  // are already appended, start at the beginning: they affect the offsets of the remaining markers.
   const isWithinMarkers = end > stored.endOffset && state.lastStableOffset < end;
   const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
   let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));
@@ -73,7 +75,7 @@ export async function restorePartition(
     doneBytes += bytes;
     onBytes(bytes);
   }
-  // Compaction or retention may have removed the last records.
+  // Fill up to the stored end offset with an empty batch, because compaction or retention may have removed the last records.
   if (end < stored.endOffset) await send([emptyBatch(stored.endOffset - 1n, stored.endOffset)]);
   onBytes(stored.bytes - doneBytes);
   return oldestMs;

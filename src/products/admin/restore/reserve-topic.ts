@@ -16,12 +16,12 @@ import { describeSettings } from '../describe-settings.ts';
 import { sendRestoredRecords } from './partition-restore.ts';
 
 /**
- * Temporary restore id that blocks producers until all leaders have confirmed that an existing topic is empty. Records found under this id
- * do not come from the restore.
+ * A temporary restore id. It blocks producers until all leaders have confirmed that an existing topic is empty. If a topic with this
+ * restore id has records, they do not come from the restore.
  */
 const checkingId = 'checking';
 
-/** A restore cannot use a topic, and has not changed it. */
+/** Thrown if a restore cannot use a topic. The restore has not changed the topic. */
 export class TopicInUseError extends Error {
   override readonly name = 'TopicInUseError';
 }
@@ -89,7 +89,7 @@ async function reserveEmptyTopic(cluster: Cluster, topic: KnownTopic, layout: To
   }
 }
 
-/** Waits until the broker that responds knows the partitions. */
+/** Waits until the metadata of the responding broker contains the partitions of the topic. */
 function awaitTopic(cluster: Cluster, name: string, partitions: number): Promise<KnownTopic> {
   return withRetry(cluster, 'read', async () => {
     const topic = await lookUpTopic(cluster, name);

@@ -11,11 +11,11 @@ import { restorePartition } from './partition-restore.ts';
 import { readRestoreId, reserveTopic, setRestoreId, type TopicLayout } from './reserve-topic.ts';
 import { commitStoredOffsets, type RestoredGroups, readStoredOffsets } from './restored-offsets.ts';
 
-/** Each partition holds several reads of the bucket in memory. */
+/** How many partitions are restored at once. Each of them holds the data of several bucket reads in memory. */
 const parallelPartitions = 4;
 const tieredSetting = 'remote.storage.enable';
 
-/** These settings describe the old cluster, not the topic. */
+/** These settings are not restored, because they describe the old cluster, not the topic. */
 const omittedSettings: ReadonlySet<string> = new Set([
   restoreInProgress,
   managedByRegistry,
@@ -105,7 +105,10 @@ async function planLayout(cluster: Cluster, name: string, source: TopicImage, co
   return { name, partitions: source.partitions.length, replicationFactor, settings };
 }
 
-/** Removes the empty batches before the first records. */
+/**
+ * Raises the log start offsets to those of the restore point. This removes the empty batches that fill the offsets before the first
+ * records.
+ */
 async function raiseStartOffsets(cluster: Cluster, topic: string, stored: readonly RestoredPartition[]): Promise<void> {
   const starts = stored.flatMap(({ partition, startOffset: offset }) => (offset > 0n ? [{ topic, partition, offset }] : []));
   for (const result of await deleteRecordsBefore(cluster, starts)) if ('error' in result) throw result.error;

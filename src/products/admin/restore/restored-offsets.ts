@@ -17,7 +17,10 @@ export interface RestoredGroups {
   readonly skipped: { readonly groupId: string; readonly reason: string }[];
 }
 
-/** A record of `__consumer_offsets`. `value` is undefined for a tombstone, and for an earlier topic with the same name. */
+/**
+ * A record of `__consumer_offsets`. `value` is undefined for a tombstone, and if the offset was committed for an earlier topic with the
+ * same name.
+ */
 interface Commit {
   readonly key: string;
   readonly recordOffset: bigint;
@@ -33,7 +36,7 @@ export async function readStoredOffsets(
   for (const partition of point.partitions().filter((each) => each.topic === '__consumer_offsets')) {
     const latest = new Map<string, Commit>();
     const pending = new Map<bigint, Commit[]>();
-    // A transaction does not overwrite an offset that was committed while it was open.
+    // The later record in the log wins. So a transaction does not overwrite an offset that was committed while the transaction was open.
     const apply = (commit: Commit) => {
       if (commit.recordOffset > (latest.get(commit.key)?.recordOffset ?? -1n)) latest.set(commit.key, commit);
     };
@@ -57,7 +60,10 @@ export async function readStoredOffsets(
   return offsets;
 }
 
-/** Commits offsets for the groups that have no members. It omits their leader epochs, because the restored records have new ones. */
+/**
+ * Commits the restored offsets of the groups that have no members. Omits the leader epochs of the offsets, because the restored records
+ * have new leader epochs.
+ */
 export async function commitStoredOffsets(cluster: Cluster, topic: string, offsets: readonly StoredOffset[]): Promise<RestoredGroups> {
   const groups: RestoredGroups = { restored: [], skipped: [] };
   for (const [groupId, own] of [...Map.groupBy(offsets, ({ group }) => group)].sort(([a], [b]) => (a < b ? -1 : 1))) {
@@ -74,7 +80,7 @@ export async function commitStoredOffsets(cluster: Cluster, topic: string, offse
 }
 
 function decodeCommit({ key, value, offset: recordOffset }: LogRecord, { name, id }: Pick<KnownTopic, 'name' | 'id'>): Commit | undefined {
-  // The key versions 0 and 1 have the same fields. Higher ones belong to records of groups.
+  // Only key versions 0 and 1 are offset commits, and both have the same fields. Higher versions are records with group metadata.
   if (key === null || key.readInt16BE(0) > 1) return undefined;
   const { group, topic, partition } = decodeMessageAt(offsetCommitKey, 0, key, 2).value;
   if (topic !== name) return undefined;

@@ -1,4 +1,7 @@
-/** The two ways to abort a transaction: through its coordinator, or with a marker in one partition if no coordinator runs it. */
+/**
+ * The two ways to abort a transaction. Normally, its coordinator aborts it. If no coordinator tracks the transaction, an abort marker is
+ * written directly to one partition.
+ */
 
 import {
   type Cluster,
@@ -24,7 +27,7 @@ import { type AttributedTransaction, keepHanging } from './hanging-transactions.
 /** The default of transaction.max.timeout.ms. */
 const maxTimeoutMs = 15 * 60_000;
 const abortStates: readonly string[] = ['PrepareEpochFence', 'PrepareAbort', 'CompleteAbort'];
-/** Errors of WriteTxnMarkers after which the partition may have the marker. */
+/** Errors of WriteTxnMarkers after which the marker may still have been written. */
 const errorsAfterPossibleAppend: readonly ErrorName[] = ['REQUEST_TIMED_OUT', 'NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'];
 
 /**
@@ -43,7 +46,7 @@ export async function planAbort(cluster: Cluster, transactionalId: string): Prom
  * @throws KafkaError as {@link planAbort} does; INVALID_TXN_STATE if the transaction has ended by itself in the meantime
  */
 export async function abortTransaction(cluster: Cluster, transactionalId: string): Promise<DescribedTransaction> {
-  // Check first, because InitProducerId would create a missing id, and would fence an idle producer.
+  // Check first, because InitProducerId would create an unknown transactional id, and would fence a producer that has no open transaction.
   const described = await planAbort(cluster, transactionalId);
   const name = JSON.stringify(transactionalId);
   const errorCode = await withRetry(cluster, 'write', async () => {
@@ -85,8 +88,8 @@ export interface TransactionStart extends TopicPartition {
 }
 
 /**
- * Returns the producer to fence before its hanging transaction is aborted. Otherwise, the producer could start a new transaction in the
- * partition just before the marker, and the marker would abort part of it.
+ * Returns the producer that must be fenced before its hanging transaction is aborted. An unfenced producer could start a new transaction in
+ * the partition just before the abort marker is written. The marker would then abort part of that new transaction.
  */
 export function producerToFence({ described, producerEpoch }: AttributedTransaction): DescribedTransaction | undefined {
   return described !== undefined && described.producerEpoch <= producerEpoch ? described : undefined;
@@ -124,7 +127,10 @@ export async function planHangingAbort(
   return hanging;
 }
 
-/** True if any ACL hides transactional ids from any user. A client cannot find out which ACLs apply to itself. */
+/**
+ * True if any ACL denies any user DESCRIBE on transactional ids. All users count, because a client cannot find out which ACLs apply to
+ * itself.
+ */
 async function mayHideIds(cluster: Cluster): Promise<boolean> {
   const rules = (['describe', 'all'] as const).map((operation) => ({ operation, permission: 'deny' as const }));
   try {
@@ -151,7 +157,8 @@ export async function abortHangingTransaction(cluster: Cluster, start: Transacti
   const leader = cluster.metadata.topics.byName(topic)?.partitions[partition]?.leader ?? -1;
   if (leader < 0) throw new KafkaError('LEADER_NOT_AVAILABLE', `partition ${nameOf(start)} has no leader`);
   const topics = [{ name: topic, partitionIndexes: [partition] }];
-  // The partition has no coordinator epoch before the first marker of the producer.
+  // Use coordinator epoch 0 if the partition knows none. A partition learns the coordinator epoch only from the first marker of the
+  // producer.
   const marker = { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), transactionResult: false, topics };
   await withRetry({ clock: cluster.clock, retryTimeoutMs: 0 }, 'write', async () => {
     const { markers } = await cluster.send(leader, writeTxnMarkers, { markers: [marker] });

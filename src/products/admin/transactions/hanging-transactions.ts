@@ -1,7 +1,8 @@
 /**
- * A transaction hangs if it is open in a partition, but no coordinator tracks it for that partition. It never times out (KIP-664). Kafka's
- * tool suspects only transactions that have been idle for 15 minutes. This code needs no delay, because it reads the partition before and
- * after it asks the coordinators. A coordinator completes a transaction only after the partition has its marker.
+ * Finds hanging transactions. A transaction hangs if it is open in a partition, but no coordinator tracks it for that partition. Such a
+ * transaction never times out (KIP-664). Kafka's tool suspects only transactions that have been idle for 15 minutes. This code needs no
+ * such delay, because it reads the partition both before and after it asks the coordinators. A coordinator completes a transaction only
+ * after the partition has the marker, so a completed transaction is closed at the second read.
  */
 
 import {
@@ -37,7 +38,7 @@ export interface AttributedTransaction extends OpenTransaction {
 
 export interface HangingTransactions {
   readonly hanging: AttributedTransaction[];
-  /** Partitions that have no leader, or that the client may not read. */
+  /** The partitions that were not checked, because they have no leader or the client may not read them. */
   readonly unchecked: (TopicPartition & { readonly reason: string })[];
 }
 
@@ -93,14 +94,15 @@ async function keepUncoordinated(cluster: Cluster, open: readonly OpenTransactio
 
 function willGetMarker({ described, ...place }: AttributedTransaction): boolean {
   if (described === undefined) return false;
-  // Do not check the partitions of an ending transaction, because their list shrinks while it ends.
+  // Skip the partition check for a transaction that is ending, because the coordinator removes partitions from its list during that time.
   if (endingStates.includes(described.state)) return true;
   return described.state === 'Ongoing' && described.partitions.some((each) => nameOf(each) === nameOf(place));
 }
 
 /** Throws unless the client may describe all transactional ids, because ListTransactions silently omits the others. */
 async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction): Promise<void> {
-  // Only an ACL for all ids matches this name. Each broker checks the access, even if it is not the coordinator.
+  // Test the name `*`, because only an ACL for all transactional ids matches it. Any broker can answer, because a broker checks access even
+  // if it is not the coordinator.
   const { transactionStates } = await cluster.send('anyone', describeTransactions, { transactionalIds: ['*'] });
   if (transactionStates[0]?.errorCode === 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
     throw new KafkaError(
@@ -110,9 +112,9 @@ async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction)
 }
 
 /**
- * Checks that each partition of __transaction_state has a leader that knows its role. No broker lists the transactions of a partition
- * without a leader.
- * @returns a text that changes when a coordinator moves
+ * Checks that each partition of __transaction_state has a leader, and that this broker knows that it is the leader. No broker lists the
+ * transactions of a partition without a leader.
+ * @returns a string that changes whenever a coordinator moves
  */
 async function readCoordinatorEpochs(cluster: Cluster): Promise<string> {
   try {

@@ -4,7 +4,7 @@ import { type DescribedTransaction, isOpenTransaction } from '#client';
 import { producerToFence } from './abort-transaction.ts';
 import type { AttributedTransaction } from './hanging-transactions.ts';
 
-/** A transaction without its partitions. @param now milliseconds since 1970 */
+/** Converts a transaction to JSON, without its partitions. @param now milliseconds since 1970 */
 export function transactionAsJson(described: DescribedTransaction, now: number) {
   const { partitions, ...facts } = described;
   const open = isOpenTransaction(described);

@@ -45,7 +45,7 @@ test('users are added, listed and removed', async () => {
 test.each([
   ['acl', 'add', '--allow=read', '--topic=notes'],
   ['quota', 'set', 'producer_byte_rate=1000'],
-])('%s %s notes that a user has no password', async (...args) => {
+])('%s %s prints a note if the named user has no password', async (...args) => {
   expect(await runCommand(...args, '--user=alcie')).toMatchObject({ code: 0, errors: 'note: there is no user alcie with a password.\n' });
   await runCommand(args[0]!, 'remove', '--user=alcie');
 });
@@ -74,7 +74,7 @@ test('user remove names the ACLs and quotas that remain, and --with-access remov
   expect((await runCommand('user', 'remove', 'erin', '--with-access')).code).toBe(3);
 });
 
-test('a super user is only removed with --force', async () => {
+test('removing a super user requires --force', async () => {
   await runCommand('user', 'add', 'admin', `--password-file=${passwordFile}`);
 
   expect(await runCommand('user', 'remove', 'admin')).toMatchObject({ code: 2, errors: expect.stringContaining('add --force') });

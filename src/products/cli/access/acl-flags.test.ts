@@ -18,6 +18,6 @@ test.each([
   'client.example.org',
   '10.0.0.*',
   '',
-])('an ACL with the host "%s" is refused, because it would deny nothing', (host) => {
+])('an ACL with the host "%s" is rejected, because it would deny nothing', (host) => {
   expect(() => hostsOf(host)).toThrow(`--host=${host}: an ACL can only contain IP addresses`);
 });

@@ -1,7 +1,7 @@
 import type { Acl, AclResource } from '#security';
 import { resourceTypeNames } from './acl-flags.ts';
 
-/** ACLs that differ only in their operation, as text. */
+/** A group of ACLs that differ only in their operation, formatted as text. */
 interface AclGroup {
   readonly user: string;
   readonly resource: string;

@@ -7,7 +7,7 @@ import { splitList } from '#text';
 /** The settings of the cluster that determine access together with the ACLs. */
 export interface AuthorizerSettings {
   readonly isEnabled: boolean;
-  /** Undefined if the cluster does not return them. */
+  /** The users in `super.users`. Undefined if the cluster does not return this setting. */
   readonly superUsers: ReadonlySet<string> | undefined;
   readonly allowsWithoutAcls: boolean;
 }
@@ -22,7 +22,7 @@ export async function readAuthorizerSettings(cluster: Cluster): Promise<Authoriz
   const superUsers = settings.get('super.users');
   return {
     isEnabled: hasAuthorizer(settings),
-    // Apache Kafka returns null, because it does not know whether the setting is a secret.
+    // Apache Kafka returns null for `super.users`, because it does not know whether the setting is a secret.
     superUsers: superUsers === null ? undefined : new Set(splitList(superUsers, ';')),
     allowsWithoutAcls: readConfig('broker', settings, 'allow.everyone.if.no.acl.found'),
   };

@@ -7,7 +7,10 @@ export interface OwnLogin {
   readonly mechanism: string | undefined;
 }
 
-/** Reads the login of a command. Its settings are valid, because the command has used them already. */
+/**
+ * Reads the user and mechanism with which this command logs in. The client settings need no validation, because the command has already
+ * used them.
+ */
 export function readOwnLogin(flags: ClientSettingsFlags): OwnLogin {
   const { settings } = readClientSettings(flags);
   const jaas = settings.get('sasl.jaas.config');
@@ -16,11 +19,11 @@ export function readOwnLogin(flags: ClientSettingsFlags): OwnLogin {
 }
 
 /**
- * Moves the change to the command's own credentials to the end. After this change, the broker ends the connection, and the command cannot
- * log in again.
+ * Reorders credential changes so that a change to the command's own login comes last. After that change, the broker closes the connection,
+ * and the command cannot log in again.
  */
 export function ownLoginLast<T extends { readonly name: string; readonly mechanism: string }>(changes: readonly T[], own: OwnLogin): T[] {
-  // With PLAIN, a broker tries SCRAM-SHA-256 first.
+  // A broker checks a PLAIN login against the SCRAM-SHA-256 credential first.
   const ownMechanism = own.mechanism === 'PLAIN' ? 'SCRAM-SHA-256' : own.mechanism;
   const isOwn = ({ name, mechanism }: T) => name === own.user && mechanism === ownMechanism;
   return [...changes.filter((change) => !isOwn(change)), ...changes.filter(isOwn)];

@@ -36,7 +36,7 @@ export async function quotaSet(quotas: readonly string[], flags: QuotaFlags): Pr
   return exitCodes.ok;
 }
 
-/** `quota remove`: removes quotas of one entity, by default all. */
+/** `quota remove`: removes the named quotas of one entity, or all its quotas if none is named. */
 export async function quotaRemove(names: readonly string[], flags: QuotaFlags & ConfirmFlags): Promise<ExitCode> {
   const entity = parseEntity(flags);
   const removed = await withCluster(flags, async (cluster) => {

@@ -63,7 +63,10 @@ export async function userRemove(names: readonly string[], flags: UserRemoveFlag
   return exitCodes.ok;
 }
 
-/** Returns undefined if the caller may not read the settings and quotas of the cluster. It may still be allowed to remove users. */
+/**
+ * Reads the authorizer settings. Returns undefined if the caller may not read the settings and quotas of the cluster. Such a caller may
+ * still be allowed to remove users.
+ */
 async function readSettings(cluster: Cluster): Promise<AuthorizerSettings | undefined> {
   try {
     return await readAuthorizerSettings(cluster);
@@ -79,7 +82,7 @@ async function findAccess(
   settings: AuthorizerSettings | undefined,
   { withAccess }: UserRemoveFlags,
 ): Promise<Access> {
-  // Skip *, because its ACLs apply to everyone.
+  // Skip the user name `*`, because its ACLs apply to everyone.
   const user = [...new Set(names)].filter((name) => name !== '*');
   if (user.length === 0) return { acls: [], quotas: [] };
   const acls = settings?.isEnabled === false ? [] : await findAcls(cluster, toAclFilters({ users: user }, { withPatterns: false }));
@@ -90,8 +93,8 @@ async function findAccess(
 }
 
 /**
- * @param access the ACLs and quotas to remove. A user who has only ACLs or quotas counts as existing, because an earlier attempt may have
- * failed halfway.
+ * Checks that all named users exist. @param access the ACLs and quotas to remove. A user who has only ACLs or quotas counts as existing,
+ * because an earlier removal may have failed halfway.
  */
 async function checkNames(cluster: Cluster, names: readonly string[], users: readonly User[], access: Access | undefined): Promise<void> {
   const found = new Set([

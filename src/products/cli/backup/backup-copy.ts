@@ -15,7 +15,7 @@ export interface BackupCopyFlags extends BucketFlags {
   readonly unencrypted?: boolean;
 }
 
-/** `backup copy`: the way to change the bucket or the key of a cluster. */
+/** `backup copy`: copies a backup. Operators use it to change the bucket or the encryption key of a cluster. */
 export async function backupCopy(flags: BackupCopyFlags): Promise<ExitCode> {
   const { to, toKeyFile, unencrypted } = flags;
   if (toKeyFile !== undefined && unencrypted) throw new UsageError('--to-key-file', toKeyFile, 'cannot be combined with --unencrypted');

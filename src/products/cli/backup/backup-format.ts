@@ -3,7 +3,10 @@ import type { PointReference } from '#bucket';
 import { escapeControlCharacters } from '#util';
 
 const maxListed = 20;
-/** The last millisecond of the year 9999. A long retention can end after the range of a Date. */
+/**
+ * The latest time that is formatted: the last millisecond of the year 9999. A long retention period can end later than a Date can
+ * represent.
+ */
 const maxTimeMs = 253_402_300_799_999;
 
 /** Formats a time in the format of `restore --at`. Rounds up, so that passing the result to `--at` selects this restore point. */
@@ -22,7 +25,10 @@ export function formatFacts(facts: Readonly<Record<string, string | undefined>>)
   return known.map(([label, value]) => `${`${label}:`.padEnd(width)}${escapeControlCharacters(value!)}\n`).join('');
 }
 
-/** Formats the first items below a heading. Empty without items. @param total if `items` are only the first ones */
+/**
+ * Formats a heading and the first items of a list. Returns '' if there are no items. @param total the length of the whole list, if `items`
+ * is only its beginning
+ */
 export function formatList(heading: string, items: readonly string[], total = items.length): string {
   if (total === 0) return '';
   const listed = items.slice(0, maxListed);

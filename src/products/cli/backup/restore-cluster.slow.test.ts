@@ -63,7 +63,7 @@ async function readOrders(options: Parameters<typeof startCluster>[0]): Promise<
   return (await cluster.records('orders')).map(({ value }) => String(value));
 }
 
-test('restore uses the latest complete point, and mentions the newer incomplete one and the lower replication', async () => {
+test('restore uses the latest complete restore point, and mentions a newer incomplete point and a lowered replication factor', async () => {
   const { data, restore } = prepare();
 
   const { code, output, errors } = await restore();
@@ -77,7 +77,7 @@ test('restore uses the latest complete point, and mentions the newer incomplete 
   expect(await restore()).toMatchObject({ code: 2, errors: expect.stringContaining('is not empty') });
 });
 
-test('restore --incomplete has the newest records, and warns', async () => {
+test('restore --incomplete restores the newest records, and warns that the restore point is incomplete', async () => {
   const { data, restore } = prepare();
 
   expect((await restore('--incomplete')).errors).toContain('warning: This point is incomplete');
@@ -85,7 +85,7 @@ test('restore --incomplete has the newest records, and warns', async () => {
   expect(await readOrders({ directory: data })).toEqual(['first', 'second', 'third']);
 });
 
-test('restore names a damaged object, and the point that it offers works in the same directory', async () => {
+test('restore names a damaged object, and the restore point that it suggests instead works in the same directory', async () => {
   const { bucket, data, restore } = prepare();
   writeFileSync(join(bucket, lastPack), readFileSync(join(bucket, lastPack)).reverse());
 
@@ -106,7 +106,7 @@ test('restore reports a damaged entry that it skips', async () => {
   expect([code, errors]).toEqual([0, expect.stringMatching(`Skipped a damaged part of the backup: .*${newest}`)]);
 });
 
-test('after Ctrl-C, up refuses the directories, and the same restore continues', async () => {
+test('after Ctrl-C during a restore, `up` rejects the directories, and repeating the command continues the restore', async () => {
   const { bucket, data, restore } = prepare();
   const { read } = RestorePoint.prototype;
   const spy = vi.spyOn(RestorePoint.prototype, 'read').mockImplementationOnce(function (this: RestorePoint, partition) {
@@ -147,7 +147,7 @@ test.each([
   { args: ['broker', '--id=1', '--port=1', '--peers=localhost:2'], message: 'is only for a broker without --peers' },
   { args: ['broker', '--id=1', '--port=1'], message: 'bucket' },
   { args: ['up', '--port=0'], message: 'bucket' },
-])('$args with --restore-if-empty does not start empty if the bucket is gone', async ({ args, message }) => {
+])('$args with --restore-if-empty does not start an empty cluster if the bucket is gone', async ({ args, message }) => {
   const { bucket, data, flags } = prepare();
   rmSync(bucket, { recursive: true });
 
@@ -157,7 +157,7 @@ test.each([
   expect([existsSync(data), existsSync(bucket)]).toEqual([false, false]);
 });
 
-test('startCluster starts from a backup at a time, and writes nothing to the bucket', async () => {
+test('startCluster restores a backup as of a given time, and writes nothing to the bucket', async () => {
   const bucket = pathToFileURL(original).href;
   const before = readdirSync(original, { recursive: true });
 

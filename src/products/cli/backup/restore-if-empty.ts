@@ -1,4 +1,4 @@
-/** `--restore-if-empty`: one command for the first start, for restarts, and for the start after the loss of all data. */
+/** `--restore-if-empty` lets the same command line do the first start, normal restarts, and the start after the loss of all data. */
 import type { Disk, Platform } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { type BucketFlags, findBucketUrl } from '../common/bucket-flags.ts';
@@ -26,7 +26,10 @@ export function needsRestore(disk: Disk, directories: readonly string[]): boolea
   return directories.some((path) => hasUnfinishedRestore(disk, path)) || !directories.some((path) => hasBrokerData(disk, path));
 }
 
-/** Takes over the bucket, and restores all brokers of a cluster. Only a start without data loads the code for that. @throws CliError */
+/**
+ * Takes over the bucket, and restores all brokers of a cluster. The restore code is loaded only if the brokers have no data. @throws
+ * CliError
+ */
 export async function restoreIfEmpty(flags: BucketFlags, brokers: NewBrokers, platform: Platform): Promise<void> {
   await (await import('./take-over.ts')).takeOverBucket(flags, brokers, platform);
 }

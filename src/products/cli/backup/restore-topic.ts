@@ -46,7 +46,10 @@ export async function restoreOneTopic(flags: RestoreTopicFlags): Promise<ExitCod
   return exitCodes.ok;
 }
 
-/** Chooses the restore point. Without --at, continues an unfinished restore, or takes the latest point of the intended topic. */
+/**
+ * Chooses the restore point. Without --at, chooses the point of an unfinished restore, or else the latest point that contains the intended
+ * topic.
+ */
 async function choosePoint(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, choice: PointChoice): Promise<RestorePoint> {
   const { topic, as: name = topic } = flags;
   const isChosen = choice.atMs !== undefined || choice.sequence !== undefined;
@@ -75,8 +78,9 @@ async function choosePoint(cluster: Cluster, source: RestoreSource, flags: Resto
 }
 
 /**
- * Chooses among topics that had the same name. Prefers the deleted topic, because clients often recreate it and the cluster already has the
- * new topic. Fails if several were deleted, because a guess could give consumers the wrong records.
+ * Chooses among several topics that had the same name at different times. Prefers the deleted topic, because clients often recreate a
+ * topic, and the cluster already has the recreated topic. Fails if several of the topics were deleted, because a wrong guess would give
+ * consumers the wrong records.
  */
 async function chooseIncarnation(cluster: Cluster, name: string, all: readonly TopicIncarnation[]): Promise<TopicIncarnation | undefined> {
   const liveId = (await lookUpTopic(cluster, name))?.id;
@@ -107,7 +111,7 @@ async function restoreWithProgress(
   }
 }
 
-/** Adds advice on what to do next to an error. */
+/** Extends an error with advice on the next step. */
 async function explainFailure(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, error: unknown): Promise<unknown> {
   const { topic, as: name = topic } = flags;
   const failure = asCliError(explainBucketError(error));

@@ -27,7 +27,10 @@ const adminLogin =
   'This cluster is secure. All users keep their passwords, so the admin logs in with the one in the old client.properties. ' +
   'If that is lost, set KAFKA_LITE_ADMIN=NEW-NAME:PASSWORD for the first start with --secure, which replaces the admin. Clients need the new ca.pem.';
 
-/** Opens the backup, by default with a lease, and closes it and its store afterwards. @throws CliError */
+/**
+ * Opens the backup for a restore, by default with a lease on the bucket. Closes the backup and its object store afterwards. @throws
+ * CliError
+ */
 export async function withRestoreSource<Result>(
   access: BucketAccess,
   platform: Pick<Platform, 'clock' | 'random'>,
@@ -67,7 +70,7 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
       },
       onProgress: (bytes) => progress?.at(Math.min(bytes, totalBytes)),
     });
-    // Fail although the restore is complete, because a broker must not start after the user has asked it to stop.
+    // After Ctrl-C, fail even though the restore is complete. Otherwise, a broker would start after the user has asked it to stop.
     if (signal?.reason instanceof CliError)
       throw new CliError('The command was interrupted, but the restore is complete.', signal.reason.exitCode);
     return plan;
@@ -78,7 +81,7 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
   }
 }
 
-/** Says when the restored cluster continues the backup. */
+/** Explains when the restored cluster takes over the backup from the original cluster. */
 export function explainTakeOver(head: EntryHead): string {
   const when = head.isReleased
     ? 'at once, because the original has stopped. If the original starts again, it accepts no more records'

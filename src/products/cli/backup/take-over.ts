@@ -18,8 +18,9 @@ export interface NewBrokers extends WaitingListeners {
 }
 
 /**
- * Waits until the bucket is free, leases it, and restores its backup if it has one. Meanwhile, the ports of the brokers answer health checks.
- * @throws CliError if the bucket cannot be read. An empty start would hide the loss from the clients
+ * Waits until no other cluster uses the bucket, takes a lease on the bucket, and restores the backup in it, if there is one. Meanwhile, the
+ * ports of the brokers answer health checks.
+ * @throws CliError if the bucket cannot be read. Starting an empty cluster instead would hide the data loss from the clients
  */
 export async function takeOverBucket(flags: BucketFlags, newBrokers: NewBrokers, platform: Platform): Promise<void> {
   const { brokers, properties, security } = newBrokers;

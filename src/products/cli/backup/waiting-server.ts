@@ -31,7 +31,7 @@ export class WaitingServer {
   /** @throws CliError if a port is not available */
   static async open({ brokers, hosts, listenerName = '', properties }: WaitingListeners, platform: Platform): Promise<WaitingServer> {
     const configs = new EffectiveConfigs({ nodeId: -1, properties });
-    // The broker explains invalid certificates.
+    // Ignore invalid certificates here, because the broker reports them when it starts.
     const certificates = await ListenerCertificates.load({
       ...platform,
       configs,

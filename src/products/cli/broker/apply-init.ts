@@ -12,15 +12,18 @@ import { hasSecureListener } from './security-choice.ts';
 export interface InitRun {
   readonly description: Description;
   readonly settings: BrokerSettings;
-  /** Resolves when this broker has done its part in creating the admin of a secure cluster. Undefined if the cluster is not secure. */
+  /**
+   * Resolves when this broker has created the admin user of a secure cluster, or has found that it need not. Undefined if the cluster is
+   * not secure.
+   */
   readonly securing: Promise<void> | undefined;
 }
 
 /**
- * Applies the init description inside a broker that holds back its clients, and then admits the clients. Retries while the cluster is
- * unavailable.
+ * Applies the content of the init file while the broker does not serve clients yet, and then admits the clients. Retries while the cluster
+ * is unavailable.
  * @returns false if the broker was stopped in the meantime
- * @throws CliError if the cluster rejects a part of the description
+ * @throws CliError if the cluster rejects a part of the init file
  */
 export async function applyInit(broker: Broker, { clock, random }: Platform, run: InitRun): Promise<boolean> {
   const { description, settings, securing } = run;
@@ -44,8 +47,8 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
         topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
-    // Wait for the admin, because a new cluster gets none if another user exists first. Use the metadata to tell whether the cluster is
-    // new, because this broker may have restarted.
+    // In a new cluster, wait for the admin user, because the admin is not created if another user exists first. Only the metadata can tell
+    // whether the cluster is new, because this broker may have restarted.
     const isNew = topics.size === 0 && !hasHadUsers(image());
     return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
   };

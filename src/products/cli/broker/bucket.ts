@@ -22,8 +22,8 @@ export interface BrokerBucket {
 }
 
 /**
- * Checks the bucket flags. Call it before other checks, because their errors may repeat the command line, with a secret in the URL. @throws
- * CliError
+ * Checks the bucket flags. Call this before other checks, because their errors may repeat the command line, which would reveal a secret in
+ * the bucket URL. @throws CliError
  */
 export async function checkBucketFlags(flags: BucketFlags): Promise<void> {
   if (findBucketUrl(flags) !== undefined) (await openBucket(flags, { retries: false })).store.close();
@@ -58,9 +58,9 @@ function isInside(path: string, directory: string): boolean {
 }
 
 /**
- * Checks the key, the permissions and conditional writes. An unreachable or full bucket causes only a warning, because producers must not
- * depend on it. A refusal is also only a warning if the broker has used the bucket before.
- * @param options.isSupervised `up` has checked the bucket for all of its brokers, and has printed the warnings
+ * Checks the bucket's key, its permissions and its support for conditional writes. An unreachable or full bucket causes only a warning,
+ * because producers must not depend on the bucket. A rejected request also causes only a warning if the broker has used the bucket before.
+ * @param options.isSupervised true if `up` has checked the bucket for all of its brokers, and has printed the warnings
  * @returns the bucket with its newest entry
  * @throws CliError if an operator must act
  */

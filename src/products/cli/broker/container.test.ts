@@ -18,7 +18,7 @@ test("with only the image's default listener, the broker still requires --secure
   expect(await read({ KAFKA_LITE_INSECURE: 'true' })).toMatchObject({ id: 1, port: 9092, directory: '/data', notes: [] });
 });
 
-test("a user's PLAINTEXT listener starts the broker without logins and with a warning, but only in the image", async () => {
+test('only in the image, a user-defined PLAINTEXT listener lets the broker start without logins, with a warning', async () => {
   expect((await read(open)).notes).toEqual([expect.stringMatching(/^no login is needed on PLAINTEXT\. Everyone/)]);
   await expect(readContainer({ ...open, KAFKA_NODE_ID: '1' })).rejects.toThrow('Choose --secure or --insecure');
 });
@@ -50,7 +50,7 @@ test('data in /data stays in use when another volume is added', async () => {
 test.each([
   { kind: 'ZooKeeper', text: 'broker.id=1\nversion=0\n', fix: '`topic copy`' },
   { kind: 'KRaft', text: '#\n#Mon Mar 02 10:15:00 UTC 2026\nnode.id=1\nversion=1\n', fix: '`adopt`' },
-])('a volume that holds Apache Kafka data with $kind is refused', async ({ text, fix }) => {
+])('a volume that holds Apache Kafka data with $kind is rejected', async ({ text, fix }) => {
   const container = { files: { '/bitnami/kafka/data/meta.properties': text }, volumes: ['/bitnami/kafka'] };
 
   await expect(read(open, container)).rejects.toThrow(new RegExp(`/bitnami/kafka/data contains the data of Apache Kafka.*${fix}`));
@@ -109,7 +109,7 @@ test('the users in KAFKA_CLIENT_USERS are added with --secure, and get a warning
   expect(readWith(false).variables).toMatchObject({ users: new Map(), notes: [expect.stringContaining('has no effect')] });
 });
 
-test('the SCRAM login of a broker becomes a user only if the broker needed it in ZooKeeper', () => {
+test("a broker's own SCRAM login is added as a user only if Kafka would have needed that user in ZooKeeper", () => {
   const scram = {
     ...sasl,
     KAFKA_INTER_BROKER_LISTENER_NAME: 'OTHER',
@@ -157,7 +157,7 @@ test.each<[string, Record<string, string>, string, TestContainer?]>([
   await expect(read(environment, container)).rejects.toThrow(message);
 });
 
-test('a voter that advertises only localhost in a multi-voter cluster reports which lines to change', async () => {
+test('if one of several voters advertises only localhost, the error says which lines to change', async () => {
   const environment = { ...open, KAFKA_NODE_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:19092' };
   const notesWith = async (voters: string) => (await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: voters })).notes.join();
 
@@ -173,7 +173,7 @@ test('one message lists all problems', async () => {
   await expect(read(environment)).rejects.toThrow(/KAFKA_OPTS.*KAFKA_CONTROLLER_QUORUM_VOTERS: 2@box:9092,.*KAFKA_NUM_PARTITIONS/s);
 });
 
-test('a broker with ZooKeeper that needs replicas is refused with lines to paste, unless it is the only voter', async () => {
+test('a broker with ZooKeeper settings and replication is rejected with replacement settings, unless it is the only voter', async () => {
   const environment = { ...open, KAFKA_ZOOKEEPER_CONNECT: 'keeper:2181', KAFKA_CFG_DEFAULT_REPLICATION_FACTOR: '2' };
 
   await expect(read(environment)).rejects.toThrow(
@@ -182,7 +182,7 @@ test('a broker with ZooKeeper that needs replicas is refused with lines to paste
   expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@box:9092' })).peers).toEqual([]);
 });
 
-test('removing ZooKeeper from one of several brokers does not turn that broker into a separate cluster', async () => {
+test('if one of several brokers loses its ZooKeeper settings, it does not start as a separate cluster', async () => {
   await expect(read({ ...open, KAFKA_BROKER_ID: '3', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' })).rejects.toThrow('one of several');
 });
 
@@ -197,7 +197,7 @@ test.each<[string, Record<string, string>]>([
   expect(notes).toContainEqual(expect.stringContaining(`forms a cluster of its own, although ${hint}.`));
 });
 
-test('system properties, and login modules next to the users in a JAAS file, cause warnings that name them', async () => {
+test('warnings name the ignored Java system properties, and the ignored login modules in a JAAS file', async () => {
   const environment = { ...sasl, KAFKA_OPTS: `${jaas.KAFKA_OPTS} -Djdk.tls.server.protocols=TLSv1.3` };
   const files = { '/jaas.conf': `KafkaServer { ${plain} user_a="b"; org.example.Ldap required; };` };
 

@@ -6,7 +6,10 @@ import { type BrokerFlags, replaceOldAuthorizer } from './options.ts';
 import { readSecurityFlags } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
-/** Passes the flags of `broker` to the code in container/. The conventions of other images only fill in what the flags leave unset. */
+/**
+ * Passes the flags of `broker` to the code in container/. That code supports the conventions of other Kafka images, but only for values
+ * that the flags leave unset.
+ */
 export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
   return {
     environment,

@@ -4,7 +4,10 @@ import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { exitCodes } from '../exit-codes.ts';
 
-/** Checks the format before a command uses certificates, or leases a bucket. @throws UnknownFormatError, CliError */
+/**
+ * Checks the data format of the directories. Call this before a command uses certificates or takes a lease on a bucket. @throws
+ * UnknownFormatError, CliError
+ */
 export function refuseUnknownFormat(disk: Disk, directories: readonly string[]): void {
   for (const directory of new Set(directories)) {
     try {

@@ -5,15 +5,17 @@ import { type Disk, type Environment, formatAddress, isLoopback, type Logger } f
 import { commandLine, quoteForShell } from '#util';
 import { printNotice, printNotices } from '../print.ts';
 
-/** Tells the user how to log in to a new secure cluster. Only a terminal gets the password, so that no log file has it. */
+/**
+ * Tells the user how to log in to a new secure cluster. Prints the password only on a terminal, so that it does not end up in a log file.
+ */
 export function announceAdmin(admin: FirstAdmin, log: Logger): void {
   if (process.stderr.isTTY) printNotices(explainConnections(admin));
   else log.info({}, `the cluster is secure; the settings and the password of its admin are in ${admin.settingsPath}`);
 }
 
 /**
- * Warns if the user in `KAFKA_LITE_ADMIN` cannot log in, because only the first start of a cluster creates that user. @throws UserError if
- * the variable is not valid
+ * Warns if the user in `KAFKA_LITE_ADMIN` cannot log in. This can happen because only the first start of a cluster creates that user.
+ * @throws UserError if the variable is not valid
  */
 export async function warnIfAdminIsUnused(broker: Broker, environment: Environment, disk: Disk): Promise<void> {
   const admin = readAdmin(environment, disk);
@@ -24,8 +26,8 @@ export async function warnIfAdminIsUnused(broker: Broker, environment: Environme
 }
 
 /**
- * Explains how clients and other brokers connect to a new secure cluster. The librdkafka example uses PLAIN, because versions before 2.6.1
- * cannot log in with SCRAM, neither here nor to a current Apache Kafka broker.
+ * Explains how clients and other brokers connect to a new secure cluster. The librdkafka example uses PLAIN. Before version 2.6.1,
+ * librdkafka cannot log in with SCRAM to this broker or to a current Apache Kafka broker.
  */
 export function explainConnections({ broker, credentials: { user, password }, settingsPath, caPath, keyPath }: FirstAdmin): string {
   const address = formatAddress(broker);

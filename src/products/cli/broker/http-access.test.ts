@@ -6,7 +6,7 @@ import { type BrokerFlags, readBrokerFlags } from './options.ts';
 const read = (flags: Partial<BrokerFlags>, isContainer = false) =>
   httpAccessOf(readBrokerFlags({ id: '1', port: '8080', logLevel: 'info', ...flags }, memoryDisk()), 'build-server', isContainer);
 
-test('only a container accepts the host name schema-registry', () => {
+test('the HTTP API accepts the host name schema-registry only in a container', () => {
   expect(read({}, true).ownNames).toContain('schema-registry');
   expect(read({}).ownNames).not.toContain('schema-registry');
 });

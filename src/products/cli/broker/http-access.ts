@@ -2,9 +2,10 @@ import { type HttpAccess, readHttpAccess } from '#http';
 import type { BrokerSettings } from './options.ts';
 
 /**
- * Returns the hosts and origins that the HTTP API accepts. It always accepts the name of this machine and the host names in the broker
- * settings.
- * @param isContainer also accepts `schema-registry`. Compose files give their registry this name, and it becomes an alias of the broker
+ * Returns the hosts and origins that the HTTP API accepts. The name of this machine and the host names in the broker settings are always
+ * accepted.
+ * @param isContainer true to also accept the host `schema-registry`. Compose files use this name for their schema registry, and users make
+ * it an alias of the broker
  */
 export function httpAccessOf(settings: BrokerSettings, machineName: string, isContainer = false): HttpAccess {
   const { properties, hosts, advertisedHost, moreListeners, peers } = settings;

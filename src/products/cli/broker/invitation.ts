@@ -17,10 +17,10 @@ export interface TypedInvitation extends Invitation {
 }
 
 /**
- * Reads `HOST:PORT#TOKEN` from `--join`, from `KAFKA_LITE_JOIN`, or from the file that one of them names. Prompts for it if `--join` has no
- * value.
- * @param options.hasJoined whether the broker has its certificate. It then needs no token, so there is no prompt, and a deleted file is not
- * an error
+ * Reads `HOST:PORT#TOKEN` from `--join`, from `KAFKA_LITE_JOIN`, or from the file that one of them names. Prompts for the text if `--join`
+ * has no value.
+ * @param options.hasJoined whether the broker already has its certificate. Such a broker needs no token, so there is no prompt, and a
+ * deleted file is not an error
  * @throws UsageError, CliError
  */
 export async function readInvitation(
@@ -41,7 +41,8 @@ export async function readInvitation(
   if (disk.stat(value) === undefined && value.split(/[^\w-]+/).some((word) => parseJoinToken(word) !== undefined))
     throw new UsageError(source, '...', 'the address before the token is missing', copyAdvice);
   const text = readFile(disk, value, source);
-  // Accept empty input after a join, because a pipe is empty when the process restarts itself with a heap limit.
+  // Accept empty input if the broker has already joined. When the process restarts itself to set a heap limit, the pipe with the token has
+  // already been read.
   return hasJoined && text.trim() === '' ? undefined : parseInvitation(text, source, false);
 }
 
@@ -75,8 +76,8 @@ export function acceptInvitation(
 }
 
 /**
- * The default listeners of a new broker. On another machine, the broker uses the same port as the first broker, and accepts connections
- * from the other brokers. On the same machine, it chooses a free port, and keeps that port across restarts.
+ * Chooses the default listeners of a joining broker. If it runs on another machine than the first broker, it uses the same port, and
+ * accepts connections from the other brokers. If it runs on the same machine, it chooses a free port, and keeps that port across restarts.
  */
 export async function chooseListeners({ broker }: Invitation, { network }: Platform): Promise<string> {
   if (!isLoopback(broker.host)) return `SASL_SSL://:${broker.port}`;

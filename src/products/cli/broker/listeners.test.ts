@@ -27,7 +27,7 @@ test('security.inter.broker.protocol selects the inter-broker listener, even if 
   expect(more.map((listener) => listener.name)).toEqual(['PLAINTEXT']);
 });
 
-test('the broker, client and controller listeners in the examples of the Apache Kafka container image are recognized', () => {
+test("readListeners recognizes the broker, client and controller listeners in the examples for Apache Kafka's image", () => {
   const { name, port, advertised, more } = read({
     listeners: 'PLAINTEXT://:19092,CONTROLLER://:9093,PLAINTEXT_HOST://:9092',
     'advertised.listeners': 'PLAINTEXT_HOST://localhost:29092,PLAINTEXT://broker-1:19092',

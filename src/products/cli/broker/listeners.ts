@@ -71,8 +71,8 @@ export function readListeners(
 }
 
 /**
- * Finds the inter-broker listener: the one that the settings name, as in Kafka, or else the first one that is not for controllers. A node
- * that is only a controller uses its controller listener.
+ * Finds the inter-broker listener. As in Kafka, the settings can name it. Otherwise it is the first listener that is not a controller
+ * listener. A controller-only node uses its controller listener.
  */
 function findMainListener(
   listed: readonly ListenerEntry[],

@@ -14,10 +14,10 @@ export interface ClusterSize {
 }
 
 /**
- * Reads the description in --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the variables for users. If none is set, no further code is
- * loaded.
- * @returns the description, and the environment's settings merged with the description's `config`
- * @throws CliError with all mistakes
+ * Reads the initial state to create from --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the environment variables that declare users. If
+ * none of them is set, no further code is loaded.
+ * @returns the description of that state, and the settings from the environment merged with the description's `config`
+ * @throws CliError that lists all mistakes
  */
 export async function loadInit(
   flag: string | undefined,
@@ -49,7 +49,7 @@ export async function loadInit(
   }
 }
 
-/** Converts an InitError. Its mistakes keep their own lines, so that editors can jump to them. */
+/** Converts an InitError to a CliError. Each mistake in the init file stays on its own line, so that editors can jump to it. */
 export function toCliError(error: Error): CliError {
   const [first, ...others] = error.message.split('\n');
   return new CliError(first!, exitCodes.usage, { cause: error, ...(others.length > 0 && { help: others.join('\n') }) });

@@ -167,7 +167,7 @@ test('a broker started by `up` ignores node and listener settings from the envir
   });
 });
 
-test('of several directories in log.dirs, the first is used, unless another one contains data', () => {
+test('a broker uses the first of several directories in log.dirs, and fails if another of them contains data', () => {
   const disk = memoryDisk();
   const read = () => readBrokerFlags({ id: '1', port: '1', logLevel: 'info', config: ['log.dirs=/a,/b'] }, disk);
   expect(read().directory).toBe('/a');

@@ -122,11 +122,13 @@ export function readBrokerFlags(
   };
 }
 
-/** Estimates the size of a broker's cluster. Only a new broker without peers is certain to be alone. */
+/**
+ * Estimates the number of brokers in this broker's cluster. The estimate is certain only for a new broker without peers, which is alone.
+ */
 export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment: EnvironmentSettings, host: HostEnvironment): ClusterSize {
   try {
     const { peers, directory, properties } = readBrokerFlags(flags, disk, environment, host);
-    // With separate roles, the peers are controllers.
+    // If the node has only one role, its peers are controllers, so they do not show the number of brokers.
     const { isBroker, isController } = rolesOf(properties);
     if (!isBroker || !isController) return { expected: 1, isCertain: false };
     const isNew =
@@ -140,7 +142,7 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
   }
 }
 
-/** The authorizers of Kafka with ZooKeeper have the same ACLs and settings as the standard authorizer. */
+/** Replaces the authorizer of a ZooKeeper-based Kafka with the standard authorizer, which has the same ACLs and settings. */
 export function replaceOldAuthorizer(properties: Map<string, string>): void {
   if (oldAuthorizers.includes(readConfig('broker', properties, 'authorizer.class.name')))
     properties.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');
@@ -222,7 +224,10 @@ function formatHost(host: string): string {
   return formatAddress({ host, port: 0 }).replace(/:0$/, '');
 }
 
-/** Reads the first directory in log.dirs or log.dir. @throws UsageError if another one contains data, which the broker would not serve */
+/**
+ * Returns the first directory in log.dirs or log.dir. @throws UsageError if another listed directory contains data, because the broker
+ * would not serve that data
+ */
 function readDataDirectory(properties: ConfigTexts, disk: Disk): string | undefined {
   const text = properties.get('log.dirs') ?? properties.get('log.dir');
   const [first, ...others] = splitList(text);

@@ -59,7 +59,7 @@ export interface RunOptions {
   readonly asJson?: boolean | undefined;
   /** The certificates of a secure broker. */
   readonly certificates?: BrokerCertificateFiles | undefined;
-  /** Applied before the broker is ready. */
+  /** The content of the init file, which is applied before the broker is ready. */
   readonly init?: Description | undefined;
   readonly bucket?: BucketOptions | undefined;
   /** If this promise resolves, the broker stops with that error. */
@@ -71,7 +71,8 @@ export async function runBroker(
   settings: BrokerSettings,
   { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions = {},
 ): Promise<ExitCode> {
-  // A controller-only node skips the init file. It serves no clients, and must not wait for brokers that are waiting for it.
+  // A controller-only node skips the init file, because it serves no clients. Applying the file would mean waiting for brokers, which in
+  // turn wait for this controller.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
   const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
@@ -95,7 +96,7 @@ export async function runBroker(
     const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
     const handleFatalError = (error: unknown) => {
       if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
-      // The next start follows the stored rejoin request.
+      // Restart the broker. The new start joins the cluster that the stored rejoin request names.
       starting = starting.then((broker) => broker.stop()).then(start);
       serve(starting);
     };
@@ -115,7 +116,8 @@ export async function runBroker(
       void supervisor.stopRequested.then(stopRequested.resolve);
       // Ctrl-C and Ctrl-Break reach all processes of the terminal, but `up` decides when its brokers stop.
       for (const signal of ['SIGINT', 'SIGBREAK']) process.on(signal, () => {});
-      // After SIGHUP, a broker cannot wait for `up`: Windows ends the processes of a closed console within 5 s.
+      // On SIGHUP, stop at once instead of waiting for `up` to stop this broker. Windows kills the processes of a closed console within 5
+      // s.
       onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
     }
     let isAnnounced = false;
@@ -162,7 +164,7 @@ export async function runBroker(
         (error: unknown) => reject(asCliError(error, settings)),
       );
     serve(starting);
-    // `serve` reports a failed start.
+    // Ignore errors here, because `serve` already reports a failed start.
     if (runsInImage(process.env)) reportToContainer(settings, () => starting, asJson).catch(ignoreError);
   });
   return Promise.race([ending, unhandled.promise]).finally(() => {
@@ -171,7 +173,10 @@ export async function runBroker(
   });
 }
 
-/** @throws CliError if the bucket lacks records, because the operator must know that before deleting this disk */
+/**
+ * Stops the broker. @throws CliError if some records were not uploaded to the bucket, because the operator must know that before deleting
+ * this disk
+ */
 async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, supervisor: SupervisorConnection | undefined): Promise<void> {
   const { backup } = broker;
   supervisor?.extendStop(backup.shutdownTimeoutMs);
@@ -190,7 +195,8 @@ function createPlatform(
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
-  // Omit no lines if there is an audit log file, because the output then gets only the lines that are not in the file.
+  // Under `up`, filter the audit output, unless there is an audit log file. With a file, the output gets only the lines that are not in the
+  // file, so none of them may be omitted.
   const isQuiet = supervisor !== undefined && !properties.get('audit.log.file');
   return {
     ...platform,
@@ -283,8 +289,9 @@ function errorMessage(error: unknown): string {
 }
 
 /**
- * Tells the health check and the commands of this container about its broker. For a supervised broker, `up` saves the address.
- * @param current returns the latest run, because a broker restarts to follow a rejoin request
+ * Publishes the address and health of this broker for the health check and the commands in the same container. If `up` has started the
+ * broker, `up` saves the address.
+ * @param current returns the current broker instance, which changes when the broker restarts for a rejoin request
  */
 async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
   const { id, isSupervised } = settings;
@@ -295,7 +302,7 @@ async function reportToContainer(settings: BrokerSettings, current: () => Promis
   if (!isSupervised) await saveBrokerAddress(platform, formatAddress(route.listener), route);
   const findFailure = async () => {
     const { status } = await current();
-    // With `up`, a retired broker passes the probe, because the cluster is complete without it.
+    // Under `up`, a retired broker counts as healthy, because the cluster no longer needs it.
     return isSupervised && status.isRetired ? undefined : status.findProbeFailure();
   };
   const announce = asJson ? printNotice : (line: string) => print(`${line}\n`);

@@ -45,7 +45,7 @@ test.each(['authority', 'authorityKey', 'keyStore'] as const)('the error for a c
   await expect(start({})).rejects.toThrow(`${files.path(file)} is not valid PEM`);
 });
 
-test('a broker that trusts the new CA but lacks its new certificate uses a token of that CA, and ignores an older token', async () => {
+test('a broker that trusts the new CA but has no certificate from it uses a token of the new CA, and ignores an older token', async () => {
   const files = await start({ secure: true });
   await files.createAuthority();
   const [older, newer] = files.authorities().map(({ id, key }) => {
@@ -58,7 +58,7 @@ test('a broker that trusts the new CA but lacks its new certificate uses a token
   await expect(start({}, newer)).rejects.toThrow('Cannot join the cluster at 127.0.0.1:1');
 });
 
-test('a broker replaces a certificate that it has issued while its clock was ahead', async () => {
+test('a broker replaces a certificate that it issued while its clock was ahead', async () => {
   const files = await start({ secure: true });
   const clock = { now: () => Date.now() + 400 * 86_400_000 };
   await new SecurityFiles({ ...platform, clock, dataDirectory: '/data' }).renewCertificate(1, localNames);
@@ -76,7 +76,7 @@ test('a broker that cannot use its data directory fails before it sends its toke
   await expect(start({}, { KAFKA_LITE_JOIN })).rejects.toMatchObject({ cause: { code: 'ELOCKED' } });
 });
 
-test('a broker that has missed a rotation takes its new files from KAFKA_LITE_CA, unless they are from another cluster', async () => {
+test('a broker that missed a CA rotation takes new files from KAFKA_LITE_CA, unless they belong to another cluster', async () => {
   const [ours, theirs] = ['/ours', '/theirs'].map((path) => SecurityFiles.inDirectory(path, platform)) as [SecurityFiles, SecurityFiles];
   for (const shared of [ours, theirs]) await shared.createAuthority();
   const files = await start({ secure: true }, { KAFKA_LITE_CA: '/ours' });

@@ -62,7 +62,7 @@ export async function loadBrokerSettings(
   } else if (invitation !== undefined) {
     if (flags.memory) throw memoryError('--join');
     const settings = new Map([['listeners', await chooseListeners(invitation, platform)]]);
-    // Read the flags first, so that invalid ones do not use up the token.
+    // Validate the flags before joining, so that invalid flags do not use up the join token.
     const assumed = new Map([
       ...settings,
       ['node.id', '1'],
@@ -113,12 +113,15 @@ function readSecureFlags(
   const merged = { ...environment, settings: new Map([...generated, ...environment.settings]) };
   const settings = readBrokerFlags(flags, disk, merged, host);
   if (hasSecureListener(settings)) return settings;
-  // All of the user's listeners are unsecured, as in the settings of a container image. Use TLS and logins for all of them.
+  // None of the user's listeners is secured, which is typical of settings for a container image. So enable TLS and logins on all listeners.
   const map = [settings.listenerName, ...settings.moreListeners.map(({ name }) => name)].map((name) => `${name}:SASL_SSL`).join(',');
   return readBrokerFlags({ ...flags, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
 }
 
-/** Returns the data directory of the broker; undefined if it is not known before the broker joins a cluster and gets an id. */
+/**
+ * Returns the data directory of the broker. Returns undefined if the directory depends on an id that the broker gets only when it joins a
+ * cluster.
+ */
 function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
   if (flags.memory) return undefined;
   const { properties } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
@@ -133,7 +136,7 @@ function readId(flags: BrokerFlags, { disk }: Platform, environment: Environment
   return flags.id ?? properties.get('node.id') ?? properties.get('broker.id');
 }
 
-/** Finds the broker that has joined a cluster without `--id`, so that the same command starts it again. */
+/** Finds the data directory of a stopped broker that joined a cluster without `--id`, so that the same command starts that broker again. */
 function findStoppedBroker(platform: Platform): string | undefined {
   const stopped = findSecureBrokers(platform).filter((files) => {
     const hasJoined = parseProperties(files.find('settings') ?? '').has('node.id');

@@ -5,7 +5,7 @@ const loopback = { hosts: ['127.0.0.1', '::1'], listenerName: 'PLAINTEXT', moreL
 const open = { ...loopback, hosts: ['0.0.0.0'] };
 const outside = { name: 'OUTSIDE', port: 9093, hosts: ['10.0.0.7'], advertised: undefined };
 
-test('a broker that listens beyond loopback needs --secure or --insecure, and the error shows both command lines', () => {
+test('a broker that listens on a non-loopback address needs --secure or --insecure, and the error shows both command lines', () => {
   const start = () => requireSecurityChoice(open, {}, ['broker', '--id=1', '--listen=0.0.0.0', '--data=my data']);
 
   expect(start).toThrow(
@@ -32,11 +32,11 @@ test.each([
   expect(() => requireSecurityChoice(settings, flags, [])).not.toThrow();
 });
 
-test('an additional listener beyond loopback also needs --secure or --insecure', () => {
+test('an additional listener on a non-loopback address also needs --secure or --insecure', () => {
   expect(() => requireSecurityChoice({ ...loopback, moreListeners: [outside] }, {}, [])).toThrow('Listening on 10.0.0.7 allows');
 });
 
-test('environment variables replace the flags in containers, and flags override them', () => {
+test('in containers, environment variables can be used instead of the security flags, and the flags override them', () => {
   const environment = { KAFKA_LITE_INSECURE: 'true' };
 
   expect(readSecurityFlags({}, environment)).toEqual({ secure: false, insecure: true });

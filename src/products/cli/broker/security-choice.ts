@@ -9,8 +9,8 @@ import { requireSameSecurity, type StartSecurity, securityVariables as variables
 import type { BrokerSettings } from './options.ts';
 
 /**
- * The security flags of `broker` and `up`. With both flags, a broker uses TLS, but also accepts connections without TLS and without a
- * login. This is how a running cluster migrates to TLS.
+ * The flags --secure and --insecure of `broker` and `up`. With both flags, a broker uses TLS, but also accepts connections without TLS and
+ * without a login. This is how a running cluster migrates to TLS.
  */
 export interface SecurityFlags {
   readonly secure?: boolean;
@@ -35,9 +35,9 @@ function readBoolean(variable: string, environment: HostEnvironment['environment
 type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSettings, 'listenerName' | 'moreListeners' | 'properties'>>;
 
 /**
- * Rejects unsecured listeners that other machines can reach, unless the user passes `--insecure`. They are also allowed if another listener
- * has TLS or SASL: the user has then configured security, and may want an open listener for a trusted network.
- * @throws CliError that contains the complete command line of both options
+ * Rejects unsecured listeners that other machines can reach, unless the user passes `--insecure`. Such listeners are also allowed if
+ * another listener has TLS or SASL. The user has then configured security, and may want an open listener for a trusted network.
+ * @throws CliError that shows the complete command line with `--secure` and with `--insecure`
  */
 export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
   const open = [settings.hosts, ...(settings.moreListeners ?? []).map(({ hosts }) => hosts)].flat().filter((host) => !isLoopback(host));
@@ -50,7 +50,10 @@ export function requireSecurityChoice(settings: ListenerSettings, { insecure = f
   );
 }
 
-/** Whether clients need TLS, a login or ACLs. A restore point stores the same fact. */
+/**
+ * Whether the broker requires TLS, a login or ACLs from its clients. Restore points also record whether their cluster was secure in this
+ * sense.
+ */
 export function isSecureBroker(settings: ListenerSettings): boolean {
   return hasSecureListener(settings) || hasAuthorizer(settings.properties);
 }

@@ -53,7 +53,7 @@ test('an error about a missing properties file contains its path', () => {
   expect(() => readSettings(memoryDisk(), { file: '/nowhere', flags: [] })).toThrow('--properties=/nowhere: cannot read the file (ENOENT)');
 });
 
-test('units are converted in flags and in the environment, and other text is left to the broker', () => {
+test('values with units are converted in flags and environment variables, and other values reach the broker unchanged', () => {
   const settings = new Map([
     ['log.segment.bytes', '1GiB'],
     ['plugin.timeout.ms', 'never'],

@@ -13,8 +13,8 @@ export interface CheckShrinkFlags extends AdminFlags {
 }
 
 /**
- * `cluster check-shrink`: the hook of the Helm chart. Fails if a broker with an id of `--to` or more is still a member. An upgrade that
- * removes no pods passes even if the cluster does not respond, because it may be the fix for an outage.
+ * `cluster check-shrink`: the hook of the Helm chart. Fails if the cluster still has a broker whose id is `--to` or higher. If an upgrade
+ * removes no pods, the check passes even if the cluster does not respond. Such an upgrade may be the fix for an outage.
  */
 export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
   const [from, to] = [parseNodeId('--from', flags.from), parseNodeId('--to', flags.to)];
@@ -29,10 +29,13 @@ export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
   return exitCodes.ok;
 }
 
-/** Returns the ids to protect. Running brokers always count, because `kubectl scale` may have added pods that `--from` does not include. */
+/**
+ * Returns the ids of the members whose pods must not be removed. Running brokers are always included, because `kubectl scale` may have
+ * added pods that `--from` does not count.
+ */
 function readMembers(flags: AdminFlags, removesPods: boolean): Promise<number[]> {
   return withCluster(flags, async (cluster) => {
-    // This request fails without a controller, which is intended: the list of brokers could then be stale.
+    // This request fails if there is no controller. That is intended, because the list of brokers could be stale without a controller.
     const voters = removesPods ? (await readQuorum(cluster)).currentVoters.map(({ replicaId }) => replicaId) : [];
     const { brokers } = await describeBrokers(cluster);
     return [...voters, ...brokers.filter(({ isFenced }) => removesPods || !isFenced).map(({ brokerId }) => brokerId)];

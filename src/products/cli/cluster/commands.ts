@@ -98,8 +98,8 @@ ${exitCodesHelp()}`,
 }
 
 /**
- * Adds the flags of a command that sets a goal. @param help.yes undefined if the command never asks for confirmation; it still accepts
- * --yes
+ * Adds the flags of a command that sets a goal. @param help.yes the help text of --yes. Undefined if the command never asks for
+ * confirmation; the flag is then still accepted
  */
 export function addGoalOptions(command: Command, help: { yes?: string } = {}): Command {
   return addClusterOptions(command)

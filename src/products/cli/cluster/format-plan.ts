@@ -3,7 +3,7 @@ import { nameOf } from '#client';
 import { formatBrokerIds, formatBytes, formatDuration, listFirst, pluralize } from '#text';
 import { formatIds, formatTable } from '../common/table.ts';
 
-/** Longer lists would not fit on a screen. `--json` has more. */
+/** Limit the lists, so that they fit on a screen. The output of `--json` lists more entries. */
 const maxListedMoves = 10;
 const maxListedTopics = 10;
 
@@ -58,7 +58,10 @@ export function describeFewerReplicas({ fewerReplicas }: GoalPlan): string | und
   return `Too few brokers stay, so the replication factor falls ${changes.join(', and ')}.`;
 }
 
-/** Warns that the cluster will have no spare voter. Undefined if it will have one, or if the number of voters does not fall. */
+/**
+ * Warns that the cluster will not survive the loss of a voter. Returns undefined if it will survive that, or if the number of voters does
+ * not decrease.
+ */
 export function describeFewVoters({ votersBefore, votersAfter }: GoalPlan): string | undefined {
   if (votersAfter.length > 2 || votersAfter.length >= votersBefore.length) return undefined;
   return votersAfter.length === 1

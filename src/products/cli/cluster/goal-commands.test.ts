@@ -8,7 +8,11 @@ test.each([
   { keyStore: '/etc/tls/tls.crt', errorCode: 'NONE', expected: false },
   { keyStore: null, errorCode: 'NONE', expected: false },
   { keyStore: null, errorCode: 'CLUSTER_AUTHORIZATION_FAILED', expected: true },
-])('a broker with the key store $keyStore ($errorCode) may have ca-key.pem: $expected', async ({ keyStore, errorCode, expected }) => {
+])('mayHaveCaKey() for the key store $keyStore and the error code $errorCode returns $expected', async ({
+  keyStore,
+  errorCode,
+  expected,
+}) => {
   const events = new EventScheduler();
   const cluster = new FakeCluster(new SimulatedClock(events, new HostClock(events, 0), undefined));
   const configs = [{ name: 'ssl.keystore.location', value: keyStore, synonyms: [] }];

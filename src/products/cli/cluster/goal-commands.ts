@@ -43,7 +43,10 @@ export function clusterUnregister(idText: string, flags: ClusterUnregisterFlags)
   return withCluster(flags, run, { usesPrivateApis: true });
 }
 
-/** True if the brokers run with --secure, and so have their own CA. Also true if this cannot be read from the cluster. */
+/**
+ * Whether a broker may hold the key of the cluster's CA, which is the case if the brokers run with --secure. Also true if the broker
+ * settings cannot be read.
+ */
 export async function mayHaveCaKey(cluster: Cluster): Promise<boolean> {
   try {
     const [id] = (await readMetadata(cluster, [])).brokers.keys();

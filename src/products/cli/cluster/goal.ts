@@ -5,7 +5,7 @@ import { formatBrokerIds, pluralize } from '#text';
 import { commandLine } from '#util';
 import { requireTopic } from '../common/require-topic.ts';
 
-/** A goal of the cluster, as a command sets it and reports on it. */
+/** A cluster goal from the view of a command: how to set the goal, and how to report its progress. */
 export interface Goal {
   readonly request: GoalRequest;
   /** The name in messages, as in "Cancelled the retirement of broker 4". */
@@ -14,11 +14,11 @@ export interface Goal {
   readonly command: string;
   /** The message when the goal is reached. */
   reachedMessage(wasAlready: boolean): string;
-  /** Which part of this goal the controller still works on. */
+  /** How much of this goal the controller is still working on. */
   pending(progress: GoalProgress): 'all' | 'some' | 'none';
   /** True if --cancel changes something. */
   isCancellable(progress: GoalProgress): boolean;
-  /** Distinguishes a reached goal from a cancelled goal, because the controller removes both. */
+  /** Whether a goal that has disappeared was reached, and not cancelled. The controller removes a goal in both cases. */
   isReached(progress: GoalProgress, cluster: Cluster): boolean | Promise<boolean>;
 }
 
@@ -58,7 +58,7 @@ export const balanceGoal: Goal = {
 const metadataDelayMs = 3_000;
 const metadataPollMs = 100;
 
-/** @param replicationFactor undefined matches any factor, and is valid only for cancelling */
+/** @param replicationFactor may be undefined only to cancel the goal. The goal is then cancelled whatever its replication factor is */
 export function replicationGoal(topic: string, replicationFactor: number | undefined): Goal {
   const find = ({ replicationFactors }: GoalProgress) => replicationFactors.find((goal) => goal.topic === topic);
   return {

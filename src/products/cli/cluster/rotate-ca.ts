@@ -125,11 +125,11 @@ async function writeAuthorities({ certificates }: Rotation, path: string): Promi
 }
 
 /**
- * Whether a path may be overwritten: it is unused, or a file with only certificates. Files such as `client.properties` have the only copy
- * of a secret.
+ * Whether a path may be overwritten: nothing exists there, or the file contains only certificates. Other files, such as
+ * `client.properties`, may hold the only copy of a secret.
  */
 function mayReplace(path: string, disk: Disk): boolean {
-  // A device such as /dev/null looks like an empty file.
+  // Never replace a device such as /dev/null, although it looks like an empty file.
   if (path.startsWith('/dev/')) return false;
   const kind = disk.stat(path)?.kind;
   if (kind !== 'file') return kind === undefined;

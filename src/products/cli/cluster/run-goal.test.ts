@@ -82,7 +82,7 @@ test('the command fails if someone cancels the balance', async () => {
 test.each([
   { when: 'at the start', from: 0 },
   { when: 'while it waits', from: 5 },
-])('without a majority $when, the command names the brokers to start', async ({ from }) => {
+])('if no majority of the voters is running $when, the command names the brokers to start', async ({ from }) => {
   const { result } = await run(retirementGoal([3]), (seconds) => (seconds < from ? retiring() : noController()), true);
 
   expect(result).toMatchObject({

@@ -74,7 +74,7 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
   } else {
     if (fewerReplicas !== undefined && !flags.yes)
       await confirm('Continue with fewer replicas?', 'The retirement lowers replication factors.');
-    // Allow fewer replicas only if the user has seen that in the plan.
+    // Allow the controller to lower replication factors only if the plan has shown this to the user.
     await alterGoals(cluster, { ...request, allowFewerReplicas: fewerReplicas !== undefined });
   }
 
@@ -97,12 +97,12 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
   }
 }
 
-/** The commands that watch and cancel a goal. */
+/** Returns advice with the commands for watching and cancelling a goal. */
 function adviceFor({ command }: Goal): string {
   return `  To watch it:   ${command}\n  To cancel it:  ${command.replace(/(?= -- )|$/, ' --cancel')}`;
 }
 
-/** Replaces a timeout or an unknown API with its cause. Returns other errors unchanged. */
+/** Replaces a timeout error or an error about an unsupported API with an error that explains the cause. Returns other errors unchanged. */
 async function explainFailure(cluster: Cluster, error: unknown): Promise<unknown> {
   if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION')
     return new CliError(

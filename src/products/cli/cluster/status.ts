@@ -8,7 +8,7 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
 import { formatChange, formatMoves, formatWork } from './format-plan.ts';
 
-/** `cluster status`: shows the brokers, the goals and the running moves. Fails after the output if the controller is unknown. */
+/** `cluster status`: shows the brokers, the goals and the running moves. If the controller is unknown, prints the status and then fails. */
 export async function clusterStatus(flags: AdminFlags): Promise<ExitCode> {
   const status = await withCluster(flags, readClusterStatus, { usesPrivateApis: true });
   print(flags.json ? `${exactJson(status)}\n` : formatStatus(status));

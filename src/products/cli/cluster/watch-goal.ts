@@ -7,7 +7,7 @@ import { type Progress, progressBar } from '../common/progress.ts';
 import { printNotice } from '../print.ts';
 import type { Goal } from './goal.ts';
 
-/** Small goals are reached within a second, so the first requests follow each other quickly. */
+/** Poll quickly at first, because small goals are reached within a second. */
 const polling = { initialMs: 50, maxMs: 500 };
 const requestTimeoutMs = 3_000;
 const lineIntervalMs = 5_000;
@@ -16,7 +16,7 @@ const reportAfterMs = 3_000;
 /** These obstacles need a decision of the operator, so the command stops waiting. */
 const blockingKinds: readonly string[] = ['no-leader', 'too-few-brokers'] satisfies ObstacleKind[];
 const blockedAfterMs = 10_000;
-/** Long enough for the restart of a single voter. */
+/** How long to wait for a controller. This is long enough for the only voter of a cluster to restart. */
 const controllerTimeoutMs = 60_000;
 /** With fewer bytes to copy than this, the bar counts partitions instead of bytes. */
 const minShownBytes = 1024n * 1024n;
@@ -37,7 +37,7 @@ export async function watchGoal(anyCluster: Cluster, goal: Goal, isInterrupted: 
   try {
     for (let polls = 0; !isInterrupted(); await sleep(clock, backoffMs(polling, polls++))) {
       try {
-        // Finds a broker that responds, and learns of new ones. The bootstrap broker may be the one that retires.
+        // Refresh the metadata to find a broker that responds, and to learn of new brokers. The bootstrap broker itself may be retiring.
         await cluster.refresh([]);
         const progress = await readGoalProgress(cluster);
         if (isInterrupted()) break;
@@ -65,7 +65,10 @@ export async function watchGoal(anyCluster: Cluster, goal: Goal, isInterrupted: 
   }
 }
 
-/** Tracks the age of each obstacle by kind and broker. The message is not part of the key, because its list of partitions changes. */
+/**
+ * Tracks how long each obstacle to a goal has lasted. Obstacles are identified by kind and broker, not by message, because the list of
+ * partitions in the message changes.
+ */
 class ObstacleTimes {
   #since: ReadonlyMap<string, number> = new Map();
 
@@ -80,7 +83,9 @@ class ObstacleTimes {
 class GoalDisplay {
   #bar: Progress | undefined;
   #countsBytes = false;
-  /** The total never decreases, although a new controller counts the completed work from 0. */
+  /**
+   * The total amount of work for the progress bar. It never decreases, even though a new controller counts the completed work from 0 again.
+   */
   #total = 0;
   readonly #noted = new Set<string>();
 
@@ -91,7 +96,7 @@ class GoalDisplay {
     if (this.#total === 0) return;
     const [label, format] = this.#countsBytes ? ['Copying', formatBytes] : ['Moving partitions', undefined];
     this.#bar ??= await progressBar(label, this.#total, format, { lineIntervalMs });
-    // The controller estimates only the time to copy.
+    // Show the remaining time only if copying is all that remains, because the controller's estimate covers nothing else.
     const isKnown = this.#countsBytes && obstacles.every(({ kind }) => kind === 'out-of-sync');
     this.#bar.at(this.#total - remaining, { total: this.#total, remainingMs: isKnown ? Number(remainingMs) : -1 });
   }

@@ -36,8 +36,8 @@ function defaultBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessE
 }
 
 /**
- * True if a command uses the cluster of `up` on this machine, because it has no address. A command with client settings needs an address,
- * so that it does not send its login to the wrong program.
+ * True if a command has no address, and therefore uses the cluster of `up` on this machine. False for a command with client settings: it
+ * needs an explicit address, so that it does not send its login to the wrong program.
  */
 export function usesLocalBroker(flags: AdminFlags, environment: NodeJS.ProcessEnv = process.env): boolean {
   return !hasBootstrapServers(flags, environment) && readClientSettings(flags, environment).settings.size === 0;

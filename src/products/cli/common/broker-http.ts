@@ -4,7 +4,10 @@ import { type Address, clientTlsOptions, explainTlsError } from '#platform';
 import type { ClientCredentials } from '#security';
 import { tryParseJson } from '#text';
 
-/** The HTTP response of a broker. The body is parsed JSON, or undefined if it is empty or not JSON. Errors in plain text have the field `error`. */
+/**
+ * The HTTP response of a broker. The body is parsed JSON, or undefined if it is empty or not JSON. For an error in plain text, the body is
+ * an object with the text in its field `error`.
+ */
 export interface BrokerResponse {
   status: number;
   body: unknown;

@@ -23,7 +23,7 @@ test.each([
   ['hex in UTF-16, as PowerShell writes it', Buffer.from(`\ufeff${key.toString('hex').toUpperCase()}\r\n`, 'utf16le')],
   ['base64', `${key.toString('base64')}\n`],
   ['base64 for URLs', key.toString('base64url')],
-])('a key file with %s gives the same key', async (_, content) => {
+])('the bucket key is the same if its file has %s', async (_, content) => {
   expect(await keyIn(content)).toEqual(key);
 });
 
@@ -31,11 +31,11 @@ test.each([
   ['nothing', ''],
   ['16 bytes as hex', key.toString('hex', 16)],
   ['a password', 'correct horse battery staple, and a few more words'],
-])('a key file with %s is refused, and the error says how to create one', async (_, content) => {
+])('a key file with %s is rejected, and the error says how to create a valid key file', async (_, content) => {
   await expect(keyIn(content)).rejects.toThrow(/^KAFKA_LITE_BUCKET_KEY_FILE=.*openssl rand -hex 32/);
 });
 
-test('--bucket overrides its variable, and one of them is required', async () => {
+test('--bucket overrides its environment variable, and either the flag or the variable is required', async () => {
   const { store } = await openBucket({ bucket: 's3://flag/prefix/?region=a' }, { environment: { KAFKA_LITE_BUCKET: 's3://variable' } });
 
   expect(store.location).toBe('s3://flag/prefix');

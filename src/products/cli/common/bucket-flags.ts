@@ -29,7 +29,10 @@ export function addBucketFlags(command: Command, purpose = 'bucket of the backup
     .option('--bucket-key-file <file>', `file with the key of an encrypted backup (or ${keyVariable})`);
 }
 
-/** The URL in --bucket or its variable. Never print it, because it may contain a secret: print the `location` of the store. */
+/**
+ * Returns the URL in --bucket or in its environment variable. Never print the URL, because it may contain a secret. Print the `location` of
+ * the store instead.
+ */
 export function findBucketUrl(flags: BucketFlags, environment: Environment = process.env): string | undefined {
   return flags.bucket ?? (environment[urlVariable] || undefined);
 }

@@ -4,7 +4,7 @@ import type { Command } from '../parser.ts';
 export const commandConfigHelp =
   "client settings in Kafka's format: security.protocol, login, certificates (default: KAFKA_LITE_COMMAND_CONFIG)";
 
-/** The heading of the flags for connecting. Only the main help lists them. */
+/** The heading above the connection flags in the help. Only the main help lists these flags. */
 export const connectionHeading = 'Flags for connecting, after the command:';
 
 /** The flags of all commands that connect to a running cluster. */

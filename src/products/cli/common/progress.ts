@@ -3,10 +3,10 @@ import { formatDuration } from '#text';
 import { escapeControlCharacters } from '#util';
 import { printNotice } from '../print.ts';
 
-/** An external estimate of the work, for example from the controller. */
+/** An estimate of the total work and the remaining time that comes from elsewhere, for example from the controller. */
 interface Estimate {
   readonly total: number;
-  /** Negative if it is unknown. */
+  /** The remaining time; negative if it is unknown. */
   readonly remainingMs: number;
 }
 
@@ -42,7 +42,7 @@ export async function progressBar(
   const { default: cliProgress } = await import('cli-progress');
   let estimated: Estimate | undefined;
   const columns = stream.columns || 120;
-  // Omit the amounts on a narrow terminal, which would cut off the remaining time at the end of the line.
+  // Omit the amounts on a narrow terminal. Otherwise, the remaining time at the end of the line would be cut off.
   const amounts = columns < label.length + 70 ? '' : ' | {value}/{total} | {rate}/s';
   const bar: SingleBar = new cliProgress.SingleBar(
     {
@@ -69,7 +69,7 @@ export async function progressBar(
   let first = { done: 0, at: process.uptime() };
   return {
     at: (done, estimate) => {
-      // Measure the rate from the first estimate, because the work may have begun before this process started.
+      // Measure the rate only from the moment of the first estimate, because some work may have been done before this process started.
       if (estimate !== undefined && estimated === undefined) first = { done, at: process.uptime() };
       estimated = estimate;
       state = { done, rate: formatAmount(Math.max(0, done - first.done) / Math.max(0.001, process.uptime() - first.at)) };

@@ -2,7 +2,10 @@ import { fetchText } from '#platform';
 import type { RemoteRegistryOptions } from '#schemas';
 import type { ClientCredentials } from '#security';
 
-/** Sends the requests of a `RemoteRegistry` with TLS settings and a login. A user and a password in the URL override the login. */
+/**
+ * Creates the transport for the requests of a `RemoteRegistry`, with TLS settings and a login. A user and a password in the URL override
+ * that login.
+ */
 export function registryTransport({ tls, authorization }: ClientCredentials): RemoteRegistryOptions['transport'] {
   return async (url, request) => {
     // Get the header for each request, because an access token can expire while a command runs.

@@ -15,7 +15,7 @@ import { kafkaErrorAsCliError } from './kafka-failure.ts';
 
 /** How long to retry requests while a coordinator or partition leader is unavailable. */
 const retryTimeoutMs = 15_000;
-/** Timeout of the request for the readiness of a broker. A broker that has just started needs up to 2 s for its first HTTP response. */
+/** Timeout for asking a broker whether it is ready. A broker that has just started needs up to 2 s for its first HTTP response. */
 const readinessTimeoutMs = 3_000;
 
 /**
@@ -49,7 +49,7 @@ export async function withCluster<T>(
   }
 }
 
-/** Advice on a failed connection, to append to its message. Empty if there is none. */
+/** Returns advice to append to the error message of a failed connection. Empty if there is no advice. */
 async function findHint(error: unknown, flags: AdminFlags, { tls, sasl }: ClientCredentials, disk: Disk): Promise<string> {
   const securityError = securityErrorOf(error);
   if (securityError !== undefined) {
@@ -87,8 +87,8 @@ async function findNotReadyReason(brokers: readonly Address[], credentials: Clie
 /** Converts an error of the Kafka client to a CliError with advice for the user. Returns other errors unchanged. */
 export function asCliError(error: unknown): unknown {
   if (error instanceof CopyRejected) return new CliError(error.message, exitCodes.failed, { cause: error });
-  // Only `topic copy` and `produce --resume` use transactions. Their transactional id is the name of the copy (--name or --resume), so a
-  // second process with the same name fences the first.
+  // Only `topic copy` and `produce --resume` use transactions. Their transactional id is the name given in --name or --resume. So a second
+  // process with the same name fences the first process.
   if (error instanceof KafkaError && (error.errorName === 'PRODUCER_FENCED' || error.errorName === 'INVALID_PRODUCER_EPOCH'))
     return new CliError(
       `Another process has started with the same name (--name or --resume), so this process stopped. No record is lost or duplicated.`,

@@ -29,16 +29,16 @@ export async function printSuggestions(program: Command, typedWords: readonly st
 }
 
 /**
- * True if the name has no special meaning in any shell. Bash inserts suggestions without quotes, and every client can create a group that is
- * named `$(command)`.
+ * True if the name has no special meaning in any shell. Other names are unsafe: Bash inserts suggestions without quotes, and any client can
+ * create a group named `$(command)`.
  */
 function isPlainWord(name: string): boolean {
   return /^\w[\w.:@%+/-]*$/.test(name);
 }
 
 /**
- * Requests the names of topics, groups, users or subjects from a cluster. Connects as the typed command would. Returns no names if the cluster does not
- * respond in time.
+ * Requests the names of topics, groups, users or subjects from a cluster. Connects with the flags of the command that is being completed.
+ * Returns no names if the cluster does not respond in time.
  */
 async function fetchNames(kind: NameKind, words: readonly string[]): Promise<string[]> {
   const bootstrapServer = flagValue(['--bootstrap-server', '-b', '--meta'], words);

@@ -34,15 +34,17 @@ const namesByCommand: Readonly<Record<string, NameKind>> = {
   'schema config': 'subjects',
 };
 
-/** The commands whose further arguments are files, which the shell completes. */
+/**
+ * The commands in which only the first argument is a name from the cluster. Their further arguments are files, which the shell completes.
+ */
 const namesOfFirstArgument: Readonly<Record<string, NameKind>> = { 'schema register': 'subjects', 'schema check': 'subjects' };
 
-/** The flags whose values are names. */
+/** The flags whose values are names of topics, groups or users. */
 const namesByFlag: Readonly<Record<string, NameKind>> = { '--topic': 'topics', '--group': 'groups', '--user': 'users' };
 
 export interface Suggestions {
   readonly words: readonly Suggestion[];
-  /** The kind of name that the word can be, or undefined. */
+  /** The kind of name that is expected at this position, such as topic names; undefined if no name is expected. */
   readonly names: NameKind | undefined;
   /** The part of the last word that is already typed. */
   readonly typed: string;

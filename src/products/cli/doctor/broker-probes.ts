@@ -8,7 +8,7 @@ import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
 const clockTimeoutMs = 1_000;
 const certificateTimeoutMs = 3_000;
 
-/** Reads the clocks and certificates of brokers, over connections of its own. */
+/** Creates probes that read the clocks and certificates of brokers. The probes open their own connections. */
 export function openBrokerProbes(clock: Clock, credentials: ClientCredentials = {}): BrokerProbes & { close(): void } {
   const http = new BrokerHttp({ timeoutMs: clockTimeoutMs, credentials });
   return {

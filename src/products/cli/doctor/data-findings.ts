@@ -40,14 +40,14 @@ export async function dataFindings(path: string): Promise<Finding[]> {
 }
 
 /**
- * Lists each finding that endangers records. Other findings get one line per kind, because thousands of partitions can have the same
- * finding.
+ * Lists each finding that endangers records separately. Other findings get one line per kind, because thousands of partitions can have the
+ * same finding.
  */
 function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
   return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, cases]): Finding[] => {
     const { means, action, besides, mayLoseRecords, isNormal } = findingRows[kind];
     const steps = [actions[action], besides].filter((step) => step !== undefined).join(', and ');
-    // A broker does not read flushed batches at its start, so it finds this damage only later.
+    // A broker does not read flushed batches when it starts, so it finds damage in these batches only later.
     const advice =
       kind === 'corruptLog'
         ? 'The replica goes offline when the broker reads these bytes, which can be long after its start. It is then copied from the leader, or needs `kafka-lite-cluster topic recover`.'

@@ -13,7 +13,10 @@ const optimizations: Record<string, () => Obstacle | undefined | Promise<Obstacl
   'early-free': () => earlyFreeing.obstacle,
 };
 
-/** These obstacles mean that Node has changed. The user or the system has chosen the others. */
+/**
+ * These reasons for an inactive optimization are unexpected, because they mean that Node has changed. All other reasons come from the
+ * user's choice or from the system.
+ */
 const unexpected: readonly (Obstacle | undefined)[] = ['unlisted V8 version', 'probe failed'];
 
 /** Lists the optimizations of this process in one line, such as `zlib, sockets on; koffi off (not for this system)`. */

@@ -4,16 +4,17 @@ import { listFirst } from '#text';
 const maxListed = 3;
 const maxLength = 100;
 
-/** The parts of a key and a value, keyed by position: the fields of JSON, or the words of other text. */
+/** The parts of a record's key and value, by their position. The parts are the fields of JSON, or the words of other text. */
 type Fields = Map<string, string>;
 
-/** What a correct service promises about the records of one key. */
+/** The guarantees that a correct service gives for output records with the same key. */
 export interface KeyRules {
   /**
-   * Whether each record replaces the previous record of its key. Kafka Streams, for example, omits updates depending on when it commits.
+   * Whether each record replaces the previous record with the same key. Intermediate updates may then be missing: Kafka Streams, for
+   * example, omits them depending on when it commits.
    */
   readonly isTable: boolean;
-  /** The keys whose input is ordered, or 'all'. Kafka keeps no order across partitions. */
+  /** The keys whose input records have a defined order, or 'all'. Other keys have none, because Kafka keeps no order across partitions. */
   readonly ordered: ReadonlySet<string | null> | 'all';
 }
 
@@ -36,7 +37,9 @@ export class ExpectedOutput {
     return this.#records.length;
   }
 
-  /** The places of the ignored fields, such as `value.id`. Words count from 0. */
+  /**
+   * The paths of the fields that comparisons ignore, such as `value.id`. In plain text, a field is a word, and words are numbered from 0.
+   */
   get varying(): string[] {
     return [...this.#varying];
   }
@@ -45,7 +48,10 @@ export class ExpectedOutput {
     return this.#resultsIn(records).length >= this.count;
   }
 
-  /** Learns which fields to ignore: those in which a record of a second run differs from the most similar expected record. */
+  /**
+   * Learns which fields to ignore. Compares each record of a second run with the most similar expected record, and ignores the fields that
+   * differ from then on.
+   */
   learnFrom(records: readonly ReadRecord[]): void {
     const expected = this.#records.map(fieldsOf);
     for (const fields of this.#resultsIn(records).map(fieldsOf)) {
@@ -60,7 +66,7 @@ export class ExpectedOutput {
     return this.#subtract(this.#records, this.#resultsIn(records)).length === 0;
   }
 
-  /** @returns one line for each way in which the records differ */
+  /** Compares written records with the expected output. @returns one line for each difference */
   compare(written: readonly ReadRecord[]): string[] {
     const records = this.#resultsIn(written);
     const describe = (problem: string, some: readonly ReadRecord[]) =>
@@ -113,7 +119,7 @@ function fieldsOf(record: ReadRecord): Fields {
     ['key', record.key, record.keyBytes],
     ['value', record.value, record.valueBytes],
   ] as const) {
-    // Binary data has no words, and UTF-8 would make different bytes equal.
+    // Compare binary data as one hex string. It has no words, and decoding it as UTF-8 could turn different bytes into the same text.
     if (text === null || /[\0\uFFFD]/.test(text)) add(part, bytes?.toString('hex') ?? null);
     else add(part, parseStructure(text) ?? text.split(/[\s,;|=]+/));
   }

@@ -39,14 +39,17 @@ const commitTimeoutMs = 40_000;
 /** As for `docker stop`. */
 const stopGraceMs = 10_000;
 /**
- * Grace period for a service that has ignored SIGTERM in a run without faults. Otherwise, each of its stops would take the full grace
- * period.
+ * A shorter time between SIGTERM and SIGKILL, for a service that has ignored SIGTERM in a run without faults. Otherwise, each stop of that
+ * service would take the full grace period.
  */
 const shortGraceMs = 200;
 const minOutputTimeoutMs = 10_000;
 const shownLines = 10;
 
-/** `explore -- COMMAND`: the records of the init file are the input, and the output without faults is the oracle. */
+/**
+ * `explore -- COMMAND`: tests a service with injected faults. The records of the init file are the input. The output of runs without faults
+ * is the expected output.
+ */
 export async function runExplore(words: readonly string[], flags: ExploreFlags): Promise<ExitCode> {
   try {
     checkCommand(words);
@@ -127,7 +130,10 @@ function nameService(message: string): string {
     .replace(/Create all its state.*/, 'Keep all its state in Kafka or in KAFKA_STATE_DIR, so that each run starts anew.');
 }
 
-/** Prints the result. A service that no fault has reached does not pass. */
+/**
+ * Prints the result. The service passes only if it has survived at least one fault. If no fault has affected the service, the command
+ * fails.
+ */
 function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags): ExitCode {
   const passed = lists.survived.length > 0;
   if (json) printJson({ passed, ...lists });
@@ -135,7 +141,10 @@ function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags)
   return passed ? exitCodes.ok : exitCodes.failed;
 }
 
-/** Removes the records from the topics of the init file. A service that starts at the latest offset would not see them there. */
+/**
+ * Returns the records of the init file, and removes them from their topics. They are written later, because a service that starts at the
+ * latest offset would miss records that already exist.
+ */
 async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<string, ReadRecord[]>> {
   const topics = cluster.declaredTopics.filter(({ records }) => records.length > 0);
   if (topics.length === 0) throw new CliError(`${file} has no records. Add some to the input topics of the service.`, exitCodes.usage);
@@ -152,7 +161,7 @@ class OutputTest {
   readonly #expected = new Map<string, ExpectedOutput>();
   readonly #clock: Clock;
   #runs = 0;
-  /** True for a service with the state stores of Kafka Streams. Their caches hold back output until the next commit. */
+  /** True if the service uses state stores of Kafka Streams. The caches of these stores hold back output until the next commit. */
   #hasStores = false;
   #timeoutMs = commitTimeoutMs;
 
@@ -166,7 +175,7 @@ class OutputTest {
     const cluster = this.#cluster;
     const number = ++this.#runs;
     const groups = await this.#untilConsuming();
-    // Records written before the input, such as a status at each start, are not results of the input.
+    // Note the records that the service has written before any input, such as a status at each start. They are not results of the input.
     const unrelated = this.#findWritten();
     for (const [topic, records] of this.#inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
@@ -187,7 +196,8 @@ class OutputTest {
       hasTimedOut ||= found === undefined;
       const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
       const ignored = expected.varying.length;
-      // Learn from every run without faults, because a coarse time, such as the minute, may differ only in a later run.
+      // Learn the varying fields from every run without faults, not only from the second run. A coarse time, such as the minute, may differ
+      // only in a later run.
       if (!hasFault) expected.learnFrom(records);
       if (expected.varying.length > ignored)
         printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
@@ -197,7 +207,7 @@ class OutputTest {
     if (problems.length > 0) throw new (hasTimedOut ? TimeoutError : Error)(problems.join('\n'));
   }
 
-  /** @returns the groups of the service */
+  /** Waits until the service consumes. @returns the groups of the service */
   async #untilConsuming(): Promise<string[]> {
     const cluster = this.#cluster;
     const topics = [...this.#inputs.keys()];

@@ -16,7 +16,10 @@ export interface ProcessOptions {
   readonly isVerbose: boolean;
 }
 
-/** One start of the command. It has its own process group, so that a signal also reaches a program behind a script or a build tool. */
+/**
+ * One run of the service's command. It has its own process group, so that a signal also reaches a program that a script or a build tool has
+ * started.
+ */
 export class ServiceProcess implements Service {
   readonly exited: Promise<string>;
   hasIgnoredSigterm = false;
@@ -28,7 +31,8 @@ export class ServiceProcess implements Service {
   constructor([program = '', ...args]: readonly string[], options: ProcessOptions) {
     this.#options = options;
     this.#child = spawn(program, args, {
-      // Add a fourth pipe, because a script passes it on to its child processes even if it redirects their output.
+      // Add a fourth pipe to detect when all processes have ended. A script passes this pipe on to its child processes even if it redirects
+      // their output.
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
       env: { ...process.env, ...options.environment },
@@ -38,7 +42,7 @@ export class ServiceProcess implements Service {
         this.#output = (this.#output + text).slice(-keptCharacters);
         if (options.isVerbose) printNotices(text);
       });
-    // The pipes close when the last process of the service has ended. Kill any process that does not hold them, so that it does not survive
+    // The pipes close when the last process that holds them has ended. Then kill the rest of the process group, so that no process survives
     // into the next run.
     this.exited = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
@@ -76,12 +80,12 @@ export class ServiceProcess implements Service {
     const { pid } = this.#child;
     if (this.#hasEnded || pid === undefined) return;
     try {
-      // Windows has no clean signal.
+      // Kill the process tree on Windows, which has no signal for a clean shutdown.
       if (isWindows)
         spawnSync(`${process.env['SystemRoot']}\\System32\\taskkill.exe`, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' });
       else process.kill(-pid, signal);
     } catch {
-      // The group has just ended.
+      // Ignore the error: the process group has just ended.
     }
   }
 }

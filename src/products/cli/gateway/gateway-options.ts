@@ -47,7 +47,8 @@ export function formatServers(bootstrap: readonly Address[]): string {
 }
 
 /**
- * Reads how the gateway connects to the cluster. With `security.protocol=SASL_SSL` and no user, only the HTTP clients log in.
+ * Reads how the gateway connects to the cluster. With `security.protocol=SASL_SSL` and no user, the gateway has no login of its own, and
+ * only its HTTP clients log in.
  * @throws CliError
  */
 async function readCluster(bootstrap: readonly Address[], { settings, source }: ClientSettings): Promise<GatewayConnection> {
@@ -61,7 +62,7 @@ async function readCluster(bootstrap: readonly Address[], { settings, source }: 
   return { bootstrap, tls, usesSasl, sasl, mechanism };
 }
 
-/** Rejects an address that other machines can reach if clients need no login, unless --insecure is set. @throws UsageError */
+/** If clients need no login, rejects a listen address that other machines can reach, unless --insecure is set. @throws UsageError */
 function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: GatewayConnection, { insecure = false }: GatewayFlags): void {
   const open = hosts.find((host) => !isLoopback(host));
   if (open === undefined || insecure || (usesSasl && sasl === undefined)) return;
@@ -73,7 +74,10 @@ function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: Ga
   );
 }
 
-/** Reads the settings of the HTTP server from --config flags, and all except `ssl.*` also from the environment. @throws UsageError */
+/**
+ * Reads the settings of the HTTP server from --config flags and from the environment. The `ssl.*` settings are read only from flags.
+ * @throws UsageError
+ */
 async function readServerSettings(flags: readonly string[], host: HostEnvironment, disk: Disk): Promise<ReadonlyMap<string, string>> {
   const environment = await loadEnvironment(host.environment, flags);
   const { properties, sources } = readSettings(disk, { flags, environment });

@@ -18,13 +18,16 @@ async function graduateWith(scope: string, minutes: number): Promise<{ directory
   return { directory, file: join(directory, '1/server.properties') };
 }
 
-test.each(['default', '1'])('graduate writes the offsets.retention.minutes of broker %s into the file of Apache Kafka', async (scope) => {
+test.each([
+  'default',
+  '1',
+])('graduate writes offsets.retention.minutes from the config of broker %s into server.properties for Apache Kafka', async (scope) => {
   const { file } = await graduateWith(scope, 43_200);
 
   expect(readFileSync(file, 'utf8').split('\n')).toContain(setting(43_200));
 });
 
-test('after adopt, the stored offsets.retention.minutes does not override a value that was raised for Apache Kafka', async () => {
+test('after adopt, the offsets.retention.minutes in the metadata does not override a higher value set for Apache Kafka', async () => {
   const { directory, file } = await graduateWith('default', 43_200);
   writeFileSync(file, readFileSync(file, 'utf8').replace(setting(43_200), setting(129_600)));
 
@@ -37,7 +40,7 @@ test('after adopt, the stored offsets.retention.minutes does not override a valu
 test.each([
   setting(10_080),
   '',
-])('after adopt, a short stored offsets.retention.minutes does not override the default: "%s"', async (line) => {
+])('after adopt, a short offsets.retention.minutes in the metadata does not override the default (line in the file: "%s")', async (line) => {
   const { directory, file } = await graduateWith('default', 60);
   writeFileSync(file, readFileSync(file, 'utf8').replace(setting(60), line));
 

@@ -9,7 +9,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 
 /**
- * Changes the stopped cluster that the arguments of `graduate` or `adopt` name, and prints the notes.
+ * Applies a change to the stopped cluster in the directories that were passed to `graduate` or `adopt`. Prints the resulting notes.
  * @param paths data directories, or directories that contain them
  * @throws UserError
  */

@@ -26,7 +26,9 @@ export interface GroupDescribeFlags extends AdminFlags {
   state?: boolean;
 }
 
-/** `group describe`: shows the committed offset, the lag and the member of each partition, and why the group is behind. */
+/**
+ * `group describe`: shows the committed offset, the lag and the assigned member of each partition. Also explains why the group is behind.
+ */
 export async function groupDescribe(names: readonly string[], flags: GroupDescribeFlags): Promise<ExitCode> {
   const describe = async (cluster: Cluster) => {
     const overviews: (GroupOverview & Diagnosis)[] = [];

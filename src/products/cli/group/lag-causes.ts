@@ -1,7 +1,7 @@
 import type { LagCause } from '#client';
 import { commandLine } from '#util';
 
-/** The next step for a cause of lag, with a command to paste if there is one. */
+/** Returns advice on what to do about a cause of lag, with a command to paste if one applies. */
 export function nextStepOf(groupId: string, cause: LagCause): string {
   const command = commandOf(groupId, cause);
   return command === undefined ? cause.nextStep : `${cause.nextStep} For details, run: ${command}`;

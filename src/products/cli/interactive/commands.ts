@@ -12,7 +12,7 @@ export function addInteractiveClients(program: Command): void {
     .runs(async () => (await import('./index.ts')).runConsumer);
 }
 
-/** @param exampleInput the answers to the prompts, as an argument of printf */
+/** @param exampleInput example answers to the prompts for the help text, written as an argument of printf */
 function addClient(program: Command, name: string, exampleInput: string): Command {
   return program
     .command(name)

@@ -24,7 +24,7 @@ export function printJoinToken(flags: JoinTokenFlags): ExitCode {
   const directories = dataDirectory === undefined ? findSecureBrokers(platform).map((each) => each.dataDirectory) : [dataDirectory];
   refuseUnknownFormat(platform.disk, directories);
   const brokers = directories.map((directory) => openSecurityFiles(directory, platform));
-  // A broker that has missed a rotation may still have the key of the old CA.
+  // Prefer the broker with the newest CA, because a broker that has missed a rotation may still have the key of the old CA.
   const holders = brokers.filter((each) => each.tokenIssuer() !== undefined);
   const createdAt = (holder: SecurityFiles) => holder.issuerOf()!.x509.validFromDate.getTime();
   const files = holders.sort((a, b) => createdAt(b) - createdAt(a))[0] ?? brokers[0];

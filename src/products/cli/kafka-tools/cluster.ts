@@ -11,7 +11,7 @@ import { print, printNotice } from '../print.ts';
 import { clusterFlagsOf, clusterOptions, connect, replaceZooKeeper, waitForCluster } from './connect.ts';
 import { parseCount, type Tool, UnsupportedError } from './tool.ts';
 
-/** `kafka-broker-api-versions`. Like Kafka's, it does not wait for the cluster, and succeeds if the bootstrap server responds. */
+/** `kafka-broker-api-versions`. Like Kafka's tool, it does not wait for the cluster, and succeeds if the bootstrap server responds. */
 export const apiVersionsTool: Tool = {
   options: clusterOptions,
   async run(args) {
@@ -107,7 +107,8 @@ export const cubTool: Tool = {
     const bootstrapServer = zooKeeper === undefined ? args.require('bootstrap_broker_list', 'b') : await replaceZooKeeper(zooKeeper, '-b');
     const commandConfig = args.get('config', 'c');
     await waitForCluster({ bootstrapServer, ...(commandConfig !== undefined && { commandConfig }) }, expected);
-    // Save the address, because older init containers next run `kafka-topics --zookeeper`, which must reach this cluster.
+    // Save the broker address. Older init containers run `kafka-topics --zookeeper` after this command, and that tool needs the address to
+    // reach this cluster.
     const platform = nodePlatform();
     if (readBrokerAddress(platform.disk) === undefined) await saveBrokerAddress(platform, bootstrapServer);
   },

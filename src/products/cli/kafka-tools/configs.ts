@@ -12,7 +12,9 @@ import { parseCount, parsePairs, splitList, type Tool, type ToolArguments, Unsup
 
 const kinds = ['topic', 'broker', 'group', 'user'] as const;
 
-/** The subject of `kafka-configs`. The name is empty for --entity-default, and undefined for all entities of the kind. */
+/**
+ * The entity that `kafka-configs` describes or alters. The name is empty for --entity-default, and undefined for all entities of the kind.
+ */
 interface Entity {
   readonly kind: (typeof kinds)[number];
   readonly name: string | undefined;
@@ -56,7 +58,8 @@ function changesOf(args: ToolArguments): Record<string, string | null> {
 }
 
 /**
- * Handles a start script that writes SCRAM credentials to ZooKeeper, and then starts the broker.
+ * Supports start scripts that write SCRAM credentials to ZooKeeper before they start the broker. Saves the users, so that the broker adds
+ * them when it starts.
  * @returns false if the command needs a running broker
  */
 async function addUserBeforeStart({ kind, name }: Entity, args: ToolArguments): Promise<boolean> {
@@ -70,7 +73,7 @@ async function addUserBeforeStart({ kind, name }: Entity, args: ToolArguments): 
   });
   if (users.length < Object.keys(changes).length) return false;
   await leaveUsersForBroker(users);
-  // Check again, because a broker in the background may have just missed these users.
+  // Check again, because a broker may have started in the background just before these users were saved.
   return isBeforeBrokerStart(process.env, disk);
 }
 

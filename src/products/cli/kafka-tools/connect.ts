@@ -28,10 +28,10 @@ export async function clusterFlagsOf(args: ToolArguments): Promise<AdminFlags> {
 }
 
 /**
- * Returns the broker for a command that names only ZooKeeper, which knows nothing about our brokers. ZooKeeper on localhost belongs to a
- * broker in this container, which may still be starting.
+ * Returns the broker address to use for a command that names only ZooKeeper. Our brokers do not register in ZooKeeper, so the address must
+ * be known in this container. If ZooKeeper is on localhost, waits for the broker of this container, which may still be starting.
  * @param option the option that names a broker, for the error
- * @throws CliError if this container knows no broker. A guess could change the wrong cluster
+ * @throws CliError if this container knows no broker address. With a guessed address, the command could change the wrong cluster
  */
 export async function replaceZooKeeper(zooKeeper: string, option: string): Promise<string> {
   const { clock, disk } = nodePlatform();

@@ -12,10 +12,13 @@ import { serverStartTool, storageTool } from './server.ts';
 import { type Tool, ToolArguments, UnsupportedError } from './tool.ts';
 import { topicsTool } from './topics.ts';
 
-/** The release of Apache Kafka whose tools these imitate. */
+/** The release of Apache Kafka whose tools are imitated here. */
 const kafkaVersion = '4.4.0';
 
-/** The tools of other Kafka images that work here. The other tools in {@link ownCommands} only print our equivalent command. */
+/**
+ * The tools from other Kafka images that this program implements. The remaining tools in {@link ownCommands} only print our equivalent
+ * command.
+ */
 export const tools: Readonly<Record<string, Tool>> = {
   cub: cubTool,
   'kafka-acls': aclsTool,
@@ -32,7 +35,8 @@ export const tools: Readonly<Record<string, Tool>> = {
 };
 
 /**
- * Runs a tool of another Kafka image, with Kafka's output. Without a name, prints the names of all tools, for the build of the image.
+ * Runs our implementation of a tool from other Kafka images, with the same output as Kafka's tool. Without a tool name, prints the names of
+ * all tools, which the image build uses.
  * @param runOwn runs a command of this program
  * @throws CliError with exit code 1, which Kafka's tools use for every failure
  */
@@ -57,7 +61,7 @@ export async function runTool(
     print(`${options}\nFor everything else, see: kafka-lite-cluster --help\n`);
     return exitCodes.ok;
   }
-  // Keep the process alive explicitly, because the timers of a tool that waits for a broker do not.
+  // Keep the process alive explicitly. While a tool waits for a broker, its timers do not prevent Node from exiting.
   const releaseProcess = keepProcessAlive();
   try {
     const own = await tool.run(new ToolArguments(args, tool.options));

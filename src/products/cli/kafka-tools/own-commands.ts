@@ -61,7 +61,10 @@ export const ownCommands: Readonly<Record<string, Readonly<Record<string, string
   },
 };
 
-/** The options that mean the same in a tool and in our command. Others may differ, or contain secrets. */
+/**
+ * The options that mean the same in Kafka's tool and in our command. Other options are not copied, because they may mean something else, or
+ * contain secrets.
+ */
 const sharedOptions: Readonly<Record<string, RegExp>> = {
   'group describe': /^--(members|state)$/,
   'group reset':

@@ -4,7 +4,10 @@ import { nodePlatform } from '#platform';
 import { print, printNotice } from '../print.ts';
 import { parsePairs, splitList, type Tool, UnsupportedError } from './tool.ts';
 
-/** The properties files that other images generate from their variables. Here they exist only if the user has mounted them. */
+/**
+ * The paths of the properties files that other Kafka images generate from environment variables. In our image, these files exist only if
+ * the user has mounted them.
+ */
 const generatedFiles = /^\/(etc\/kafka|opt(\/bitnami)?\/kafka\/config)(\/kraft)?\/(kafka|server)\.properties$/;
 
 /** `kafka-server-start FILE`. */
@@ -29,7 +32,7 @@ export const storageTool: Tool = {
   },
 };
 
-/** Saves users for the broker of this container, and prints their names. */
+/** Saves users, so that the broker of this container adds them when it starts. Prints their names. */
 export async function leaveUsersForBroker(users: readonly FormattedUser[]): Promise<void> {
   await saveFormattedUsers(nodePlatform().disk, users);
   printNotice(`note: a broker that starts in this container adds the users: ${[...new Set(users.map(({ name }) => name))].join(', ')}.`);

@@ -4,7 +4,7 @@ import { CliError } from '../cli-error.ts';
 export interface Tool {
   /** The supported options, without dashes and separated by spaces. An option that takes a value ends with `=`. */
   readonly options: string;
-  /** @returns the arguments of a command of this program that does the rest of the work, if there is one */
+  /** Runs the tool. @returns the arguments of one of our own commands, if that command must run next to finish the work */
   run(args: ToolArguments): Promise<readonly string[] | undefined>;
 }
 
@@ -48,7 +48,9 @@ export class ToolArguments {
     return names.flatMap((name) => this.#values.get(name) ?? []);
   }
 
-  /** Like {@link all}, for an option with one value. @throws CliError if it has several, so that none is silently ignored */
+  /**
+   * Like {@link all}, for an option with one value. @throws CliError if the option has several values, so that no value is silently ignored
+   */
   get(...names: string[]): string | undefined {
     const [value, other] = new Set(this.all(...names));
     if (other !== undefined) throw new CliError(`--${names[0]} is given more than once. Run one command for each value.`);
@@ -68,7 +70,7 @@ export class ToolArguments {
     return value === undefined ? undefined : parseCount(`--${name}`, value);
   }
 
-  /** Returns the entry for the one option of `actions` that was given. @throws CliError */
+  /** Returns the entry of `actions` whose key was given as an option. @throws CliError unless exactly one of these options was given */
   action<T>(actions: Readonly<Record<string, T>>): T {
     const [name, other] = Object.keys(actions).filter((action) => this.has(action));
     if (name === undefined || other !== undefined) throw new CliError(`Use exactly one of --${Object.keys(actions).join(', --')}.`);

@@ -21,7 +21,7 @@ export const topicsTool: Tool = {
     if (action !== create && args.has('config')) throw new UnsupportedError('--config without --create');
     return connect(args, (cluster) =>
       action(cluster, args).catch((error: unknown) => {
-        // Scripts search stdout for Kafka's words, above all for "already exists".
+        // Print the error on stdout with Kafka's wording, because scripts search for it, above all for "already exists".
         if (error instanceof KafkaError) print(`Error while executing topic command : ${error.message}\n`);
         throw error;
       }),

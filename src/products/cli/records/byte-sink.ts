@@ -38,7 +38,7 @@ export class ByteSink {
     this.#bytes += shown.length;
   }
 
-  /** Writes a key, a value, or the value of a header. A terminal shows it as the console does. */
+  /** Writes a key, a value, or the value of a header. On a terminal, the bytes are formatted as in the web console. */
   bytes(bytes: Buffer, headerName?: string): void {
     if (this.#isTerminal) this.text((headerName === undefined ? showBytes(bytes) : showHeader(headerName, bytes)).text);
     else this.verbatim(bytes);

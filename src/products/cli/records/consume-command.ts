@@ -64,7 +64,7 @@ export async function consumeTopic(
   return consumeRanges(cluster, topic, ranges, plan, output, sink);
 }
 
-/** Returns a message if an open transaction ends a range before the high watermark; otherwise undefined. */
+/** Returns a message if reading a partition stops before the high watermark because of an open transaction; otherwise undefined. */
 export async function describeOpenTransactions(
   cluster: Cluster,
   { name, partitions }: KnownTopic,
@@ -101,7 +101,7 @@ async function consumeRanges(
       if (plan.filter?.matches(record, decoded) === false) continue;
       output.write(sink, partition, record, decoded);
       remaining--;
-      // Decoded JSON can be far larger than its batch.
+      // Flush within a batch too, because decoded JSON can be far larger than the batch.
       if (decoded !== undefined && sink.isFull) await sink.flush();
     }
     if (remaining === 0) reader.stop();
@@ -143,7 +143,7 @@ function createProgressBar(topic: KnownTopic, ranges: readonly ReadRange[], { co
 export function runTail(topic: string | undefined, { last, ...flags }: ConsumeFlags & { last: string }): Promise<ExitCode> {
   const count = parseInteger(last);
   if (count === undefined) throw new UsageError('--last', last, 'must be an integer');
-  // `tail -f orders` is a habit from the program of the same name.
+  // Users may type `tail -f orders`, as they would with the Unix program `tail`.
   if (topic === undefined && flags.topic === undefined && flags.format !== undefined)
     throw new CliError(`The topic name is missing. ${tailFormatAdvice}`, exitCodes.usage);
   return runConsume(topic, flags, { at: 'before end', count: BigInt(count) }, 'tail');

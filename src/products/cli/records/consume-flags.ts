@@ -40,7 +40,7 @@ export interface ConsumePlan {
   readonly nullText: string;
   readonly group: string | undefined;
   readonly exitAtEnd: boolean;
-  /** The value of --partition, which can be checked only against the topic. */
+  /** The unparsed value of --partition. It can be validated only when the partitions of the topic are known. */
   readonly partition: string | undefined;
   /** Ends the command early when it resolves. */
   readonly stopped: Promise<void>;
@@ -123,7 +123,7 @@ function parseCount(text: string): number {
  * @throws UsageError
  */
 function readFilterFlags(flags: FilterQuery): RecordFilter | undefined {
-  // `produce` writes a header as name=value, and HTTP as name:value.
+  // Accept both forms of a header: name=value as in `produce`, and name:value as in the HTTP API.
   const query = { ...flags, header: (flags.header ?? []).map((text) => text.replace(/[=:]/, ':')) };
   if (!/^[\w+/-]*={0,2}$/.test(query.keyBase64 ?? '')) throw new UsageError('--key-base64', query.keyBase64!, 'is not base64');
   for (const name of ['header', 'contains', 'where'] as const) for (const text of query[name] ?? []) checkFlag(name, text);

@@ -33,8 +33,8 @@ export async function consumeAsMember(
     topic: topic.name,
     deliver: async (topicPartition, record) => {
       const decoded = await output.decode?.(record);
-      // The member commits a record's offset when `deliver` resolves. Records after the first --count records are not printed, so their
-      // offsets must not be committed: never resolve.
+      // Never resolve for a record that is not printed, because --count is reached or the command has ended. The group member would commit
+      // the offset of the record as soon as `deliver` resolves.
       if (remaining === 0 || hasEnded) return new Promise(() => {});
       if (filter?.matches(record, decoded) === false) return;
       remaining--;

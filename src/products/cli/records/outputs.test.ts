@@ -46,12 +46,12 @@ test.each<[ConsumeFlags, string]>([
 
 const json = String.raw`{"id":12345678901234567890,"tags":["J\u00f6rg",null]}`;
 
-test('a pipe gets JSON values unchanged', async () => {
+test('JSON values are written to a pipe unchanged', async () => {
   expect(await consume([json], {})).toBe(`${json}\n`);
   expect(await consume([json], { output: 'ndjson' })).toContain(`"value":${JSON.stringify(json)},`);
 });
 
-test('a terminal gets indented JSON, and ndjson with nested values', async () => {
+test('on a terminal, JSON output is indented, and ndjson output has nested instead of escaped values', async () => {
   const terminal = { hasColours: false };
 
   expect(await consume([json, '{tea'], {}, terminal)).toBe(
@@ -61,7 +61,7 @@ test('a terminal gets indented JSON, and ndjson with nested values', async () =>
   expect(JSON.parse(await consume(['{"a":1}', '[]'], { output: 'json' }, terminal))).toMatchObject([{ value: { a: 1 } }, { value: [] }]);
 });
 
-test('a terminal gets colours, but no control characters of the record', async () => {
+test('output on a terminal has colours, but none of the control characters in a record', async () => {
   const output = await consume(['{"a":\r"\\u001b[2J\u009b"}'], {}, { hasColours: true });
 
   expect(output).toBe('{\n  \u001b[34m"a"\u001b[39m: \u001b[32m"\\u001b[2J\\u009b"\u001b[39m\n}\n');

@@ -29,7 +29,8 @@ const lineEnd = Buffer.from('\n');
 const noop = () => {};
 
 /**
- * @param terminal set to format JSON for a person: nested instead of escaped, and indented unless the format is ndjson
+ * @param terminal if set, JSON is formatted for a person. JSON values are then nested instead of escaped as strings, and the output is
+ * indented unless the format is ndjson
  * @throws UsageError
  */
 export function createOutput(

@@ -77,7 +77,7 @@ export async function runProduce(argument: string | undefined, flags: ProduceFla
   });
 }
 
-/** Writes records until the input ends or the user stops the program. Records before an invalid record are still written. */
+/** Writes records until the input ends or the user stops the program. If a record is invalid, all earlier records are still written. */
 async function writeInput(
   cluster: Cluster,
   target: ProduceTarget,
@@ -169,7 +169,8 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
       );
       const origin = source === topic.name ? parsed : originOfDeadLetter(headers);
       if (origin?.topic !== topic.name || !(origin.partition! < topic.partitions.length)) return add(parsed);
-      // Keep the original partition only if the source partition still has this key, which shows that the key was not edited.
+      // Keep the record's original partition only if the source partition still has a record with this key. Such a record shows that the
+      // user has not edited the key.
       return finderOf(source)
         .then((find) => find?.(from, sourceOffset, parsed.key ?? plan.key ?? null))
         .then((found) => add(parsed, found === undefined ? undefined : origin.partition));

@@ -25,7 +25,7 @@ import { registryTransport } from '../common/registry-transport.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 
-/** Interval at which a command that follows a topic checks for schemas, while the cluster has none. */
+/** How often a command that follows a topic looks for new schemas, as long as the cluster has no schemas. */
 const recheckMs = 1_000;
 
 export interface RegistryFlags {
@@ -37,7 +37,10 @@ export type EncodingFlags = RegistryFlags & { encode?: boolean } & {
   [Name in `${'key' | 'value'}${'Subject' | 'Version' | 'SchemaId' | 'Message'}`]?: string;
 };
 
-/** The registry of --schema-registry, or else the built-in one of the brokers. The registry authorizes the user. */
+/**
+ * Connects to the registry that --schema-registry names. Without the flag, connects to the built-in registry of the brokers. The registry
+ * decides what the user may do.
+ */
 export function connectToSchemas(cluster: Cluster, credentials: ClientCredentials, { schemaRegistry }: RegistryFlags): SchemaAccess {
   const { clock } = cluster;
   let codecs: Promise<SchemaCodecs> | undefined;
@@ -51,7 +54,7 @@ export function connectToSchemas(cluster: Cluster, credentials: ClientCredential
   };
   const load = async () => {
     const { RemoteRegistry, SchemaCodecs } = await import('#schemas');
-    // Another registry must not get the login for the brokers.
+    // Do not send the credentials for the brokers to an external registry.
     const registry = new RemoteRegistry(schemaRegistry === undefined ? builtInRegistryOf(cluster, credentials) : { url: schemaRegistry });
     return new SchemaCodecs({ registry, clock });
   };
@@ -65,7 +68,10 @@ export function connectToSchemas(cluster: Cluster, credentials: ClientCredential
   };
 }
 
-/** Detects our brokers through ApiVersions, because other Kafka brokers log an error for an HTTP request. */
+/**
+ * Whether the brokers are kafka-lite-cluster brokers. Uses ApiVersions instead of an HTTP request, because other Kafka brokers log an error
+ * when they get an HTTP request.
+ */
 async function isOurCluster(cluster: Cluster): Promise<boolean> {
   const request = { clientSoftwareName: 'kafka-lite-cluster', clientSoftwareVersion: programVersion(), includePrivateApis: true };
   const { apiKeys } = await cluster.send('anyone', apiVersions, request);
@@ -118,7 +124,8 @@ export class InputEncoder {
       await this.#access.clock.scheduler.run(this.#encoder.findSchemas());
     } catch (error) {
       const isOptional = this.#flags.schemaRegistry === undefined && !this.#encoder.isChosen('key') && !this.#encoder.isChosen('value');
-      // Continue without schemas if the listener refuses HTTP or this login, because Kafka clients can still write.
+      // Continue without schemas if the listener refuses HTTP requests or the user's login. Writing through the Kafka protocol can still
+      // work.
       if (!(isOptional && error instanceof RegistryError && (error.is('FORWARDING_FAILED') || [401, 403].includes(error.status))))
         throw asCliError(error, '');
       printNotice(`warning: records are written without a schema, as with --no-encode. ${error.message}`);
@@ -127,7 +134,8 @@ export class InputEncoder {
 
   /**
    * @param defaultKey the value of --key
-   * @param input `text` if the key and the value are lines; `raw` if the value is bytes, unless the user has chosen a schema
+   * @param input the input format. With `text`, the key and the value are text. With `raw`, the value is bytes, but it is treated as text
+   * if the user has chosen a schema for it
    * @throws CliError
    */
   encode(parsed: ParsedRecord, defaultKey: Buffer | undefined, input: string): ParsedRecord | Promise<ParsedRecord> {

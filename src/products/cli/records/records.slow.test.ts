@@ -159,7 +159,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     expect(tail.errors).toBe('');
   });
 
-  test('topic copy keeps a timestamp in the future, and tail finds the last record before the marker of the copy', async () => {
+  test('topic copy keeps a future timestamp, and tail finds the last copied record although a transaction marker follows it', async () => {
     const tomorrow = Date.now() + 86_400_000;
     await run('', 'topic', 'create', 'bookings', '--partitions=1', '--config=message.timestamp.after.max.ms=172800000');
     await run(asNdjson([{ value: 'today' }, { value: 'tomorrow', timestamp: tomorrow }]), 'produce', 'bookings', '-i', 'ndjson');

@@ -25,7 +25,7 @@ interface Verdict {
   readonly result: 'registered' | 'first' | 'compatible' | 'incompatible';
   /** Only if the schema is registered. */
   readonly version?: number;
-  /** The reasons why it is incompatible. */
+  /** The reasons why the schema is incompatible. */
   readonly messages: readonly string[];
 }
 
@@ -62,7 +62,7 @@ export async function checkSchemas(
   const registered = new Map<LocalSchema, SubjectVersion>();
   async function check(schema: LocalSchema): Promise<Verdict> {
     const { subject, file } = schema;
-    // A registry can only check a schema whose references it has.
+    // A registry can check a schema only if all schemas that it references are already registered.
     const hasNewImport = schema.references.some(({ local }) => local !== undefined && !registered.has(local));
     const request = hasNewImport ? undefined : await toSchemaRequest(registry, schema, registered);
     const versions = (await ifFound(registry.listVersions(subject))) ?? [];
@@ -71,7 +71,8 @@ export async function checkSchemas(
       registered.set(schema, existing);
       return { subject, file, result: 'registered', version: existing.version, messages: [] };
     }
-    // Some registries do not parse a schema that they need not compare, and others call an invalid schema incompatible.
+    // Also parse the schema locally, because registries differ. Some do not parse a schema if there is no version to compare it with.
+    // Others report an invalid schema as incompatible.
     const isLocal = request === undefined || versions.length === 0;
     const messages = isLocal
       ? await checkLocally(registry, schema, versions)
@@ -95,7 +96,7 @@ async function checkLocally(registry: SchemaRegistry, schema: LocalSchema, versi
   const compared = config.compatibilityLevel?.endsWith('_TRANSITIVE') ? versions : versions.slice(-1);
   const earlier: EarlierVersion[] = [];
   for (const version of compared) earlier.push({ version, schema: { content: await registry.getVersion(subject, version) } });
-  // A new version inherits its metadata, which can select a compatibility group.
+  // Use the metadata of the previous version, because a new version inherits it. The metadata can select a compatibility group.
   const content = { schemaType: schema.schemaType, schema: schema.schema, metadata: earlier.at(-1)!.schema.content.metadata };
   return scheduler.run(
     compareWithVersions({ content, parsed }, earlier, config, function* (old) {

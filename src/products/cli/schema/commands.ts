@@ -5,7 +5,7 @@ import type { Command } from '../parser.ts';
 const commonCodes = { 3: 'not found: no such subject, version or id', 4: 'not ready: the registry does not respond in time' };
 const schemaCodes = { 5: 'incompatible with an earlier version', 6: 'invalid schema, or a missing import or reference' };
 
-/** Adds the `schema` commands. All but `takeover` work with any registry that has Confluent's API. */
+/** Adds the `schema` commands. Except for `schema takeover`, they work with any registry that has Confluent's API. */
 export function addSchemaCommands(program: Command): void {
   const schema = program.command('schema').description('list, register, check, delete and import the schemas of a registry');
   schema.addHelpText('after', help(['list', 'register --topic=orders order.avsc', 'check --topic=orders order.avsc'], schemaCodes));

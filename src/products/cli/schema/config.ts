@@ -12,7 +12,7 @@ export interface SchemaConfigFlags extends SubjectFlags {
   unset?: boolean;
 }
 
-/** `schema config`: applies the changes of the flags, and prints the config and mode that are in effect. */
+/** `schema config`: applies the changes that the flags request, and prints the config and mode that are then in effect. */
 export async function schemaConfig(argument: string | undefined, flags: SchemaConfigFlags): Promise<ExitCode> {
   const subject = await readOptionalSubject(argument, flags);
   const level = flags.compatibility === undefined ? undefined : readChoice('--compatibility', flags.compatibility, compatibilityLevels);
@@ -27,13 +27,13 @@ export async function schemaConfig(argument: string | undefined, flags: SchemaCo
       exitCodes.usage,
     );
   const settings = await withRegistry(flags, async (registry) => {
-    // A subject may get its config before its first schema, so a misspelled name is only worth a warning.
+    // Only warn about an unknown subject. The name may be misspelled, but a subject may also be configured before it has a schema.
     if (subject !== undefined && !subject.endsWith(':'))
       await registry
         .listVersions(subject)
         .catch((error) => explainNotFound(registry, subject, error))
         .catch((error) => (error instanceof CliError ? printNotice(`warning: ${error.message}`) : Promise.reject(error)));
-    // Set a read-only mode last and any other mode first, because a read-only scope rejects config changes.
+    // Set a read-only mode after the config change, and any other mode before it. A read-only subject or registry rejects config changes.
     const isFreezing = newMode?.startsWith('READONLY');
     if (newMode !== undefined && !isFreezing) await registry.setMode(subject, newMode);
     if ((level ?? policy) !== undefined) {

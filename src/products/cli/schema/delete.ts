@@ -12,7 +12,7 @@ export interface SchemaDeleteFlags extends SubjectFlags {
   yes?: boolean;
 }
 
-/** `schema delete`: soft-deletes a subject or a version. With --permanent, the hard deletion follows. */
+/** `schema delete`: soft-deletes a subject or a version. With --permanent, it then also hard-deletes the subject or version. */
 export async function schemaDelete(argument: string | undefined, flags: SchemaDeleteFlags): Promise<ExitCode> {
   const subject = await readSubject(argument, flags, { needsTopic: true });
   const version = flags.schemaVersion === undefined ? undefined : readVersion(flags.schemaVersion);
@@ -27,7 +27,7 @@ export async function schemaDelete(argument: string | undefined, flags: SchemaDe
 }
 
 async function remove(registry: SchemaRegistry, subject: string, version: Version | undefined, { permanent, yes }: SchemaDeleteFlags) {
-  // After the soft deletion, `latest` would mean another version.
+  // Resolve the version number first, because `latest` would mean a different version after the soft delete.
   const found =
     version === undefined ? undefined : await registry.getVersion(subject, version, { deleted: permanent && version !== 'latest' });
   const send = async (permanent: boolean) =>
@@ -43,7 +43,7 @@ async function remove(registry: SchemaRegistry, subject: string, version: Versio
   const count = found === undefined ? (await registry.listVersions(subject, { deleted: true })).length : 1;
   const consequence = 'Records with these schemas may never be decoded again.';
   if (!yes) await confirm(`Delete ${pluralize(count, 'version')} of ${subject} permanently? ${consequence}`, consequence);
-  // The versions may be soft-deleted already.
+  // Ignore "not found", because the versions may already be soft-deleted.
   await ifFound(send(false));
   return send(true);
 }

@@ -13,9 +13,9 @@ export interface SubjectFlags extends RegistryFlags {
 }
 
 /**
- * Returns the subject of the argument or of --topic; undefined if there is neither. The subject of a topic is in the context of that topic.
- * With --registry, there is no cluster to ask for it.
- * @param options.needsTopic whether to fail if that context is unknown, instead of using the default context
+ * Returns the subject that the argument or --topic names; undefined if neither is given. A topic's subject is in the schema context of the
+ * topic. With --registry, the context is unknown, because the command has no cluster to ask.
+ * @param options.needsTopic true to fail if the topic's context is unknown; false to use the default context
  * @throws CliError
  */
 export async function readOptionalSubject(
@@ -24,7 +24,7 @@ export async function readOptionalSubject(
   { needsTopic = false } = {},
 ): Promise<string | undefined> {
   const { topic, key } = flags;
-  // An unset shell variable must not select the whole registry.
+  // Reject an empty name. It may come from an unset shell variable, and must not select the whole registry.
   if (argument === '' || topic === '') throw new CliError('The subject or topic is empty.', exitCodes.usage);
   if (topic === undefined && key) throw new CliError('--key needs --topic.', exitCodes.usage);
   if (topic === undefined) return argument;
@@ -43,7 +43,7 @@ export async function readOptionalSubject(
   return qualifySubject(context ?? defaultContext, name);
 }
 
-/** Like {@link readOptionalSubject}, but needs a subject. @throws CliError */
+/** Like {@link readOptionalSubject}, but fails if no subject is given. @throws CliError */
 export async function readSubject(argument: string | undefined, flags: SubjectFlags, options?: { needsTopic: boolean }): Promise<string> {
   const subject = await readOptionalSubject(argument, flags, options);
   if (subject === undefined) throw new CliError('The subject is missing. Name one, such as orders-value, or use --topic.', exitCodes.usage);
@@ -57,7 +57,7 @@ export function readVersion(text: string): Version {
   return Number(text);
 }
 
-/** Reads one of the registry's constants, in any case. @throws UsageError */
+/** Parses a flag whose value is one of the registry's constants, in upper or lower case. @throws UsageError */
 export function readChoice<Choice extends string>(flag: string, text: string, choices: readonly Choice[]): Choice {
   const name = text.toUpperCase().replaceAll('-', '_');
   const found = choices.find((choice) => choice === name);

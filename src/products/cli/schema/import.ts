@@ -48,7 +48,7 @@ export async function schemaImport(url: string, flags: SchemaImportFlags): Promi
 }
 
 async function withProgress<T>(label: string, work: (onProgress: (done: number, total: number) => void) => Promise<T>): Promise<T> {
-  // Create the progress bar at the first callback, because the total is unknown before.
+  // Create the progress bar in the first callback, because the total is not known earlier.
   let progress: Promise<Progress> | undefined;
   let isOver = false;
   try {

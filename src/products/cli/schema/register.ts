@@ -10,12 +10,12 @@ import { checkSchemas, throwIfIncompatible } from './check.ts';
 import { blameSchema, readSchemaFiles, type SchemaFileFlags } from './schema-file.ts';
 import { withRegistry } from './with-registry.ts';
 
-/** `schema register`: registers the imported files that the registry lacks, and then the schema. */
+/** `schema register`: registers a schema. First registers the files that the schema imports, if the registry lacks them. */
 export async function schemaRegister(first: string | undefined, second: string | undefined, flags: SchemaFileFlags): Promise<ExitCode> {
   const schemas = await readSchemaFiles([first, second], flags);
   const options = { normalize: flags.normalize };
   const results = await withRegistry(flags, async (registry) => {
-    // Check first, so that a rejected schema leaves no new versions of its imports behind.
+    // Check all schemas first. Otherwise, the imported files would get new versions even if the main schema is rejected.
     if (schemas.length > 1) throwIfIncompatible(await checkSchemas(registry, schemas, options));
     const registered = new Map<LocalSchema, SubjectVersion>();
     const register = async (schema: LocalSchema) => {
@@ -25,7 +25,7 @@ export async function schemaRegister(first: string | undefined, second: string |
       const stored: Registration =
         existing ??
         (await registry.register(subject, request, options).catch(async (error: unknown) => {
-          // Repeat the check, because its error lists each reason on its own line.
+          // Run the compatibility check after the rejection, because the error of the check lists each reason on its own line.
           if (error instanceof RegistryError && error.is('INCOMPATIBLE_SCHEMA'))
             throwIfIncompatible(await checkSchemas(registry, schemas, options));
           throw error;
@@ -46,10 +46,13 @@ export async function schemaRegister(first: string | undefined, second: string |
   return exitCodes.ok;
 }
 
-/** Warns if the subject is the name of a topic. Clients look for the schema of the topic `orders` in `orders-value`. */
+/**
+ * Warns if the subject has exactly the name of a topic. That is probably a mistake: for the topic `orders`, clients use the subject
+ * `orders-value`.
+ */
 async function warnAboutTopicName({ subject }: LocalSchema, flags: SchemaFileFlags): Promise<void> {
   if (flags.registry !== undefined || /-(key|value)$/.test(subject) || !isValidTopicName(subject)) return;
-  // The schema is registered, so a failure here must not fail the command.
+  // Ignore errors here. The schema is already registered, so the command must succeed.
   const found = await withCluster(flags, (cluster) => readMetadata(cluster, [subject])).catch(ignoreError);
   if (found?.topics.has(subject))
     printNotice(

@@ -22,10 +22,13 @@ export interface SchemaFileFlags extends SubjectFlags {
   normalize?: boolean;
 }
 
-/** The arguments `[subject] [file]`. With --topic, the first is the file. */
+/** The arguments `[subject] [file]`. With --topic, the first argument is the file. */
 export type SchemaFileArguments = readonly [string | undefined, string | undefined];
 
-/** Reads the schema of `register` or `check`. Returns the files that it imports, and then the schema itself. @throws CliError */
+/**
+ * Reads the schema file of `schema register` or `schema check`. Returns the imported schemas first, and the main schema last. @throws
+ * CliError
+ */
 export async function readSchemaFiles([first, second]: SchemaFileArguments, flags: SchemaFileFlags): Promise<LocalSchema[]> {
   const [argument, path] = flags.topic !== undefined && second === undefined ? [undefined, first] : [first, second];
   if (path === undefined && /\.(avsc|proto|json)$/i.test(argument ?? ''))

@@ -8,7 +8,7 @@ export interface TakeoverFlags extends AdminFlags {
   yes?: boolean;
 }
 
-/** `schema takeover`: makes the brokers the writer of a topic `_schemas` that another registry has used. */
+/** `schema takeover`: lets the brokers write to a `_schemas` topic that another schema registry has used so far. */
 export async function schemaTakeover(flags: TakeoverFlags): Promise<ExitCode> {
   await withRegistry(flags, async (registry) => {
     const consequence = 'If another registry still writes to _schemas, two schemas can get the same id.';

@@ -8,7 +8,7 @@ import { notFoundMessage } from '../common/did-you-mean.ts';
 import { registryTransport } from '../common/registry-transport.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 
-/** A broker loads all schemas for its first request. */
+/** The timeout is long, because a broker loads all schemas before it answers its first registry request. */
 const timeoutMs = 30_000;
 
 export interface RegistryFlags extends AdminFlags {
@@ -16,7 +16,10 @@ export interface RegistryFlags extends AdminFlags {
   registryConfig?: string;
 }
 
-/** Runs a command with the registry of the brokers, or with that of --registry. @throws CliError for each error of the registry */
+/**
+ * Runs a command with the built-in registry of the brokers, or with the registry that --registry names. @throws CliError for each error of
+ * the registry
+ */
 export async function withRegistry<T>(flags: RegistryFlags, run: (registry: RemoteRegistry) => Promise<T>): Promise<T> {
   const registry = await connect(flags);
   try {
@@ -44,8 +47,9 @@ async function connect(flags: RegistryFlags): Promise<RemoteRegistry> {
 }
 
 /**
- * Creates the client of any registry. It never gets the login for Kafka, because the registry may belong to someone else.
- * @param file the properties of Confluent's clients, with or without their prefix `schema.registry.`
+ * Creates a client for the registry at a URL. The client never sends the Kafka credentials, because the registry may belong to someone
+ * else.
+ * @param file a properties file as for Confluent's clients. The prefix `schema.registry.` is optional
  * @throws CliError
  */
 export async function connectToUrl(url: string, flag: string, file: string | undefined): Promise<RemoteRegistry> {
@@ -90,8 +94,8 @@ function exitCodeOf(error: RegistryError): ExitCode {
   return error.status >= 500 || error.status === 429 ? exitCodes.notReady : exitCodes.failed;
 }
 
-/** A bare 404 does not count: it means that the address is not that of a registry. */
-/** Replaces the error for an unknown subject or version with one that suggests existing ones. */
+/** A 404 without a registry error code does not count as "not found". It means that the address does not belong to a registry. */
+/** Replaces the error for an unknown subject or version with an error that suggests existing subjects or versions. */
 export async function explainNotFound(registry: SchemaRegistry, subject: string, error: unknown): Promise<never> {
   if (!(error instanceof RegistryError && isNotFound(error))) throw error;
   const versions = await ifFound(registry.listVersions(subject));

@@ -2,7 +2,7 @@ import type { Exploration, ExploreOptions, KafkaCluster, ProduceRecord } from '#
 
 type Explorer = ReturnType<KafkaCluster['createExplorer']>;
 
-/** An error in the process of the test. */
+/** An error that was thrown in the parent process, which runs the test. */
 export interface RemoteError {
   readonly name: string;
   readonly message: string;
@@ -10,7 +10,10 @@ export interface RemoteError {
 
 type Action = 'start' | 'stop' | 'end';
 
-/** Explores a test that runs in the parent process. The parent resets the cluster, runs the test, and stops and starts its services. */
+/**
+ * Runs `explore` (one run of a test for each fault) for a test in the parent process. The parent resets the cluster, runs the test, and
+ * stops and starts the services under test.
+ */
 export class RemoteExploration {
   readonly #explorer: Explorer;
   #run: ReturnType<Explorer['beginRun']> | undefined;
@@ -26,7 +29,7 @@ export class RemoteExploration {
     this.#nextAction = Promise.withResolvers();
   }
 
-  /** Called when the parent has started its first service. From then on, it must keep calling {@link nextAction}. */
+  /** Called when the parent process has started its first service. From then on, the parent must keep calling {@link nextAction}. */
   addService(): Promise<void> {
     let isFirst = true;
     return this.#run!.start(async () => {

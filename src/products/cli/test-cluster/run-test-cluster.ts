@@ -13,9 +13,9 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
 import { type RemoteError, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
 
-/** A line of stdin. The library checks the values. */
+/** A request, read from one line of stdin. The library API validates the values. */
 interface Request {
-  /** Any value. The response repeats it, so that a caller can skip the response to a request that it has given up. */
+  /** Any value; the response repeats it. A caller uses the id to skip a late response to a request that the caller no longer waits for. */
   readonly id?: unknown;
   readonly command: string;
   readonly options?: ClusterOptions;
@@ -29,7 +29,7 @@ interface Request {
   readonly group: string;
   readonly state: 'stable' | 'empty';
   readonly lag: number;
-  /** The options of a wait. */
+  /** The options of a command that waits. */
   readonly wait?: object;
   readonly topic: string;
   readonly record: Parameters<typeof toProduceRecord>[0];
@@ -40,7 +40,7 @@ interface Request {
   readonly text: string;
 }
 
-/** What later requests refer to. */
+/** The state that is kept between requests, so that later requests can refer to it. */
 interface State {
   readonly injections: Injection[];
   exploration?: RemoteExploration;
@@ -48,11 +48,15 @@ interface State {
 
 type Command = (cluster: KafkaCluster, request: Request, state: State) => unknown;
 
-/** Commands that do not block later requests, because a test that times out in such a command still needs its report. */
+/**
+ * Commands that wait without blocking later requests. If a test times out in such a command, the test must still be able to request the
+ * failure report.
+ */
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
-  // During a run of explore, these wait for faults, and a fault may wait until the parent has restarted its services.
+  // These commands must not block other requests either. During `explore` they wait for faults, and a fault may wait until the parent
+  // process has restarted its services.
   ['produce', async (cluster, { topic, record }) => toPlaces(await cluster.produce(topic, toProduceRecord(record)))[0]],
   [
     'records',
@@ -86,8 +90,8 @@ const commands = new Map<string, Command>([
 ]);
 
 /**
- * `test-cluster`: gives test libraries in other languages the cluster of `startCluster()`. Requests arrive on stdin and not over HTTP, so
- * they also work while all brokers are stopped, and only the parent process can send them.
+ * `test-cluster`: runs the cluster of `startCluster()` for test libraries in other languages. Requests arrive on stdin instead of over
+ * HTTP. So they also work while all brokers are stopped, and only the parent process can send them.
  */
 export async function runTestCluster(): Promise<ExitCode> {
   let cluster: KafkaCluster | undefined;
@@ -131,7 +135,7 @@ function printError({ code, message }: Error & { code?: string }, id?: unknown):
   printJson({ id, error: { code, message } });
 }
 
-/** Seed records and settings may contain 64-bit integers. */
+/** Keeps all digits of large JSON numbers, because seed records and settings may contain 64-bit integers. */
 function keepLargeIntegers(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source ?? '';
   return typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;

@@ -39,7 +39,7 @@ test('test-cluster answers each line, continues after errors, and exits when std
   ]);
 });
 
-test('test-cluster keeps all digits of large integers in a description', async () => {
+test('test-cluster keeps all digits of large integers in the cluster description', async () => {
   const program = runMain(['test-cluster']);
 
   program.type('{"command":"start","options":{"init":{"config":{"num.partitions":9007199254740993}}}}\n');

@@ -294,7 +294,7 @@ describe('topic describe for a cluster with offline brokers', () => {
     expect(output).toMatch(/ {2}1 +2 +1,2,3 +2 [ ?]+UNDER-REPLICATED; down: 1,3\n/);
   });
 
-  test('topic list and topic describe do not count the new replica of a running move as under-replicated', async () => {
+  test('topic list and topic describe do not report under-replication because of a replica that a reassignment is adding', async () => {
     const moving = { ...partitions[0]!, isrNodes: [1, 2] };
     const server = await startFakeBroker({
       [metadata.key]: () => ({ brokers: [], topics: [{ errorCode: 'NONE', name: 'orders', topicId, partitions: [moving] }] }),

@@ -24,7 +24,7 @@ export interface CopyFlags extends AdminFlags {
   groups?: string;
 }
 
-/** `topic copy`: copies each record of a topic exactly once, even over several interrupted runs. */
+/** `topic copy`: copies each record of a topic exactly once, even if the command is interrupted and run again. */
 export function runCopy(sourceName: string, targetName: string | undefined, flags: CopyFlags): Promise<ExitCode> {
   const compression = parseCompression(flags.compression ?? 'none');
   const as = targetName ?? sourceName;
@@ -33,8 +33,8 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
     withCluster(targetFlags(flags), async (target) => {
       const from = await requireTopic(source, sourceName);
       const to = await findOrCreateTarget(target, as, { cluster: source, topic: from }, printNotice);
-      // Reject a copy onto the source topic itself, which --to may reach. Compare the clusters too, because a restored cluster has the same
-      // topic ids.
+      // Refuse to copy a topic onto itself, which can happen if --to points to the source cluster. Equal topic ids are not enough to detect
+      // this, because a restored cluster has the same topic ids as the original.
       if (to.id === from.id && to.id !== zeroUuid && (await isSameCluster(source, target))) throw sameTopicError(sourceName);
       const started = await startCopy({
         source: { cluster: source, topic: from },
@@ -51,7 +51,7 @@ export function runCopy(sourceName: string, targetName: string | undefined, flag
   );
 }
 
-/** Flags for the connection to the target. Another cluster never gets the password of the source cluster. */
+/** Returns the flags for the connection to the target cluster. The password of the source cluster is never sent to a different cluster. */
 function targetFlags(flags: CopyFlags): AdminFlags {
   return flags.to === undefined ? flags : { bootstrapServer: flags.to, commandConfig: flags.toCommandConfig ?? null };
 }

@@ -12,7 +12,7 @@ export function parseCountFlag(flag: string, text: string, max: number): number 
   return count;
 }
 
-/** Parses `--replication-factor`; undefined without it. @throws UsageError */
+/** Parses `--replication-factor`. Returns undefined if the flag is not given. @throws UsageError */
 export function parseReplicationFactor(text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseCountFlag('--replication-factor', text, maxReplicationFactor);
 }

@@ -44,7 +44,7 @@ export async function topicDescribe(requested: readonly string[], flags: TopicDe
   return exitCodes.ok;
 }
 
-/** Adds offsets, sizes and running moves. The result is the output of --json. */
+/** Adds offsets, sizes and running reassignments to the topics. --json prints the result as it is. */
 async function addDetails(cluster: Cluster, topics: readonly DescribedTopic[]) {
   const sizes = topics.map(({ name, partitions }) => ({ name, partitions: (partitions.at(-1)?.partition ?? -1) + 1 }));
   const mayMove = topics.some(({ partitions }) => partitions.some(hasReplicaOutsideIsr));

@@ -41,7 +41,10 @@ export async function topicEmpty(name: string, flags: AdminFlags & ConfirmFlags)
   return exitCodes.ok;
 }
 
-/** Explains why brokers would refuse the deletion. If the user may not read the settings, the brokers decide. @throws CliError */
+/**
+ * Fails early with an explanation if the brokers would refuse to delete the records. Skips the check if the user may not read the topic's
+ * settings. @throws CliError
+ */
 async function checkDeletable(cluster: Cluster, name: string): Promise<void> {
   if (isSystemTopic(name)) throw new CliError(`${name} is an internal topic. The cluster needs its records.`, exitCodes.usage);
   const policy = (await readTopicSettings(cluster, [name], ['cleanup.policy'])).get(name)?.get('cleanup.policy');

@@ -8,7 +8,7 @@ export interface Destination {
   write(bytes: Buffer): Promise<void>;
   /** Makes the output durable and visible. */
   complete(): Promise<void>;
-  /** Deletes the output, unless it is complete. */
+  /** Deletes the output if `complete` has not succeeded. */
   close(): void;
 }
 
@@ -45,7 +45,7 @@ export function toFile(disk: Disk, path: string, { mayOverwrite }: { readonly ma
     closeFile();
     disk.remove(temporary);
   };
-  // A second Ctrl-C exits at once.
+  // Also delete the temporary file when the process exits, because a second Ctrl-C exits immediately.
   process.on('exit', close);
   return {
     write: (bytes) => file.writeInBackground([bytes], file.size),

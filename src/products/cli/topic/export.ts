@@ -117,7 +117,10 @@ async function exportTopic(work: Export): Promise<ExitCode> {
   }
 }
 
-/** With --resume, --offset applies only to the first export. */
+/**
+ * Finds the offset ranges to export. With --resume, --offset applies only to the first export; later exports continue from the saved
+ * progress.
+ */
 async function findRanges({ cluster, topic, plan, flags: { resume } }: Export): Promise<ReadRange[]> {
   const partitions = parsePartitions('--partition', plan.partition, topic);
   const hasProgress = resume !== undefined && (await committedOffsets(cluster, resume)).some((each) => each.topic === topic.name);
@@ -154,7 +157,10 @@ async function readRanges(work: Export, ranges: readonly ReadRange[], stopped: P
   return positions;
 }
 
-/** Saves the progress. The file is completed first, so a crash between the two steps repeats records, but skips none. */
+/**
+ * Saves the progress of the export. The caller completes the file first. So after a crash between these two steps, the next export repeats
+ * records, but skips none.
+ */
 async function saveProgress({ cluster, topic, path }: Export, group: string, positions: ReadonlyMap<number, bigint>): Promise<void> {
   const offsets = Array.from(positions, ([partition, offset]) => ({ topic: topic.name, partition, offset }));
   try {

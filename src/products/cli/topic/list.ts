@@ -15,7 +15,7 @@ export interface TopicListFlags extends AdminFlags {
 /** `topic list`: prints a row for each topic, or with --names only the names. */
 export async function topicList(flags: TopicListFlags): Promise<ExitCode> {
   const count = await (flags.names ? printNames(flags) : printTable(flags));
-  // On stderr, so that scripts get an empty list.
+  // Print this notice on stderr, so that scripts read an empty list from stdout.
   if (count === 0 && !flags.json) printNotice('No topics.');
   return exitCodes.ok;
 }
@@ -33,7 +33,7 @@ async function printTable(flags: TopicListFlags): Promise<number> {
     return listed.map((topic) => ({ ...topic, ...sumTotals(totals.get(topic.name)!) }));
   });
   if (flags.json) {
-    // The keys are those of GET /v1/topics.
+    // Use the same field names as GET /v1/topics.
     const rows = topics.map(({ isInternal, replicationFactor, ...topic }) => ({
       ...topic,
       replicationFactor,

@@ -31,13 +31,13 @@ function explain(replicas: Replica[], { elect, ...changes }: Partial<OfflinePart
 
 const unknownFrom = (offset: number) => `Lost: all offsets from ${offset} on, if there were any`;
 
-test('the highest leader epoch wins over a longer log, whose uncommitted records do not count as lost', () => {
+test('the replica with the highest leader epoch is elected, and the uncommitted records of a longer log do not count as lost', () => {
   const replicas = [down, live(2, { 1: 90 }, { highWatermark: 40n }), live(3, { 1: 50, 3: 60 })];
 
   expect(explain(replicas)).toEqual(['Election: broker 3', unknownFrom(60)]);
 });
 
-test("electing the operator's preferred replica loses the offsets from where it diverges, not from its log end", () => {
+test('if the operator chooses a diverged replica, the lost offsets start where its log diverges, not at its log end', () => {
   const replicas = [down, live(2, { 1: 55 }, { highWatermark: 50n }), live(3, { 1: 50, 3: 60 })];
 
   expect(explain(replicas, { elect: 2 })).toEqual([
@@ -46,7 +46,7 @@ test("electing the operator's preferred replica loses the offsets from where it 
   ]);
 });
 
-test('uncommitted records from before the last leader are possibly lost', () => {
+test('uncommitted records from an epoch before that of the last leader are listed as possibly lost', () => {
   expect(explain([down, live(2, { 1: 55 }, { highWatermark: 50n })])).toEqual([
     'Election: broker 2',
     unknownFrom(55),
@@ -57,11 +57,11 @@ test('uncommitted records from before the last leader are possibly lost', () => 
 test.each([
   { offset: 70n, expected: 'Lost: all offsets from 60 on; at least up to 69, because group billing has committed offset 70' },
   { offset: 60n, expected: unknownFrom(60) },
-])('a group at offset $offset: $expected', ({ offset, expected }) => {
+])('if a group has committed offset $offset, the plan says: $expected', ({ offset, expected }) => {
   expect(explain([down, live(2, { 3: 60 })], { furthestGroup: { group: 'billing', offset } })[1]).toBe(expected);
 });
 
-test('the range of lost offsets is exact if the last leader knows its log end, whatever a group has committed', () => {
+test('the range of lost offsets is exact if the last leader knows its log end, regardless of any committed group offset', () => {
   const corrupt = live(1, { 3: 100 }, { state: 'corrupt', damagedRanges: [{ startOffset: 10n, endOffset: 20n }] });
   const changes = { furthestGroup: { group: 'billing', offset: 999n } };
 
@@ -72,7 +72,7 @@ test('the range of lost offsets is exact if the last leader knows its log end, w
   expect(explain([corrupt, live(2, { 3: 100 })])).toEqual(['Election: broker 2', 'Lost: nothing']);
 });
 
-test('a log with a lost tail counts only up to its recovery point, and the longer log of another replica is kept', () => {
+test('a corrupt log that lost its last records counts only up to its recovery point, so a replica with more is elected', () => {
   const corrupt = live(1, { 3: 30 }, { state: 'corrupt', formerEndOffset: 80n, isFormerEndExact: false });
 
   expect(explain([corrupt, live(2, { 3: 60 })])).toEqual([
@@ -81,7 +81,7 @@ test('a log with a lost tail counts only up to its recovery point, and the longe
   ]);
 });
 
-test('an empty replica does not lose the offsets that retention has deleted', () => {
+test('electing an empty replica does not report offsets as lost that retention has already deleted', () => {
   const replicas = [live(1, {}, { state: 'replaced' }), live(2, { 3: 60 }, { logStartOffset: 20n })];
 
   expect(explain(replicas, { elect: 1 })[1]).toBe(

@@ -42,7 +42,7 @@ export function explainOutage({ replicas, eligible }: OfflinePartition): string 
     .join('; ');
 }
 
-/** Lists the actions that bring the partition back with all committed records. One of them is enough. */
+/** Lists the actions that bring the partition back online with all committed records. Any single action is enough. */
 export function listSafeActions({ replicas, eligible }: OfflinePartition): string[] {
   return replicas.filter(({ broker }) => eligible.includes(broker)).map(({ broker, state }) => remedies[state](broker));
 }

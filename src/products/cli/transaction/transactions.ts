@@ -118,7 +118,7 @@ export function abortCommandOf({ topic, partition, startOffset }: TransactionSta
   return commandLine`transaction abort --topic=${topic} --partition=${partition} --start-offset=${startOffset}`;
 }
 
-/** `transaction abort`: aborts a transaction through its coordinator, or a hanging one with a marker. */
+/** `transaction abort`: aborts a transaction through its coordinator. Aborts a hanging transaction by writing an abort marker. */
 export async function transactionAbort(id: string | undefined, flags: AbortFlags): Promise<ExitCode> {
   const { topic, partition, startOffset } = flags;
   if (id !== undefined && (topic ?? partition ?? startOffset) === undefined) await abortById(id, flags);

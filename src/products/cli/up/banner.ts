@@ -11,7 +11,7 @@ export function readyMessage(
   const addresses = brokers.map(({ port }) => `localhost:${port}`);
   const url = `${securityFiles === undefined ? 'http' : 'https'}://${addresses[0]}`;
   const clientSettings = securityFiles?.path('clientSettings');
-  // A restored cluster already has its admin, whose password no broker knows.
+  // The client settings file may be missing. In a restored cluster the admin user already exists, and no broker knows the admin's password.
   const aboutSettings =
     securityFiles?.find('clientSettings') === undefined
       ? 'missing, because the admin existed before: copy the old file here, and restart'
@@ -26,7 +26,7 @@ export function readyMessage(
             : 'Durability         log.flush.mode=os: acknowledged records survive a process crash, but not a power failure',
         ];
   const connection = clientSettings === undefined ? `-b ${addresses[0]}` : `--command-config=${quoteForShell(clientSettings)}`;
-  // No curl command with JSON works in both cmd.exe and PowerShell.
+  // The example commands depend on the platform, because no curl command with a JSON body works in both cmd.exe and PowerShell.
   const firstCommands =
     clientSettings === undefined && process.platform !== 'win32'
       ? [

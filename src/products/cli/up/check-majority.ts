@@ -4,7 +4,8 @@ import { idsWithData, nameBrokers } from '../data-directories.ts';
 import type { ClusterPlan } from './up-options.ts';
 
 /**
- * Checks that the brokers to start are a majority of the existing cluster's voters. Otherwise they would wait for the others forever.
+ * Checks that the brokers that `up` will start are a majority of the existing cluster's voters. Otherwise they would wait forever for the
+ * other voters.
  * @throws UsageError if --count is too low; CliError if the data of too many voters is missing
  */
 export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan, 'brokers' | 'dataDirectory'>, disk: Disk): Promise<void> {
@@ -14,13 +15,15 @@ export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan
   // Skip the check in the usual case that the same brokers start again. This avoids loading the Raft code and reading the metadata logs.
   if (ids.length === 0 || (started.length === ids.length && started.length === brokers.length)) return;
   const { readStoredVoters } = await import('#raft');
-  // The first brokers may have been retired and deleted. Started alone, they would form a second cluster.
+  // The brokers with the lowest ids may have been retired, and their data deleted. If `up` started only those brokers, they would form a
+  // second cluster.
   const known = started.length > 0 ? started.map(({ id }) => id) : ids;
   const stored = await Promise.all(known.map((id) => readStoredVoters(disk, `${dataDirectory}/${id}`)));
   const isMajority = (voters: readonly number[], ids: readonly number[]) =>
     voters.filter((id) => ids.includes(id)).length * 2 > voters.length;
   const startedIds = started.map(({ id }) => id);
-  // One stored voter set with a majority is enough, because a broker that stopped earlier may have an outdated set.
+  // Accept the brokers if they are a majority in at least one of the stored voter sets. A broker that stopped earlier than the others may
+  // have stored an outdated set.
   if (stored.some((voters) => voters === undefined || isMajority(voters, startedIds))) return;
   const [voters] = stored;
   if (voters === undefined) return;

@@ -6,7 +6,10 @@ import { UsageError } from '../cli-error.ts';
 import { idsWithData, nameBrokers } from '../data-directories.ts';
 import type { ClusterPlan } from './up-options.ts';
 
-/** Checks that every partition works without the brokers that a smaller --count leaves out. @throws UsageError */
+/**
+ * Checks that every partition still works if --count is smaller than in an earlier run, so that some brokers do not start. @throws
+ * UsageError
+ */
 export async function checkReplicas({ brokers, dataDirectory, properties }: ClusterPlan, platform: Platform): Promise<void> {
   const ids = idsWithData(platform.disk, dataDirectory!);
   const isLeftOut = (id: number) => id > brokers.length && ids.includes(id);

@@ -41,14 +41,15 @@ export class ChildCommand {
 
   /** Passes on a signal that `up` has received, unless the terminal has sent it to the command too. */
   forward(signal: 'SIGINT' | 'SIGTERM'): void {
-    // On Windows, all signals come from the console.
+    // On Windows, the command has always received the signal already, because all signals come from the console.
     const hasReceivedIt = process.platform === 'win32' || (signal === 'SIGINT' && process.stdin.isTTY);
     if (!hasReceivedIt) this.kill(signal);
   }
 
   kill(signal: NodeJS.Signals): void {
     const { pid, exitCode } = this.#child;
-    // Windows runs a script in cmd.exe. Killing only cmd.exe would leave the programs of the script running.
+    // Kill the whole process tree on Windows. A script runs in cmd.exe there, and killing only cmd.exe would leave the script's programs
+    // running.
     if (process.platform === 'win32' && exitCode === null)
       spawnSync(`${process.env['SystemRoot']}\\System32\\taskkill.exe`, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' });
     this.#child.kill(signal);
@@ -68,7 +69,7 @@ export class CommandStartError extends CliError {
 /** Checks that the program exists, so that `up` does not start a cluster for nothing. @throws CommandStartError */
 export function checkCommand([program = '']: readonly string[]): void {
   const { env, platform } = process;
-  // On Windows, the rules for finding a program differ. There, `spawn` reports a missing one.
+  // Skip the check on Windows, which has different rules for finding a program. There, `spawn` reports a missing program.
   if (platform === 'win32' || env['PATH'] === undefined) return;
   const result = findProgram(program, env['PATH']);
   if (result !== 'found') throw new CommandStartError(program, result);

@@ -24,8 +24,9 @@ export interface UpReport {
 }
 
 /**
- * Control files in `DATA/.up`. `up --detach` and `down` use them to reach the `up` process that has locked this directory. Signals are not
- * used, because a process id may be reused, and Windows has no clean signal. The path of a Unix socket would be limited to 104 bytes.
+ * Control files in `DATA/.up`. `up --detach` and `down` use these files to talk to the `up` process that has locked the directory. Signals
+ * are not used, because a process id may be reused, and Windows has no signal for a clean shutdown. A Unix socket is not used, because its
+ * path is limited to 104 bytes.
  */
 export class ControlFiles {
   readonly dataDirectory: string;
@@ -46,7 +47,7 @@ export class ControlFiles {
     return this.#exists('.lock') ? inspectDirectoryLock(this.#directory).holder : undefined;
   }
 
-  /** How the last `up` has ended. Only valid without a {@link holder}. */
+  /** How the last `up` process has ended. Only valid while no `up` is running, that is, while {@link holder} is undefined. */
   get outcome(): ExitCode | 'killed' | 'never ran' {
     const code = readTextIfExists(this.#platform.disk, `${this.#directory}/exit-code`);
     return code ? (Number(code) as ExitCode) : this.#exists('.lock') ? 'killed' : 'never ran';
@@ -64,7 +65,7 @@ export class ControlFiles {
       if (!this.#exists('report'))
         await disk.replace(`${this.#directory}/report`, Buffer.from(JSON.stringify(up.report())), 'create-private');
       if (!up.isDetached || (disk.stat(this.logFile)?.size ?? 0) < maxLogBytes) return;
-      // Copy and truncate, because the brokers keep the file open.
+      // Rotate the log by copying and truncating it instead of renaming it, because the brokers keep the file open.
       await disk.replace(`${this.logFile}.1`, disk.readFile(this.logFile), 'create-private').catch(ignoreError);
       disk.open(this.logFile, 'create-private').close();
     };
@@ -73,13 +74,16 @@ export class ControlFiles {
     })();
   }
 
-  /** Leaves the exit code for `down`. The lock ends with the process. */
+  /** Writes the exit code to a file, for `down` to read. The lock is released when the process exits. */
   async recordExit(code: ExitCode): Promise<void> {
     if (this.#lock !== undefined)
       await this.#platform.disk.replace(`${this.#directory}/exit-code`, Buffer.from(`${code}`)).catch(ignoreError);
   }
 
-  /** Deletes the report, so that `up` writes a new one. @returns the deleted report. On the first call, it may come from a dead process */
+  /**
+   * Reads and deletes the status report, so that `up` writes a new report. @returns the deleted report. The first call may return the
+   * report of an `up` process that is dead
+   */
   takeReport(): UpReport | undefined {
     const text = readTextIfExists(this.#platform.disk, `${this.#directory}/report`);
     if (text !== undefined) this.#platform.disk.remove(`${this.#directory}/report`);

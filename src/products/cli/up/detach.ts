@@ -13,7 +13,10 @@ import { ControlFiles, controlIntervalMs, downCommand } from './control-files.ts
 import { lostLockCode, printReady } from './up-command.ts';
 import type { UpFlags } from './up-options.ts';
 
-/** `up --detach`: starts `up` in the background, unless it runs, and waits until the cluster is ready. A failure leaves no new process. */
+/**
+ * `up --detach`: starts `up` in the background, unless it is already running, and waits until the cluster is ready. If the command fails,
+ * it leaves no new process behind.
+ */
 export async function runDetach(flags: UpFlags & { timeout: string }): Promise<ExitCode> {
   const platform = nodePlatform();
   const files = new ControlFiles(flags.data, platform);
@@ -69,7 +72,7 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
   const { wait, printNewLog } = startWaiting(timeout, files.logFile, platform);
   const findBrokers = () =>
     idsWithData(platform.disk, dataDirectory).flatMap((id) => inspectDirectoryLock(`${dataDirectory}/${id}`).holder ?? []);
-  // The brokers of a killed `up` stop by themselves.
+  // If `up` was killed, only wait for its brokers, because they stop by themselves.
   const findRunning = () => files.holder ?? (files.outcome === 'killed' ? findBrokers()[0] : undefined);
   const releaseProcess = keepProcessAlive();
   let last: string | undefined;
@@ -88,7 +91,10 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
   return last !== undefined && typeof files.outcome === 'number' ? files.outcome : exitCodes.ok;
 }
 
-/** Starts --timeout. `wait` sleeps until the next poll, and throws a CliError after the timeout. @throws UsageError */
+/**
+ * Starts the timer for --timeout. The returned `wait` function sleeps until the next poll, and throws a CliError after the timeout. @throws
+ * UsageError
+ */
 function startWaiting(timeout: string, logFile: string, { clock, disk }: Platform) {
   const timeoutMs = parseDuration(timeout);
   if (timeoutMs === undefined) throw new UsageError('--timeout', timeout, 'must be a duration, such as 30s or 5m');
@@ -108,8 +114,8 @@ function startWaiting(timeout: string, logFile: string, { clock, disk }: Platfor
 }
 
 /**
- * Runs this command again in a new session, without our terminal and pipes. The child stops if the IPC channel closes before it receives
- * `stay`.
+ * Runs this command again as a child process in a new session, detached from the terminal and the pipes. The child stops if its IPC channel
+ * closes before the parent has sent the message `stay`.
  */
 async function spawnDetached(logFile: string): Promise<ChildProcess> {
   const [command, ...args] = ownCommand();
@@ -124,7 +130,7 @@ function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-/** Returns the flags in which two `up` commands differ, so that they ask for different clusters. */
+/** Compares the flags of two `up` commands. Returns the flags that differ and that affect the cluster. */
 function findOtherFlags(own: UpFlags, other: UpFlags): string[] {
   return (Object.keys({ ...own, ...other }) as (keyof UpFlags)[])
     .filter((name) => !['data', 'detach', 'json', 'timeout'].includes(name) && JSON.stringify(own[name]) !== JSON.stringify(other[name]))

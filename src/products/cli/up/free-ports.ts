@@ -5,8 +5,8 @@ import type { UpFlags } from './up-options.ts';
 
 const maxAttempts = 50;
 /**
- * Range of the chosen ports. Operating systems use higher ports for outgoing connections, so another program could take such a port before
- * the broker has started.
+ * Range from which ports are chosen. It is below the ephemeral ports that operating systems use for outgoing connections. Another program
+ * could take an ephemeral port before the broker has started.
  */
 const minPort = 30_000;
 const endPort = 32_700;

@@ -34,7 +34,8 @@ import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
 export async function prepareCluster(flags: UpFlags, platform: Platform): Promise<ClusterPlan> {
   await checkBucketFlags(flags);
   if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, { hasPeers: false });
-  // An invalid --count is reported below. With a smaller count than before, the cluster has more brokers than `up` starts.
+  // Do not validate --count here; the code below reports an invalid value. If the count is smaller than in an earlier run, the cluster has
+  // more brokers than `up` starts.
   const count = Number(flags.count);
   const hasMore = () =>
     !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory(platform.disk)).some((id) => id > count);
@@ -80,7 +81,7 @@ function checkDataDirectories({ brokers, dataDirectory }: Pick<ClusterPlan, 'bro
     try {
       checkFormatAndLock(disk, directory).release();
     } catch (error) {
-      // The broker itself explains other errors, such as missing permissions.
+      // Ignore other errors, such as missing permissions, because the broker reports them with an explanation.
       if (!(error instanceof DiskError) || error.code !== 'ELOCKED') continue;
       throw new CliError(
         `Another cluster is running with the data in ${dataDirectory}: ${error.message}. Start a second cluster with another --data and --port, or stop the first: ${downCommand(dataDirectory)}`,

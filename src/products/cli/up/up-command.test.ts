@@ -4,7 +4,7 @@ import type { SupervisedBroker } from '#supervisor';
 import { startBrokers } from './up-command.ts';
 import type { ClusterPlan } from './up-options.ts';
 
-test('`up` waits for its only broker if the broker looks retired until it has replayed the cancellation', async () => {
+test('`up` waits for its only broker, even if that broker looks retired until it replays the cancellation of its retirement', async () => {
   const plan = { id: 1, hasData: true };
   const broker = { plan, isRetired: true, hasStarted: false, problem: 'retired' as string | undefined, start() {} };
 

@@ -11,9 +11,9 @@ import { prepareCluster } from './prepare-cluster.ts';
 import type { ClusterPlan, UpFlags } from './up-options.ts';
 
 const pollIntervalMs = 5;
-/** When `up` first prints which brokers are not ready yet. */
+/** Time after which `up` first prints the brokers that are not ready yet. */
 const firstReportMs = 5_000;
-/** How often it repeats this. */
+/** Interval at which `up` prints the list of unready brokers again. */
 const reportIntervalMs = 15_000;
 
 /** The exit code of a detached `up` if another process has the lock (EX_TEMPFAIL). Only `up --detach` sees it. */
@@ -44,7 +44,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
   };
   const serve = () => files.serve({ isDetached, report, stop });
   const start = async () => {
-    // With --memory, --data of a detached cluster only has the log and the control files.
+    // With --detach and --memory, do not pass --data to the brokers. The directory then holds only the log file and the control files.
     const { data: _, ...withoutData } = flags;
     const plan = await prepareCluster(isDetached && flags.memory ? withoutData : flags, platform);
     if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
@@ -75,7 +75,8 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
 
   if (isDetached) {
     const abandon = () => stop();
-    // Check for an earlier disconnect, because Node buffers only messages until the first listener is added.
+    // Check whether the parent has already disconnected. Until the first listener is added, Node buffers IPC messages, but not the
+    // disconnect event.
     if (!process.connected) return exitCodes.ok;
     process.once('disconnect', abandon).once('message', () => process.off('disconnect', abandon));
     try {
@@ -102,7 +103,7 @@ function explainProblem({ plan, problem }: SupervisedBroker): string {
   return `Broker ${plan.id} is not ready yet: ${problem?.replaceAll(/ in --peers| \([^()]*--peers\)|\. If [^.]*--peers/g, '')}`;
 }
 
-/** Tells the health check and the commands of this container about its brokers. */
+/** Records which brokers run in this container, for the health check and for other commands in the container. */
 async function reportToContainer({ brokers }: ClusterPlan, { listen }: UpFlags, platform: Platform): Promise<void> {
   const ids = brokers.map(({ id }) => id);
   if (await expectBrokers(platform.disk, ids)) await saveBrokerAddress(platform, brokers.map(({ port }) => `localhost:${port}`).join());
@@ -123,7 +124,8 @@ export async function startBrokers(
   clock: Clock,
   isStopping: () => boolean,
 ): Promise<ClusterPlan | undefined> {
-  // Skip retired brokers, but never all brokers. A broker that replays its metadata log looks retired until it reaches the cancellation.
+  // Do not wait for retired brokers, unless all brokers look retired. A broker whose retirement was cancelled looks retired until it has
+  // replayed the cancellation from its metadata log.
   const isLeftOut = ({ isRetired }: SupervisedBroker) => isRetired && brokers.some((other) => !other.isRetired);
   const untilAll = (group: readonly SupervisedBroker[], isDone: (broker: SupervisedBroker) => boolean) =>
     untilNone(() => group.filter((broker) => !isDone(broker) && !isLeftOut(broker)), clock, isStopping);
@@ -131,12 +133,12 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return undefined;
     for (const broker of group) broker.start();
-    // Wait until these brokers have started, not until they are ready. A voter first waits for its new peers, and an init file may need
-    // those peers for replicas.
+    // Wait only until these brokers have started, because they may need the new brokers to become ready. A voter first waits for its new
+    // peers, and an init file may need those peers for replicas.
     if (!(await untilAll(group, ({ hasStarted }) => hasStarted))) return undefined;
   }
   if (!(await untilAll(brokers, ({ problem }) => problem === undefined))) return undefined;
-  // The first broker creates the admin user, and then removes this file.
+  // Wait until this file is gone. The first broker removes it after it has created the admin user.
   while (plan.securityFiles?.find('newAdmin') !== undefined && !isStopping()) await sleep(clock, pollIntervalMs);
   for (const { id } of brokers.filter(({ isRetired }) => isRetired).map(({ plan }) => plan))
     printNotice(
@@ -163,7 +165,7 @@ function permanentFailureMessage({ id }: PlannedBroker): string {
   return `Broker ${id} failed, and a restart would not help. See the broker's error above. Stopping all brokers.`;
 }
 
-/** Stops all brokers. @returns `code`, or an error in place of a success if a broker has failed to stop cleanly */
+/** Stops all brokers. @returns `code`. If `code` means success but a broker did not stop cleanly, returns an error code instead */
 export async function closeBrokers(brokers: readonly SupervisedBroker[], code: ExitCode): Promise<ExitCode> {
   await Promise.all(brokers.map((broker) => broker.close()));
   return code === exitCodes.ok && brokers.some(({ hasFailedToStop }) => hasFailedToStop) ? exitCodes.failed : code;

@@ -39,7 +39,7 @@ test('up passes --config and --listen to every broker', () => {
   expect(brokers[0]!.args.slice(5)).toEqual(['--memory', '--log-level=warn', '--listen=0.0.0.0', '--config=a=1', '--config=b=2']);
 });
 
-test('brokers started by up also listen on loopback, because they connect to each other there', () => {
+test('brokers started by up also listen on loopback, because they use loopback to connect to each other', () => {
   expect(planCluster({ ...upFlags, listen: ['10.0.0.7'] }, memoryDisk()).hosts).toEqual(['10.0.0.7', '127.0.0.1', '::1']);
   expect(planCluster({ ...upFlags, listen: ['0.0.0.0'] }, memoryDisk()).hosts).toEqual(['0.0.0.0']);
   expect(planCluster(upFlags, memoryDisk()).hosts).toEqual(['127.0.0.1', '::1']);
@@ -129,7 +129,7 @@ test('up --json prints the ready message as one line of JSON', () => {
   });
 });
 
-test('V8 may use half of memory.max.bytes for the heap of each broker process, and a 64th for each semi-space', () => {
+test('the V8 heap limit of each broker process is half of memory.max.bytes, and each semi-space is 1/64 of memory.max.bytes', () => {
   vi.spyOn(process, 'constrainedMemory').mockReturnValue(0);
   const { brokers } = planCluster({ ...upFlags, config: [`memory.max.bytes=${512 * 1024 * 1024}`] }, memoryDisk());
 

@@ -141,7 +141,7 @@ function loopbackOnlyNote(host: string): string {
   return `--advertise=${host}: the brokers listen only on loopback, so clients on other machines cannot connect. Use --listen=0.0.0.0 to allow them.`;
 }
 
-/** Adds loopback addresses, because the brokers of `up` connect to each other there. */
+/** Adds loopback addresses to the hosts to listen on, because the brokers of `up` connect to each other over loopback. */
 function withLoopback(hosts: readonly string[]): string[] {
   const includesLoopback = hosts.some((host) => ['0.0.0.0', '::', '[::]', 'localhost', ...loopbackHosts].includes(host));
   return includesLoopback ? [...hosts] : [...hosts, ...loopbackHosts];
@@ -149,7 +149,7 @@ function withLoopback(hosts: readonly string[]): string[] {
 
 /**
  * Warns if an earlier run had more brokers. The additional brokers are not started, so their replicas are offline and the metadata quorum
- * lacks their votes. If it lacks a majority, `checkMajority` fails.
+ * lacks their votes. If the quorum would have no majority, `checkMajority` fails.
  */
 function unusedDataNotes(dataDirectory: string, count: number, disk: Disk): string[] {
   const unused = idsWithData(disk, dataDirectory).filter((id) => id > count);

@@ -5,13 +5,15 @@ export interface Column<Row> {
   readonly title: string;
   /** Numbers are aligned to the right. */
   readonly isNumber?: boolean;
-  /** Class of the cells: `wide` for a column that takes the remaining width, and `long` for long names. Their text wraps. */
+  /**
+   * CSS class of the cells: `wide` for a column that takes the remaining width, and `long` for long names. The text wraps in both classes.
+   */
   readonly class?: string;
   /** Shown instead of the title. */
   readonly header?: ComponentChildren;
   /** Whether the title is only for screen readers. */
   readonly isTitleHidden?: boolean;
-  /** Value of the sort order for this column. Without it, the table cannot be sorted by the column. */
+  /** The sort key of this column. Without a sort key, the table cannot be sorted by the column. */
   readonly sort?: string;
   render(row: Row): ComponentChildren;
 }
@@ -72,7 +74,7 @@ export function ColumnTitles<Row>({ columns, sort, onSort }: Pick<DataTableProps
   );
 }
 
-/** The order after a click on a title. Numbers start with the largest. */
+/** Returns the sort order after a click on a column title. A column of numbers is first sorted in descending order. */
 function nextSort<Row>({ sort = '', isNumber = false }: Column<Row>, current: string | undefined): string {
   const reversed = `-${sort}`;
   if (current === sort) return reversed;

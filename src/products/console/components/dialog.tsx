@@ -12,7 +12,10 @@ export interface DialogProps {
   readonly isComplete?: boolean;
   /** Applies the change. The dialog stays open and shows the error if the promise rejects. Otherwise, it closes. */
   submit(): Promise<unknown>;
-  /** Without it, the dialog stays open until `submit` succeeds. */
+  /**
+   * Called when the dialog closes. If this callback is missing, the user cannot close the dialog, and it stays open until `submit`
+   * succeeds.
+   */
   onClose?(): void;
   /** The form fields. For a change that cannot be undone, first say what will happen. */
   readonly children: ComponentChildren;
@@ -34,7 +37,7 @@ export function Dialog(props: DialogProps): JSX.Element {
       await submit();
       onClose?.();
     } catch (thrown) {
-      // The user has closed a dialog of the browser, such as the one that saves a file.
+      // Do not show an AbortError. It means that the user has closed a browser dialog, such as the dialog for saving a file.
       if ((thrown as Error).name !== 'AbortError') setError(thrown as Error);
       setBusy(false);
     }

@@ -77,7 +77,7 @@ export function TextArea({ label, hint, error, value, onChange, ...attributes }:
   );
 }
 
-/** A drop-down list. @param options label by value */
+/** A drop-down list. @param options maps each value to its label */
 export function SelectField({
   label,
   hint,

@@ -7,7 +7,8 @@ import { Problems } from './health.tsx';
 const maxLinks = 3;
 
 /**
- * Banner on every page that says what has failed, and which broker the page uses instead of its own. @param error why the health is unknown
+ * Banner on every page that says what has failed. If the broker that served the page is down, the banner also names the broker that the
+ * page uses instead. @param error why the cluster's health is unknown
  */
 export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Element {
   const server = useServer();
@@ -34,8 +35,8 @@ export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Eleme
 }
 
 /**
- * Links to this page on other brokers. If the page's own broker is retired, the page cannot call the others directly, because they no
- * longer trust its origin.
+ * Links to this page on other brokers. If the broker that served the page is retired, the page cannot send requests to the other brokers,
+ * because they no longer trust the page's origin.
  */
 function OtherBrokers(): JSX.Element | null {
   const others = otherBrokers();

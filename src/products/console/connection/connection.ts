@@ -20,9 +20,9 @@ let checking: Promise<void> | undefined;
 const abortControllers = new Map<string, AbortController>();
 
 /**
- * Whether requests include the browser's cookies and logins. `omit` avoids the browser's login dialog, and logins that the browser
- * remembers from another page. But a reverse proxy may need its own login. Such a proxy is detected because it refuses /healthz, which a
- * broker never does.
+ * Whether requests include the browser's cookies and logins. Normally they are omitted, which avoids the browser's login dialog and logins
+ * that the browser remembers from another page. They are included if a reverse proxy needs its own login. To detect such a proxy, request
+ * /healthz without credentials: a broker never refuses that request.
  */
 const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
   credentials: 'omit',
@@ -36,27 +36,28 @@ const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
 
 /** Stores the addresses of the brokers. */
 export function setBrokers(found: readonly { readonly id: number; readonly address: string }[]): void {
-  // Behind a proxy, the proxy chooses the broker.
+  // Ignore the addresses behind a reverse proxy, because the proxy chooses the broker.
   if (pathPrefix !== '') return;
   brokers = found.map(({ id, address }) => ({ id, origin: `${window.location.protocol}//${address}` }));
 }
 
 /**
- * The broker that receives the requests of the page, and the one from which it was loaded. Undefined if unknown, for example in a gateway.
+ * Returns the broker that currently receives the page's requests, and the broker that served the page. Each is undefined if it is unknown,
+ * for example if the server is a gateway.
  */
 export function connectedBrokers(): { readonly current: BrokerOrigin | undefined; readonly own: BrokerOrigin | undefined } {
   const find = (wanted: string) => brokers.find(({ origin }) => origin === wanted);
   return { current: find(current), own: find(ownOrigin) };
 }
 
-/** The brokers from which the page was not loaded. */
+/** All brokers except the broker that served the page. */
 export function otherBrokers(): BrokerOrigin[] {
   return brokers.filter(({ origin }) => origin !== ownOrigin);
 }
 
 /**
- * Like `fetch`, but if the page's own broker is down, sends the request to another one. Rejects if the broker stops responding, so that the
- * caller can retry.
+ * Like `fetch`, but sends the request to another broker if the broker that served the page is down. Rejects if the chosen broker stops
+ * responding, so that the caller can retry.
  */
 export async function fetchFromBroker(input: RequestInfo | URL, init: RequestInit = {}): Promise<Response> {
   const { signal } = abortControllerFor(current);
@@ -80,7 +81,7 @@ export function checkConnection(): Promise<void> {
   return checking;
 }
 
-/** Switches back to the page's own broker after it has recovered. */
+/** Switches back to the broker that served the page, after that broker has recovered. */
 export async function returnToOwnBroker(): Promise<void> {
   if (await responds(ownOrigin)) current = ownOrigin;
 }

@@ -12,12 +12,12 @@ const intervalMs = 3_000;
 
 export const HealthContext = createContext<Health | undefined>(undefined);
 
-/** The brokers' health verdict. Undefined while it is unknown, because pages must not show a stale verdict. */
+/** The cluster's health as the brokers report it. Undefined while the health is unknown, because pages must not show a stale status. */
 export function useHealth(): Health | undefined {
   return useContext(HealthContext);
 }
 
-/** Polls the verdict, and keeps the page connected to a broker that responds. */
+/** Polls the cluster's health, and keeps the page connected to a broker that responds. */
 export function usePolledHealth(): Loaded<Health> {
   const load = async (signal: AbortSignal) => {
     await checkConnection();
@@ -34,7 +34,10 @@ export function isDown(health: Health | undefined, id: number): boolean {
   return health?.problems.some(({ kind, broker }) => kind === 'broker-down' && broker === id) ?? false;
 }
 
-/** Without a controller, leaders and in-sync replicas are stale, and requests for the controller only time out. */
+/**
+ * Whether the cluster has no controller. In that case, the reported leaders and in-sync replicas are stale, and requests to the controller
+ * time out.
+ */
 export function useLacksController(): boolean {
   return useHealth()?.problems.some(({ kind }) => kind === 'no-controller') ?? false;
 }

@@ -7,7 +7,10 @@ export type DecodeResult = Awaited<ReturnType<KafkaHttp['decodeData']>>['results
 const maxBatchItems = 200;
 const maxBatchLength = 1024 * 1024;
 
-/** Lets the server decode keys or values. Sends one request at a time, with everything that was added in the meantime. */
+/**
+ * Sends keys or values to the server for decoding. Only one request is in flight at a time. The next request contains all items that were
+ * added in the meantime.
+ */
 export class DecodeQueue {
   readonly #api: Pick<KafkaHttp, 'decodeData'>;
   readonly #request: Omit<Request, 'data'>;

@@ -4,7 +4,10 @@ import { toBase64 } from './bytes.ts';
 import { DecodeQueue } from './decode-queue.ts';
 import type { Decode, Decoded, RecordPart } from './decoded.ts';
 
-/** `auto` uses the registry if the record names a schema. `protobuf` also decodes records without one, with field numbers as names. */
+/**
+ * The formats for decoding. `auto` uses the schema registry if the record has a schema id. `protobuf` also decodes records without a
+ * schema, and shows field numbers instead of field names.
+ */
 export const decodeFormats = { ...byteFormats, json: 'JSON', protobuf: 'Protobuf' };
 
 export type DecodeFormat = keyof typeof decodeFormats;

@@ -1,14 +1,20 @@
-/** Types that tests in Node.js can use without the types of the DOM. */
+/** These types have their own file, so that tests in Node.js can use them without the DOM types. */
 import type { ShownBytes } from '#text';
 
 export interface Decoded extends ShownBytes {
   /** Id or GUID in the schema registry. */
   readonly schemaId?: number | string | undefined;
-  /** Like `problem`, for bytes that may only look like a schema id: other binary data can start with a zero byte, too. */
+  /**
+   * Used instead of `problem` if the bytes may have no schema id at all. A schema id starts with a zero byte, but other binary data can
+   * too.
+   */
   readonly remark?: string | undefined;
 }
 
-/** Returns a promise only if the server must decode the bytes. It never rejects. @param header the record header with the GUID of the schema */
+/**
+ * Decodes a key or value. Returns a promise only if the server must decode the bytes. The promise never rejects. @param header the record
+ * header with the GUID of the schema
+ */
 export type Decode = (bytes: Uint8Array, header: Uint8Array | null) => Decoded | Promise<Decoded>;
 
 export type RecordPart = 'key' | 'value';

@@ -12,7 +12,10 @@ export interface Decoder extends PartDecoder {
   setFormat(format: DecodeFormat): void;
 }
 
-/** Decodes the values or keys of a topic. The link to the page contains the format. The result changes with the format. */
+/**
+ * Returns a decoder for the values or keys of a topic. The format comes from the URL of the page. Returns a new decoder when the format
+ * changes.
+ */
 export function useDecoder(topic: string, part: RecordPart = 'value'): Decoder {
   const hasRegistry = useFeature('schemas');
   const [name, setFormat] = useParameter(part === 'key' ? 'keyFormat' : 'format', 'auto');
@@ -23,7 +26,7 @@ export function useDecoder(topic: string, part: RecordPart = 'value'): Decoder {
   }, [topic, part, format, setFormat, hasRegistry]);
 }
 
-/** The value of a promise, or undefined until it has resolved. The component then renders again. */
+/** Returns the value of a promise, or undefined while the promise is pending. The component renders again when the promise resolves. */
 export function useResolved<Value>(value: Value | Promise<Value>): Value | undefined {
   const [resolved, setResolved] = useState<{ promise: Promise<Value>; value: Value }>();
   useEffect(() => {

@@ -6,7 +6,7 @@ export type Measurement = Exclude<keyof BrokerHistory, 'broker'>;
 
 /** Measurements of the brokers. Each list has one value per timestamp. */
 export interface History {
-  /** Every 10 s, and the time of the response. */
+  /** One timestamp every 10 s. The last timestamp is the time of the response. */
   readonly timestamps: readonly number[];
   readonly brokers: readonly BrokerHistory[];
 }

@@ -8,7 +8,7 @@ export function secondsOf(parameter: string, initial: keyof typeof periods): num
   return Object.hasOwn(periods, parameter) ? Number(parameter) : initial;
 }
 
-/** Chooses a part of the history. */
+/** A drop-down list for choosing the time period to show. */
 export function PeriodSelect({ seconds, onChange }: { seconds: number; onChange(seconds: string): void }): JSX.Element {
   return <Select aria-label="Period" value={String(seconds)} options={periods} onChange={onChange} />;
 }

@@ -3,10 +3,10 @@ import { api, type Loaded, useLoad } from '../api.ts';
 import { continueHistory, type History, maxSeconds } from './history.ts';
 
 const refreshMs = 2_000;
-/** The newest values are preliminary, so each request repeats them. */
+/** How far each request overlaps the previous response. The newest values are preliminary, so they are loaded again. */
 const overlapSeconds = 30;
 
-/** The history that all pages share, so that it keeps the values of a broker that has stopped. */
+/** The history, shared by all pages, so that the values of a stopped broker are not lost when the user opens another page. */
 let known: History = { timestamps: [], brokers: [] };
 
 /** Loads the last hour from the brokers, and then only what is new. */

@@ -16,7 +16,7 @@ export function LoginDialog(): JSX.Element | null {
 export function LoginForm({ onClose }: { onClose?: () => void }): JSX.Element {
   const server = useServer();
   const [user, setUser] = useState(server?.user ?? '');
-  /** After an expired session, only the password is missing. */
+  /** After a session has expired, the user name is still known, so only the password is needed. */
   const isKnown = typeof server?.user === 'string';
   const [password, setPassword] = useState('');
   const [token, setToken] = useState<string>();

@@ -4,8 +4,9 @@ import { baseUrl, pathPrefix } from '../connection/base-url.ts';
 import { fetchFromBroker } from '../connection/connection.ts';
 
 /**
- * The login of this tab: the value of the Authorization header. Other tabs have their own, and the browser deletes it with the tab. A proxy
- * may serve other clusters below other paths, which must not get this login.
+ * The storage key for this tab's login, which is the value of the Authorization header. Each tab has its own login, and the browser deletes
+ * it when the tab closes. The key contains the path prefix, because a proxy may serve other clusters under other paths, and they must not
+ * get this login.
  */
 const storageKey = `authorization${pathPrefix}`;
 
@@ -14,8 +15,8 @@ let waiting: PromiseWithResolvers<void> | undefined;
 let onChange: () => void = () => {};
 
 /**
- * Sends a request as the user who has logged in to the console. If the server requires another login, asks for it and sends the request
- * again, so that an expired session does not lose the view.
+ * Sends a request as the user who has logged in to the console. If the server requires a new login, asks the user to log in and sends the
+ * request again. So the user keeps the current view when a session expires.
  */
 export async function fetchAsUser(input: RequestInfo | URL, init: RequestInit = {}): Promise<Response> {
   for (;;) {
@@ -35,7 +36,10 @@ function fetchAs(authorization: string | null, input: RequestInfo | URL, init: R
   return fetchFromBroker(input, { ...init, headers });
 }
 
-/** Whether a server without logins has rejected the header. This happens if a broker has restarted without security. */
+/**
+ * Whether the server has rejected the Authorization header because it does not use logins. This happens if a broker has restarted without
+ * security.
+ */
 async function hasNeedlessLogin(response: Response): Promise<boolean> {
   const { code } = (await response.clone().json()) as { code?: unknown };
   return code === 'ILLEGAL_SASL_STATE';
@@ -70,7 +74,7 @@ export function authorizationOf(login: { readonly user: string; readonly passwor
 export async function logIn(authorization: string): ReturnType<KafkaHttp['getServer']> {
   const client = createClient(baseUrl, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });
   const server = await client.getServer().catch((error: Error) => {
-    // Drop the hint, because it names the header and is meant for programs.
+    // Remove the error's hint. The hint describes the Authorization header, so it is meant for programs and not for console users.
     throw error instanceof KafkaHttpError ? new KafkaHttpError({ ...error.problem, hint: undefined }) : error;
   });
   sessionStorage.setItem(storageKey, authorization);

@@ -8,14 +8,17 @@ type Parameters = Readonly<Record<string, Rule>>;
 type MethodsOf<Class, Result> = { [Name in keyof Class]: Class[Name] extends (...args: never[]) => Result ? Name : never }[keyof Class] &
   string;
 
-/** The parameters of all public methods of a class. A method without an entry does not compile. */
+/** The parameters of all public methods of a class. The code does not compile if a method has no entry. */
 interface Methods<Class> {
-  /** Methods that return a promise. They reject it instead of throwing. */
+  /** Methods that return a promise. For an invalid argument, they reject the promise instead of throwing. */
   readonly waiting: Record<MethodsOf<Class, Promise<unknown>>, Parameters>;
   readonly immediate: Record<Exclude<MethodsOf<Class, unknown>, MethodsOf<Class, Promise<unknown>>>, Parameters>;
 }
 
-/** Makes the methods of a class check their arguments, and that their cluster is open. Call it once, from the class's static block. */
+/**
+ * Wraps the methods of a class, so that each call checks its arguments and checks that the cluster is open. Call this function once, from
+ * the class's static block.
+ */
 export function checkMethods<Class extends object>(
   prototype: Class,
   { waiting, immediate }: Methods<NoInfer<Class>>,

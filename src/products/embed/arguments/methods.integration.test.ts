@@ -22,7 +22,7 @@ const classes = [
 /** Calls a method as a program without types would. */
 const call = async (instance: object, method: string, ...args: unknown[]) => Reflect.get(instance, method).apply(instance, args);
 
-test.each(classes)('every public method of $name has an entry in the table', ({ type, methods }) => {
+test.each(classes)('every public method of $name has an entry in the table of parameter rules', ({ type, methods }) => {
   const names = Object.entries(Object.getOwnPropertyDescriptors(type.prototype))
     .filter(([name, { value }]) => name !== 'constructor' && typeof value === 'function')
     .map(([name]) => name);
@@ -73,7 +73,7 @@ test.each<[unknown, string]>([
   [{ signal: new AbortController() }, 'signal={…}: must be an AbortSignal.'],
   [{ config: { 'num.partitions': [3] } }, 'config.num.partitions=[…]: must be a string, a number or a boolean.'],
   [{ directory: 5 }, 'directory=5: must be a non-empty string.'],
-])('startCluster(%o) and useCluster are rejected: %s', async (options, message) => {
+])('startCluster and useCluster reject the options %o: %s', async (options, message) => {
   const hooks = { beforeAll() {}, beforeEach() {}, afterAll() {} };
 
   await expect(startCluster(options as never)).rejects.toThrow(message);

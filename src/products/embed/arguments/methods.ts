@@ -37,7 +37,7 @@ const aFunction = rule('a function', (value) => typeof value === 'function');
 const wait = { timeout: milliseconds, signal: abortSignal };
 
 const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown; offset?: unknown }>({
-  // The conversion to JSON checks the value.
+  // The value is validated later, when it is converted to JSON.
   value: checkedElsewhere,
   key: bytes,
   headers: mapOf(bytes),

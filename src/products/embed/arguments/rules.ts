@@ -23,7 +23,7 @@ export const text = rule('a non-empty string', (value) => typeof value === 'stri
 export const flag = rule('true or false', (value) => typeof value === 'boolean');
 export const milliseconds = rule('0 or more milliseconds', (value) => typeof value === 'number' && value >= 0);
 export const abortSignal = rule('an AbortSignal', (value) => hasMethods(value, ['throwIfAborted', 'addEventListener']));
-/** Accepts any value. For values that are validated elsewhere, such as the topics, which init/ reads. */
+/** Accepts any value. Use this rule for values that are validated elsewhere. For example, the code in init/ validates the topics. */
 export const checkedElsewhere: Rule = () => {};
 
 export function integer(min: number, max?: number): Rule {
@@ -38,7 +38,7 @@ export function oneOf(...values: readonly (string | boolean)[]): Rule {
   return rule(`${texts.slice(0, -1).join(', ')} or ${texts.at(-1)}`, (value) => values.includes(value as string));
 }
 
-/** Like {@link oneOf}, for more names than a message can list. Suggests similar names. */
+/** Like {@link oneOf}, for a list of names that is too long for an error message. The message suggests similar names instead. */
 export function nameIn(names: readonly string[], problem: string): Rule {
   return (value, name) => {
     if (!names.includes(value as string)) throw new OptionError(name, value, problem, suggestNames(String(value), names));

@@ -27,7 +27,7 @@ export interface ExploreOptions {
   readonly skip?: readonly (FaultKind | `${FaultKind}:${string}`)[];
   /** Runs only this fault. Default: the variable KAFKA_FAULT, or all faults. */
   readonly fault?: string;
-  /** Called before each run with a fault. */
+  /** Called before each run that injects a fault. */
   readonly onProgress?: (progress: { readonly fault: string; readonly done: number; readonly total: number }) => void;
 }
 
@@ -35,9 +35,9 @@ export interface ExploreOptions {
 export interface Service {
   /** Stops the service cleanly, and closes its Kafka clients. */
   stop(): unknown;
-  /** Ends the service at once, like `kill -9`. Only a service with this method gets the fault `crash`. */
+  /** Ends the service at once, like `kill -9`. The fault `crash` is tried only if the service has this method. */
   kill?(): unknown;
-  /** Resolves with the reason if the service ends by itself, as a process can. It is then started again. */
+  /** Resolves with the reason if the service ends by itself, for example because its process exits. The service is then started again. */
   readonly exited?: Promise<string>;
 }
 
@@ -46,8 +46,8 @@ export interface ExploreRun {
   /** The name of the fault of this run. Undefined in a run without faults. */
   readonly fault: string | undefined;
   /**
-   * Starts a service, and stops it when the run ends. Some faults restart the service, so `start` must be repeatable. Keep state that
-   * simulates a database outside of `start`, but inside the test.
+   * Starts a service, and stops it when the run ends. Some faults restart the service, so `start` may be called several times. If the test
+   * simulates a database, create that state inside the test but outside of `start`.
    * @param start returns `{ stop }`, or just the function that stops the service
    */
   start(start: () => Service | (() => unknown) | Promise<Service | (() => unknown)>): Promise<void>;
@@ -63,7 +63,7 @@ export interface Exploration {
   readonly summary: string;
 }
 
-/** A fault has made the test fail, or the test cannot be explored. The message describes what happened, step by step. */
+/** Thrown if a fault has made the test fail, or if the test cannot be explored. The message describes what happened, step by step. */
 export class ExploreError extends Error {
   readonly code = 'EXPLORE_FAILED';
   /** One fault for each bug that was found. Empty if the test fails without faults, or could not be explored. */

@@ -34,7 +34,7 @@ function relayTest(cluster: KafkaCluster, start: Parameters<ExploreRun['start']>
   };
 }
 
-test('a service that throws while it starts gets no fault, and the cluster works afterwards', async () => {
+test('if a service throws while it starts, no fault is injected, and the cluster works afterwards', async () => {
   await using cluster = await startCluster({ topics });
 
   await expect(cluster.explore(relayTest(cluster, () => Promise.reject(new Error('no database'))))).rejects.toThrow(
@@ -45,13 +45,13 @@ test('a service that throws while it starts gets no fault, and the cluster works
   expect(await cluster.records('orders')).toHaveLength(2);
 });
 
-test('a start function that returns no way to stop is refused', async () => {
+test('explore rejects a start function that does not return a way to stop the service', async () => {
   await using cluster = await startCluster({ topics });
 
   await expect(cluster.explore(relayTest(cluster, () => undefined as never))).rejects.toThrow('must be { stop }');
 });
 
-test('a service that does not stop ends the exploration', async () => {
+test('explore ends early if a service does not stop', async () => {
   await using cluster = await startCluster({ topics });
 
   await expect(cluster.explore((run) => run.start(() => () => new Promise(() => {})))).rejects.toThrow('The service does not stop');
@@ -67,7 +67,7 @@ test('if a test keeps state between runs, the error says so and blames no fault'
   });
 });
 
-test('a service that runs outside of the test gets only the faults without a restart', async () => {
+test('if the service was started outside the test, explore tries only the faults that need no restart', async () => {
   await using cluster = await startCluster({ topics });
   const relay = await startRelay(cluster);
   await cluster.waitFor.group('relay', 'stable');
@@ -90,7 +90,7 @@ test('topics that were created before the exploration exist in each run', async 
   expect((await cluster.explore(relayTest(cluster), { fault: 'duplicate:orders#1' })).survived).toEqual(['duplicate:orders#1']);
 });
 
-test('a duplicate is not mistaken for an equal record that the test causes later', async () => {
+test('an injected duplicate is not confused with an identical record that the service writes for later input', async () => {
   await using cluster = await startCluster({ topics });
   const values = ['on', 'off', 'on'];
   const stepwise = async (run: ExploreRun) => {
@@ -104,7 +104,7 @@ test('a duplicate is not mistaken for an equal record that the test causes later
   expect(await cluster.explore(stepwise, { fault: 'duplicate:orders#1' })).toMatchObject({ survived: ['duplicate:orders#1'] });
 });
 
-test('a fault whose record does not exist is not tried', async () => {
+test('a fault is not tried if the record that it targets does not exist', async () => {
   await using cluster = await startCluster({ topics });
 
   const result = await cluster.explore(relayTest(cluster), { fault: 'failed-write:invoices#2', onProgress() {} });
@@ -112,7 +112,7 @@ test('a fault whose record does not exist is not tried', async () => {
   expect(result).toMatchObject({ survived: [], notTried: [{ fault: 'failed-write:invoices#2' }] });
 });
 
-test('a test that sleeps instead of waiting for a condition does not fail because a fault takes time', async () => {
+test('a test that sleeps instead of waiting for a condition still passes when a fault delays the service', async () => {
   await using cluster = await startCluster({ topics });
   const pausing = async (run: ExploreRun) => {
     const relayed = new Set<string>();
@@ -126,7 +126,7 @@ test('a test that sleeps instead of waiting for a condition does not fail becaus
   expect((await cluster.explore(pausing, { fault: 'failed-write:invoices#1' })).survived).toHaveLength(1);
 });
 
-test('an uncaught error after a fault is a crash, after which the service is started again', async () => {
+test('an uncaught error after a fault counts as a crash of the service, and the service is restarted', async () => {
   await using cluster = await startCluster({ topics });
   let starts = 0;
   const crashing = async (run: ExploreRun) => {

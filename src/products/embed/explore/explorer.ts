@@ -7,7 +7,7 @@ import { findRunnerDeadline } from './runner-deadline.ts';
 import { Search, type Trials } from './search.ts';
 
 const watchIntervalMs = 20;
-/** Time to stop the services before the test runner gives up. */
+/** How long before the test runner's timeout the exploration ends, so that there is time to stop the services. */
 const deadlineMarginMs = 700;
 
 export interface ExplorerParts extends RunParts {
@@ -33,7 +33,7 @@ export class Explorer {
     this.#next = this.#trials.next().value as Trial;
   }
 
-  /** Begins the next run. Until it ends, the run intercepts the cluster's `produce`, `records` and waits. */
+  /** Begins the next run of the test. Until the run ends, it intercepts the cluster's `produce`, `records` and `waitFor` methods. */
   beginRun(): Run {
     const { direct, faults } = this.#parts;
     if (direct.run !== undefined) throw new Error('explore(): another test is being explored. Give concurrent tests their own clusters.');
@@ -51,7 +51,7 @@ export class Explorer {
   }
 
   /**
-   * Judges a run.
+   * Evaluates the result of a run.
    * @returns undefined if another run follows
    * @throws ExploreError after the last run, if a bug was found
    */
@@ -79,7 +79,8 @@ export class Explorer {
         error,
       }));
       const ending = Promise.race([testing, hanging.promise]).then((failure) => this.endRun(run, failure));
-      // Near the runner's deadline, do not wait long for a service to stop. The runner's timeout would hide the story.
+      // Near the test runner's timeout, do not wait long for a service to stop. Otherwise, the user would see the runner's timeout error
+      // instead of the step-by-step failure report.
       const tooLate = hanging.promise.then(async () => (interruption ? void (await sleep(clock, deadlineMarginMs / 2)) : ending));
       const result = await Promise.race([ending, tooLate]).finally(() => {
         watch.cancel();
@@ -92,12 +93,16 @@ export class Explorer {
   }
 }
 
-/** The active runs with a fault in this process. An uncaught error cannot be traced to one run, so it counts for all of them. */
+/**
+ * The runs in this process that are in progress and inject a fault. An uncaught error cannot be traced to one run, so it counts for all of
+ * these runs.
+ */
 const catchingRuns = new Set<Run>();
 let restoreListeners: (() => void)[] = [];
 
 /**
- * Treats uncaught errors as crashes of the service, which they would be in production. Otherwise, the test runner would blame the test.
+ * Treats an uncaught error as a crash of the service, as in production. Otherwise, the test runner would fail the test because of the
+ * error.
  * @returns a function that restores the runner's error listeners, unless a concurrent test still catches crashes
  */
 function catchCrashes(run: Run | undefined): () => void {

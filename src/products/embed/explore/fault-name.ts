@@ -2,14 +2,18 @@ import { OptionError } from '../option-error.ts';
 import { type FaultKind, faultKinds } from './api.ts';
 
 /**
- * A fault and the place where it happens. The place is a record, not the n-th request, because batching and timers vary between runs. The
- * fault's name reproduces a run, so no seed is needed: `failed-write:invoices#2`, `redelivery:orders-0@1`, `offset-gaps:orders`.
+ * A fault and the place where it happens. The place is a record instead of the n-th request, because batching and timers vary between runs.
+ * The fault's name is enough to reproduce a run, so no seed is needed. Examples: `failed-write:invoices#2`, `redelivery:orders-0@1`,
+ * `offset-gaps:orders`.
  */
 export interface PlannedFault {
   readonly kind: FaultKind;
   /** A topic, or a partition as `topic-partition`. */
   readonly place: string;
-  /** After `#`, the number of a record in the topic, from 1. After `@`, an offset, counted from the start of the partition. */
+  /**
+   * The number in the fault's name. After `#`, it is the number of a record in the topic, from 1. After `@`, it is an offset, counted from
+   * the start of the partition.
+   */
   readonly at?: number;
 }
 

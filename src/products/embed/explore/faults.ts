@@ -1,4 +1,4 @@
-/** The faults. Each causes only what a real Kafka, or a real restart, can cause. */
+/** The faults that `explore` injects. Each fault has only effects that a real Kafka cluster or a real restart of the service can have. */
 import type { InterceptedRequest, Outcome } from '#broker';
 import { nameOf, Producer, sendToTransactionCoordinator } from '#client';
 import { ignoreError, sleep } from '#platform';
@@ -20,11 +20,17 @@ import type { Write } from './trace.ts';
  * bugs are found.
  */
 const retryMs = 1_500;
-/** How long writes keep failing after the service was asked to stop. A handler that retries forever can then finish. */
+/**
+ * How long writes keep failing after the service was asked to stop. After this time they succeed, so that a handler that retries forever
+ * can finish.
+ */
 const outageAfterStopMs = 500;
-/** Longer than the default interval of automatic commits, 5 s. */
+/** How long to wait for a commit. It is longer than the default interval of automatic commits, 5 s. */
 const autoCommitMs = 5_500;
-/** A producer may need a new epoch after an abort. librdkafka backs off for 0.5 s before it asks again. */
+/**
+ * Extra time for a producer to recover from an aborted transaction. The producer may need a new epoch, and librdkafka backs off for 0.5 s
+ * before it asks again.
+ */
 const abortMs = 700;
 const maxLateMs = 3_000;
 const refetchMs = 10;
@@ -53,7 +59,8 @@ export const faults: Record<FaultKind, CreateFault> = {
         if (state !== 'armed' || delivery.partition !== partition || delivery.until <= offset) return;
         state = 'handling';
         void stage.play(async () => {
-          // Restart at the commit, or when the service is quiet. A client that commits on a timer also commits when it stops.
+          // Restart the service when it begins to commit, or when it is idle. There is no need to wait for a commit timer, because a client
+          // that commits on a timer also commits when it stops.
           await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
           await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
         });
@@ -65,7 +72,8 @@ export const faults: Record<FaultKind, CreateFault> = {
       committed(commits, error) {
         if (state !== 'handling' || !commits.some(covers)) return;
         state = 'committing';
-        // The fault happens only if the commit fails. It does not fail for a consumer without a group, or for an old transactional client.
+        // Count the fault as injected only if the commit fails. The commit still succeeds for a consumer without a group, and for an old
+        // transactional client.
         if (error !== undefined) stage.happen(', because its session has expired');
       },
     };
@@ -91,8 +99,8 @@ export const faults: Record<FaultKind, CreateFault> = {
   'failed-write'(stage, topic, number) {
     let state: 'armed' | 'failing' | 'over' = 'armed';
     const failed = new Set<string>();
-    // Let other records through, so that a later commit can skip the failed record. Also fail its dead letter, because writing one would be
-    // correct behavior.
+    // Let the writes of other records succeed, so that a later commit can skip the failed record. But also fail a write to a dead-letter
+    // topic: it would handle the failure correctly, and the fault would then test nothing.
     const isUsual = (write: Write, content: string) =>
       write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
     const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
@@ -105,7 +113,8 @@ export const faults: Record<FaultKind, CreateFault> = {
           state = 'failing';
           stage.happen(`the next write to ${topic} fails, and so do its retries`);
           void stage.play(async () => {
-            // Wait for the timed commit of a service that does not commit when it stops. An earlier restart would hide a lost record.
+            // Before the restart, wait for the periodic commit, in case the service does not commit when it stops. An earlier restart would
+            // redeliver the record, and so hide that the service loses it.
             if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
             const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
             await stage.until(() => isQuiet(stage, 2 * stage.quietMs + recoveryMs), retryMs + recoveryMs);
@@ -130,8 +139,8 @@ export const faults: Record<FaultKind, CreateFault> = {
       stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
       void stage.play(() => untilRetried(stage));
       await received.serve();
-      // With acks=all, return a timeout instead of closing the connection. A client with one broker would assume that all brokers are down,
-      // and a transaction can then hang (librdkafka #5511).
+      // With acks=all, return a timeout error instead of closing the connection. If the cluster has only one broker, a closed connection
+      // makes the client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
       return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
     }),
 
@@ -233,15 +242,17 @@ function isQuiet({ trace }: Stage, ms: number): boolean {
 }
 
 /**
- * Restarts the services, and calls `end` to end the fault when they have stopped. Also calls it after `maxMs`, because a service may finish
- * its work before it stops.
+ * Restarts the services. Calls `end` to end the fault as soon as the services have stopped, or after `maxMs` at the latest. The limit is
+ * needed, because a service may try to finish its work before it stops.
  */
 async function restartAndEnd(stage: Stage, maxMs: number, end: () => void): Promise<void> {
   const timer = stage.cluster.clock.after(maxMs, end);
   await stage.restart('stop', end).finally(() => timer.cancel());
 }
 
-/** Runs a script after the test has produced its record with this number, and before the next record. */
+/**
+ * Runs the fault's `script` after the test has produced record number `number` of the topic, and before the test's next record is written.
+ */
 function afterInput(stage: Stage, topic: string, number: number, script: (last: PlacedRecords) => Promise<void>): FaultHooks {
   return {
     async produce(input, before) {
@@ -258,7 +269,7 @@ function findWrite(writes: readonly Write[], topic: string, number: number): Wri
   return writes.find((write) => write.topic === topic && write.before + write.contents.length >= number);
 }
 
-/** Handles the Produce request that contains the services' record with this number. */
+/** Intercepts the Produce request in which the services write record number `number` of the topic. */
 function onWrite(topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
   let isArmed = true;
   return {
@@ -277,7 +288,7 @@ function reject({ cluster }: Stage, received: InterceptedRequest, topic: string,
 }
 
 /**
- * Waits until the service retries its last write. Restarts the service if it does not, because it may have stopped after the failed write.
+ * Waits until the service retries its last write. If no retry comes, restarts the service, because the failed write may have stopped it.
  */
 async function untilRetried(stage: Stage): Promise<void> {
   const { writes } = stage.trace;
@@ -303,7 +314,8 @@ async function writeInTransaction(
     ({ errorCode }) => errorCode,
   );
   const identity = { producerId, producerEpoch };
-  // Requests within the process have the latest versions, so the write adds its partition to the transaction (KIP-890).
+  // No AddPartitionsToTxn is needed. In-process requests use the latest API versions, so the Produce request adds its partition to the
+  // transaction (KIP-890).
   const producer = new Producer({ cluster, topic, identity, transactionalId });
   const offset = leaderOf(cluster, topic.name, partition).log.logEndOffset;
   producer.add(partition, record);

@@ -8,7 +8,10 @@ const maxWrites = 6;
 
 type Places = Omit<PlannedFault, 'kind'>[];
 
-/** Lists the faults that apply to what a test does. If a kind of fault does not apply, its entry contains the reason instead. */
+/**
+ * Lists the faults that apply to a test, based on its runs without faults. If a kind of fault does not apply, the entry for that kind
+ * contains the reason instead.
+ */
 export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<FaultKind, PlannedFault[] | string> {
   const { inputs, trace, services, compactedTopics } = baseline;
   const consumed = [...inputs].filter(([, partitions]) => partitions.some((partition) => trace.positions.has(partition)));
@@ -26,7 +29,8 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
       maxInputs,
     ).map((at) => ({ place, at })),
   );
-  // Include the last record of each batch, because a service that commits each record also commits there.
+  // Use the first and the last record of each delivered batch. A service that commits after each record also commits at the end of the
+  // batch.
   const commits = ofPartitions.flatMap(([place, all]) =>
     some(
       all.flatMap(({ from, until }) => [from, until - 1]),
@@ -71,7 +75,7 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
   );
 }
 
-/** The first distinct items and the last one. */
+/** Returns at most `count` distinct items: the first few, and the last item. */
 function some<Item>(items: readonly Item[], count: number): Item[] {
   const distinct = [...new Set(items)];
   return distinct.length <= count ? distinct : [...distinct.slice(0, count - 1), distinct.at(-1)!];

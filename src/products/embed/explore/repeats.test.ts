@@ -19,7 +19,7 @@ test.each([
   { written: 'b a b', expected: 'a b', shown: 'a b', because: 'a redelivery has restored the order' },
   { written: 'b a', expected: 'a b', shown: 'b a', because: 'nothing has restored the order' },
   { written: 'a a', expected: 'a b', shown: 'a', because: 'a repeat does not replace a lost record' },
-])('for $written instead of $expected, a test sees $shown: $because', ({ written, expected, shown }) => {
+])('if a service writes $written instead of $expected, the test sees $shown: $because', ({ written, expected, shown }) => {
   expect(show(hideRepeats, written, expected)).toBe(shown);
 });
 
@@ -27,6 +27,6 @@ test.each([
   { written: 'b1 a1 a2', shown: 'a1 a2 b1', because: 'Kafka promises no order across keys' },
   { written: 'b1 a2 a1', shown: 'b1 a2 a1', because: 'the order of one key has changed' },
   { written: 'b1 c1 a1', shown: 'b1 c1 a1', because: 'a record is new' },
-])('after a late partition, a test sees $written as $shown: $because', ({ written, shown }) => {
+])('if one partition is delayed and a service writes $written, the test sees $shown: $because', ({ written, shown }) => {
   expect(show(restoreOrderAcrossKeys, written, 'a1 a2 b1')).toBe(shown);
 });

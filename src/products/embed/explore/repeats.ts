@@ -1,5 +1,6 @@
 /**
- * Decides which output records a test sees. Hides the differences that a correct service may have, so that they do not fail its assertions.
+ * Decides which output records a test sees. Under a fault, even a correct service may write different output. Such differences are hidden,
+ * so that they do not fail the test's assertions.
  */
 import type { ReadRecord } from '../record.ts';
 import { contentOf } from './trace.ts';
@@ -7,13 +8,14 @@ import { contentOf } from './trace.ts';
 export const contentOfRecord = ({ keyBytes, valueBytes }: ReadRecord): string => contentOf(keyBytes, valueBytes);
 
 /**
- * Hides the identical duplicates that at-least-once delivery allows. A repeated record with another key or value stays.
- * @param expected the contents of the run without faults. Equal records in it stay, because a service may write them on purpose
+ * Hides the identical duplicates that at-least-once delivery allows. A repeated record stays visible if its key or value differs.
+ * @param expected the keys and values from the run without faults. Duplicates that also occur there stay visible, because a service may
+ * write them on purpose
  */
 export function hideRepeats(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[] {
   const allowed = Map.groupBy(expected, (content) => content);
-  // After a redelivery, the expected order may appear only in the duplicates. For example, A, B becomes B, A, B if the first write of A
-  // failed.
+  // Look for the expected order among all records, including duplicates. After a redelivery, the first copies may be out of order. For
+  // example, A, B becomes B, A, B if the first write of A failed.
   let matched = 0;
   const inOrder = new Set(records.filter((record) => contentOfRecord(record) === expected[matched] && ++matched));
   const isComplete = matched === expected.length;
@@ -26,7 +28,7 @@ export function hideRepeats(records: readonly ReadRecord[], expected: readonly s
   });
 }
 
-/** Restores the expected order across keys, which Kafka does not promise for the records of several partitions. */
+/** Sorts records with different keys back into the expected order, because Kafka does not guarantee an order across partitions. */
 export function restoreOrderAcrossKeys(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[] {
   const remaining: (string | undefined)[] = [...expected];
   const ranked = records.map((record) => {

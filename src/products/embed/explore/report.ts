@@ -47,14 +47,14 @@ const explanations = {
 const repeatWithTransactions =
   'Kafka can deliver a record twice. For exactly once, write the output and commit the offsets in one transaction, and abort it after any error.';
 
-/** The faults that show the same bug. The report tells the story of the first fault. */
+/** The faults that reveal the same bug. The report describes only the run of the first fault, step by step. */
 export interface Bug {
   readonly type: keyof typeof explanations;
   readonly faults: PlannedFault[];
   readonly result: RunResult;
 }
 
-/** Names a bug by the evidence in its run, because most faults have several effects. */
+/** Classifies a bug by what was observed in the failed run. The kind of fault is not enough, because most faults have several effects. */
 export function classify({ kind }: PlannedFault, result: RunResult, baseline: Baseline, known: readonly Bug[]): Bug['type'] {
   const isKnown = (type: Bug['type']) => known.some((bug) => bug.type === type);
   if (result.failure!.type === 'stuck') return 'stuck';
@@ -84,7 +84,7 @@ export function describeBugs(bugs: readonly Bug[], isExactlyOnce: boolean): stri
   return bugs.map(describe).join('\n\n');
 }
 
-/** The lines of the story around the fault, and the error. */
+/** Formats the steps of a failed run around the fault, followed by the error. */
 export function describeFailure({ story, failure }: RunResult): string {
   const from = Math.max(0, story.findIndex(({ isFault }) => isFault) - linesBeforeFault);
   const lines = story
@@ -101,7 +101,10 @@ export function describeFailure({ story, failure }: RunResult): string {
   ].join('\n');
 }
 
-/** Describes the values that Vitest has truncated in an assertion message. The runner shows a diff only for the first bug. */
+/**
+ * Formats the expected and actual values if Vitest has truncated them in an assertion message. This is needed, because the runner shows a
+ * diff only for the first bug.
+ */
 function describeValues(error: unknown): string[] {
   const { actual, expected } = Object(error) as { actual?: unknown; expected?: unknown };
   if (expected === undefined || !/…|\[ Array\(/.test(messageOf(error))) return [];

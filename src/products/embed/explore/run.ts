@@ -23,44 +23,52 @@ import type { Baseline, FaultHooks, Stage } from './stage.ts';
 import { errorIn, type StoryLine, Trace } from './trace.ts';
 
 const pollMs = 5;
-/** Minimum silence before the services count as idle. A client needs this long to send its next request, even after a commit. */
+/**
+ * Minimum time without activity before the services count as idle. A client needs this long to send its next request, even after a commit.
+ */
 const minQuietMs = 20;
 const defaultQuietMs = 100;
-/** How long to wait for a commit or fetch that is expected from the run without faults. */
+/** How long to wait for a commit or fetch that should come, because it came in the run without faults. */
 const evidenceMs = 1_000;
-/** Limits the wait for silence, because a service that writes on a timer is never silent. */
+/** Maximum time to wait until the services are idle. A service that writes on a timer never becomes idle. */
 const maxSettleMs = 3_000;
 const quickPatienceMs = 2_000;
-/** Longer than the backoffs of all tested clients. */
+/** The full timeout for waiting on the services. It is longer than the retry backoffs of all tested clients. */
 const fullPatienceMs = 12_000;
 /** Extra time for a member to learn from its next heartbeat that its session has expired. */
 const heartbeatMs = 4_000;
 const longestFetchMs = 600;
 const maxCrashes = 3;
 
-/** How to run a test once. */
+/** The options for one run of a test. */
 export interface Trial {
   readonly fault?: PlannedFault | undefined;
-  /** Undefined in the first run. */
+  /** The observations from the runs without faults. Undefined in the first run. */
   readonly baseline?: Baseline | undefined;
   readonly isExactlyOnce: boolean;
-  /** True to use short timeouts. They are enough to suspect a bug, but not to report one. */
+  /** True to use short timeouts. A failure with short timeouts only suggests a bug, and must be confirmed before it is reported. */
   readonly isQuick?: boolean;
   /**
-   * True if `produce` returns only when the services are done. For tests that do not use the cluster's waits, and so may not wait for a
-   * fault.
+   * True if `produce` returns only when the services have finished their work. Used for tests that call none of the cluster's waiting
+   * methods, and so might not wait until a fault is over.
    */
   readonly waitsInProduce?: boolean;
 }
 
-/** `stopped`: a consumer has not come back. `stuck`: a service cannot be stopped. `fault`: the explorer could not cause its fault. */
+/**
+ * Why a run has failed. `stopped`: a consumer has not resumed consuming. `stuck`: a service cannot be stopped. `fault`: the explorer could
+ * not inject the fault.
+ */
 type FailureType = 'test' | 'stopped' | 'stuck' | 'fault';
 
 export interface RunResult {
   /** Undefined if the test has passed. */
   readonly failure?: { readonly type: FailureType; readonly error: unknown } | undefined;
   readonly hasHappened: boolean;
-  /** Whether a wait of the cluster has ended after the last input and after the fault. */
+  /**
+   * Whether the test has waited for the services: one of the cluster's waiting methods has returned after the last input record and after
+   * the fault.
+   */
   readonly hasWaited: boolean;
   readonly hasRestarted: boolean;
   readonly hasRedelivered: boolean;
@@ -87,16 +95,19 @@ export class Run implements Stage, RunControl, ExploreRun {
   readonly #inputs = new Map<string, string[]>();
   readonly #steps: Map<string, number>[] = [];
   readonly #scripts = new Set<Promise<void>>();
-  /** The groups of the member ids that were handed out, but have not joined yet (KIP-394). DescribeGroups does not show them. */
+  /**
+   * Maps a member id to its group, from the time when the coordinator hands out the id until the member joins (KIP-394). DescribeGroups
+   * does not show such members.
+   */
   readonly #pendingMembers = new Map<string, string>();
   readonly #startedAt: number;
-  /** Monotonic time of the last input, or of the end of a script. Timeouts count from here. */
+  /** Monotonic time at which the test last produced a record, or the script of a fault last ended. Timeouts start at this time. */
   #changedAt = 0;
   #polledAt = Number.NEGATIVE_INFINITY;
   #failure: RunResult['failure'];
   #state: 'running' | 'ending' | 'ended' = 'running';
   #restarting: Promise<void> | undefined;
-  /** The number of groups that must come back. */
+  /** The number of groups that must be consuming again after a fault. */
   #groups = 0;
   #expiredAt = Number.NEGATIVE_INFINITY;
   #crashes = 0;
@@ -140,7 +151,10 @@ export class Run implements Stage, RunControl, ExploreRun {
     await this.#services.add(start);
   }
 
-  /** Restarts a crashed service, as a supervisor would. Only a crash without a fault, or a crash loop, fails the run. */
+  /**
+   * Restarts a crashed service, as a supervisor would. A crash fails the run only if no fault was injected, or if the service keeps
+   * crashing.
+   */
   noteCrash(reason: string): void {
     this.trace.tell(`the service crashes: ${reason}`);
     if (this.#restarting !== undefined || this.#state !== 'running') return;
@@ -152,7 +166,8 @@ export class Run implements Stage, RunControl, ExploreRun {
   // The test's calls
 
   async produce(input: PlacedRecords): Promise<ProducedRecord[]> {
-    // Wait until earlier fetches have ended. A consumer from before this run may be in a fetch that the run has not seen.
+    // Wait until all fetches from before this run have ended. A consumer that started earlier may be waiting in a fetch that this run has
+    // not intercepted.
     if (this.#services.isEmpty && (await this.#findConsumingGroups()).length > 0)
       await this.until(() => this.trace.now > this.#startedAt + longestFetchMs, longestFetchMs);
     const { name: topic } = input.topic;
@@ -194,20 +209,24 @@ export class Run implements Stage, RunControl, ExploreRun {
   show(topic: string, records: readonly ReadRecord[]): { records: ReadRecord[]; hasSurplus: boolean } {
     if (this.#trial.fault === undefined) return { records: [...records], hasSurplus: false };
     const expected = this.baseline.contents.get(topic) ?? [];
-    // Expect only the output of the input so far. Otherwise, a duplicate could be mistaken for an equal record that later input causes.
+    // Expect only the output for the input that the test has produced so far. Otherwise, a duplicate could be mistaken for an identical
+    // record that the service writes for later input.
     const expectedSoFar = expected.slice(0, this.baseline.steps[this.#steps.length]?.get(topic));
     const distinct = this.#trial.isExactlyOnce ? [...records] : hideRepeats(records, expectedSoFar);
     const shown = this.#hooks.show?.(distinct, expected) ?? distinct;
     return { records: shown, hasSurplus: shown.length > expected.length };
   }
 
-  /** True if the test neither waits for the cluster nor ends, although the fault is long over. */
+  /** True if the fault ended long ago, but the test has not finished and is not in one of the cluster's waiting methods. */
   get isTestHanging(): boolean {
     const idleMs = this.trace.now - Math.max(this.#changedAt, this.#polledAt);
     return this.#trial.fault !== undefined && this.#scripts.size === 0 && idleMs > this.#patienceMs;
   }
 
-  /** Lets the fault play out, checks that the consumers are back, and stops the services. @param failure the error of the test */
+  /**
+   * Waits until the fault is over, checks that the consumers are consuming again, and stops the services. @param failure the error of the
+   * test
+   */
   async finish(failure?: { readonly error: unknown }): Promise<RunResult> {
     const hasWaited = this.#hasWaited && this.#scripts.size === 0;
     const durationMs = this.trace.now - this.#startedAt;
@@ -251,7 +270,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     };
   }
 
-  /** Ends the run early. The waits of the test reject. */
+  /** Ends the run early. Calls in which the test is waiting for the cluster reject. */
   abort(error: unknown): void {
     this.#fail('test', error);
   }
@@ -326,7 +345,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     });
   }
 
-  // What a fault can do: see Stage
+  // The methods that a fault uses to control the run. They are documented in Stage.
 
   play(script: () => Promise<unknown>): Promise<void> {
     this.#hasWaited = false;
@@ -376,7 +395,8 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 
   async untilBack(since = this.#expiredAt): Promise<void> {
-    // Without groups, committed input also counts as reading. A consumer outside a group may fetch only when there are new records.
+    // The services count as consuming again if they have fetched. If the services use no groups, it is also enough that they have committed
+    // all input. A consumer outside a group might not fetch until there are new records.
     const isReading = async () => this.trace.fetchedAt > since || (this.baseline.groups === 0 && (await this.#hasCommittedAll()));
     const isBack = async () => (await isReading()) && (await this.#findConsumingGroups()).length >= this.#groups;
     const waitMs = this.#patienceMs + heartbeatMs;
@@ -444,7 +464,10 @@ export class Run implements Stage, RunControl, ExploreRun {
     while (this.#failure === undefined && !(await this.isSettled())) await sleep(this.cluster.clock, pollMs);
   }
 
-  /** Whether the services are idle. The best evidence is that they have fetched and committed all input. Silence is the fallback. */
+  /**
+   * Whether the services are idle. The most reliable sign is that they have fetched and committed all input. Otherwise, they count as idle
+   * after a period without activity.
+   */
   async #isIdle(): Promise<boolean> {
     const { now, activeAt, deliveredAt, positions } = this.trace;
     const { baseline } = this.#trial;
@@ -485,7 +508,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 }
 
-/** Calls `change` with the response to a request, unless it has none. */
+/** Calls `change` with the response to a request, if the request has a response. */
 async function whenServed(outcome: Outcome, change: (response: object) => object | Promise<object>): Promise<Awaited<Outcome>> {
   const response = await outcome;
   return typeof response === 'object' && response !== null ? change(response) : response;

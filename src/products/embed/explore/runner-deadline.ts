@@ -8,9 +8,9 @@ interface JestState {
 }
 
 /**
- * Finds out when Vitest or Jest times out the current test. `explore` ends earlier, because the timeout error would replace the story.
- * `endsAt` is in milliseconds since 1970. Neither runner has an API for this. Returns undefined in other runners, or if the internals have
- * changed.
+ * Finds out when Vitest or Jest will time out the current test. `endsAt` is in milliseconds since 1970. `explore` ends before that time,
+ * because the runner's timeout error would replace the step-by-step failure report. Reads the runner's internals, because neither runner
+ * has an API for the timeout. Returns undefined in other runners, or if the internals have changed.
  */
 export function findRunnerDeadline(): { readonly endsAt: number; readonly advice: string } | undefined {
   const globals = globalThis as unknown as Record<string | symbol, unknown>;

@@ -46,7 +46,7 @@ function search(
   }
 }
 
-test('a test gets the faults that fit what it does, and each name can be parsed', () => {
+test('the search tries the faults that apply to what the test does, and the name of each fault can be parsed', () => {
   const survived = [
     'restart:orders#1',
     'redelivery:orders-0@0',
@@ -61,7 +61,7 @@ test('a test gets the faults that fit what it does, and each name can be parsed'
   expect(survived.map((name) => nameOfFault(parseFault('fault', name)))).toEqual(survived);
 });
 
-test('a story shows the values that the message of an assertion has shortened', () => {
+test('the failure report shows the values that were truncated in the assertion message', () => {
   const error = Object.assign(new Error('expected [ 1, …(2) ] to deeply equal [ 1, …(1) ]'), { actual: [1, 2, 2], expected: [1, 2] });
 
   const result = search((fault) => fault === 'redelivery:orders-0@0' && { failure: { type: 'test', error } });
@@ -78,7 +78,7 @@ test('with exactly-once, the search tries a lost response, but no duplicate inpu
 test.each([
   [1, 'The test fails without faults, so nothing was explored.'],
   [2, 'The test passes once, but fails when it runs again without faults.'],
-])('a test that fails in run %i blames no fault', (failing, message) => {
+])('if a test fails in run %i, which has no fault, the error blames no fault', (failing, message) => {
   expect(search((_fault, _trial, run) => run === failing && { failure })).toMatchObject({
     faults: [],
     message: expect.stringContaining(message),
@@ -92,13 +92,13 @@ test('no fault is blamed if a test begins to fail with and without faults', () =
   });
 });
 
-test('a flaky test that fails twice in a row blames no fault', () => {
+test('no fault is blamed if a flaky test fails twice in a row', () => {
   expect(search((_fault, _trial, run) => (run === 3 || run === 4) && { failure })).toMatchObject({
     notTried: [{ fault: 'restart:orders#1', reason: expect.stringContaining('only in some') }],
   });
 });
 
-test('a chosen crash is not tried for a service that cannot be killed', () => {
+test('a crash that the user has selected is not tried if the service has no kill method', () => {
   expect(search(() => false, { fault: 'crash:invoices#1' })).toMatchObject({ survived: [], notTried: [{ fault: 'crash:invoices#1' }] });
 });
 
@@ -118,7 +118,7 @@ test.each([
   },
   { what: 'comes after the failure', result: () => ({ failure, hasHappened: false }), reason: expect.stringContaining('before the fault') },
   { what: 'the explorer cannot cause', result: () => ({ failure: { ...failure, type: 'fault' as const } }), reason: 'expected 2 to be 1' },
-])('a fault that $what is neither survived nor blamed', ({ result, reason }) => {
+])('a fault that $what is reported neither as survived nor as the cause of a bug', ({ result, reason }) => {
   const fault = 'duplicate:orders#1';
 
   expect(search((name, trial) => name === fault && result(trial))).toMatchObject({

@@ -1,4 +1,4 @@
-/** Decides which runs a test gets, and what their results mean. It does no I/O. */
+/** Decides which runs of a test to execute, and what their results mean. This module does no I/O. */
 import { type Exploration, ExploreError, type ExploreOptions } from './api.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import { planFaults } from './plan.ts';
@@ -6,7 +6,7 @@ import { type Bug, classify, describeBugs, describeFailure, messageOf, summarize
 import type { RunResult, Trial } from './run.ts';
 import type { Baseline } from './stage.ts';
 
-/** Yields each trial, and gets its result. */
+/** A generator that yields the options for each run of the test, and receives the result of that run. */
 export type Trials<Result> = Generator<Trial, Result, RunResult>;
 
 export class Search {
@@ -32,7 +32,8 @@ export class Search {
   /** @throws ExploreError */
   *trials(): Trials<Exploration> {
     const first = yield* this.#runWithoutFaults(undefined, 'The test fails without faults, so nothing was explored.');
-    // Run again without faults, because a test that is not repeatable would fail with every fault.
+    // Run the test a second time without faults, to check that it is repeatable. Otherwise, it would fail in every later run, and the
+    // faults would be blamed.
     const second = yield* this.#runWithoutFaults(
       first,
       `The test passes once, but fails when it runs again without faults. ${repeatAdvice}`,
@@ -95,8 +96,8 @@ export class Search {
   }
 
   /**
-   * Tries one fault. Blames the service only if the test fails again with long timeouts, passes again without the fault, and keeps failing
-   * with the fault.
+   * Tries one fault. Reports a bug in the service only after three checks. The test must fail again with long timeouts, pass again without
+   * the fault, and keep failing with the fault.
    */
   *#try(trial: Trial & { fault: PlannedFault; baseline: Baseline }): Trials<'survived' | 'failed' | { reason: string }> {
     const { fault, baseline } = trial;
@@ -119,8 +120,8 @@ export class Search {
         : 'survived';
     yield* this.#runWithoutFaults(baseline, `The test has passed without faults, but now fails without them. ${repeatAdvice}`);
     if (!full.hasHappened) return { reason: 'the test failed before the fault happened' };
-    // Repeat three times, because among many faults a flaky test will fail twice in a row. Repeat a timeout only once: it is slow, and has
-    // already had much time.
+    // Repeat the failing run three times. With many faults, a flaky test is likely to fail twice in a row for some fault. Repeat a run that
+    // timed out only once, because such a run is slow and has already waited long.
     for (let left = full.failure.type === 'test' && !isTimeout(full.failure.error) ? 3 : 1; left > 0; left--) {
       const again = yield { ...trial, isQuick: true, waitsInProduce: !quick.hasWaited };
       if (again.failure === undefined) return { reason: 'the test failed only in some of the runs with it' };

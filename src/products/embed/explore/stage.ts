@@ -11,13 +11,13 @@ export interface Baseline {
   readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
   /** The keys and values in each topic at the end. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
-  /** The number of records that the services had written to each topic, at each call of `produce`. */
+  /** For each call of `produce`: the number of records that the services had written to each topic by then. */
   readonly steps: readonly ReadonlyMap<string, number>[];
   readonly compactedTopics: readonly string[];
   readonly services: 'none' | 'stoppable' | 'killable';
   /** The number of groups that consume at the end. */
   readonly groups: number;
-  /** Whether the services commit right after their work. A commit is then the evidence that they are done. */
+  /** Whether the services commit right after their work. If so, a commit shows that they are done. */
   readonly commitsPromptly: boolean;
   readonly durationMs: number;
 }
@@ -27,12 +27,18 @@ export interface Stage {
   readonly cluster: DirectCluster;
   readonly trace: Trace;
   readonly baseline: Baseline;
-  /** How long the services must be silent to count as done, if no commit shows that they are. */
+  /** How long the services must be inactive before they count as done. Used if no commit shows that they are done. */
   readonly quietMs: number;
   readonly isTestWaiting: boolean;
-  /** Runs the script of the fault. The waits of the test neither end nor time out meanwhile. The promise never rejects. */
+  /**
+   * Runs the script of the fault. While the script runs, the test's calls that wait for the cluster neither return nor time out. The
+   * promise never rejects.
+   */
   play(script: () => Promise<unknown>): Promise<void>;
-  /** Notes that the fault has happened. @param text the fault's line in the story. Text that starts with a comma continues the last line */
+  /**
+   * Notes that the fault has happened. @param text the line about the fault in the step-by-step report. Text that starts with a comma
+   * continues the previous line
+   */
   happen(text: string): void;
   /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
   until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean>;

@@ -8,7 +8,7 @@ import { pluralize } from '#text';
 import { getOrInsert } from '#util';
 import type { DirectCluster } from '../direct-cluster.ts';
 
-/** Records of one partition in a fetch response. Offsets count from the start of the partition, so that they are equal in all runs. */
+/** Records of one partition in a fetch response. Offsets are relative to the log start offset, so that they are the same in all runs. */
 export interface Delivery {
   /** As `topic-partition`. */
   readonly partition: string;
@@ -19,7 +19,7 @@ export interface Delivery {
 /** Records for one topic in a Produce request. */
 export interface Write {
   readonly topic: string;
-  /** How many records of this topic the services have sent before. */
+  /** How many records the services had sent to this topic before this request. */
   readonly before: number;
   /** The key and value of each record. */
   readonly contents: readonly string[];
@@ -34,7 +34,7 @@ export interface Commit {
 export interface StoryLine {
   readonly text: string;
   readonly isFault: boolean;
-  /** How often it has happened in a row. */
+  /** How many times in a row this step has happened. */
   count: number;
 }
 
@@ -59,10 +59,12 @@ export class Trace {
   deliveredAt = 0;
   committedAt = 0;
   fetchedAt = 0;
-  /** The longest time that the services have needed for their next write. */
+  /** The longest time between an activity of the services and their next write. */
   reactionMs = 0;
   readonly #cluster: DirectCluster;
-  /** The fetch offsets of each connection. An incremental fetch lists only those that have changed (KIP-227). */
+  /**
+   * The fetch offsets of each connection. They are stored, because an incremental fetch lists only the offsets that have changed (KIP-227).
+   */
   readonly #fetchOffsets = new WeakMap<object, Map<string, bigint>>();
   readonly #logStartOffsets = new Map<string, bigint>();
   /** The first offset that each group has fetched, by group and partition. */
@@ -71,8 +73,8 @@ export class Trace {
   readonly #lastCommits = new Map<string, string>();
   readonly #deliveredUntil = new Map<string, number>();
   /**
-   * The connections that wrote, and the topics that were written, before any record was delivered. Such writes come from the test, not from
-   * a handler.
+   * The connections and topics that had writes before any record was delivered to a consumer. Such writes come from the test itself, not
+   * from a service.
    */
   readonly #ofTest = new Set<object | string>();
 
@@ -109,7 +111,10 @@ export class Trace {
     }
   }
 
-  /** The records in a fetch response. It may end before the high watermark, so `until` is an upper bound. */
+  /**
+   * Returns the offset ranges of the records in a fetch response. `until` is the high watermark. It is only an upper bound, because the
+   * response may end earlier.
+   */
   deliveriesIn({ connection }: InterceptedRequest, { responses }: FetchResponse): Delivery[] {
     return responses.flatMap((topic) =>
       topic.partitions.flatMap(({ partitionIndex, records, highWatermark, logStartOffset }) => {
@@ -117,7 +122,7 @@ export class Trace {
         const from = this.#fetchOffsets.get(connection)?.get(partition);
         if (!records?.length) return [];
         this.#logStartOffsets.set(partition, logStartOffset);
-        // `from` is unknown for a consumer from before this run, because it has not sent its fetch offset again.
+        // `from` is unknown if the consumer started before this run, and has not sent its fetch offset since.
         return { partition, from: Math.max(0, Number((from ?? 0n) - logStartOffset)), until: Number(highWatermark - logStartOffset) };
       }),
     );
@@ -147,7 +152,7 @@ export class Trace {
     this.tell(`${this.actorOf(received)} fetches ${partition}, ${offsets}${isRepeat ? ' again' : ''}`);
   }
 
-  /** Notes a Produce request. @returns its writes, unless they are the test's own */
+  /** Records a Produce request. @returns the writes of the request, unless the test itself has sent them */
   noteWrites({ connection, request }: InterceptedRequest): Write[] {
     const writes = (request as ProduceRequest).topicData.flatMap((data) => {
       const topic = this.#topicOf(data);

@@ -5,7 +5,7 @@ import type { SecurityProtocol } from '#transport';
 export type ClientMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'PLAIN' | 'OAUTHBEARER';
 
 type KafkaJsPasswordMechanism = 'plain' | 'scram-sha-256' | 'scram-sha-512';
-/** A type for each mechanism, as kafkajs declares its options. */
+/** The SASL options of kafkajs: a union with one member for each mechanism, as in kafkajs's own types. */
 type KafkaJsSasl =
   | { [Name in KafkaJsPasswordMechanism]: { mechanism: Name; username: string; password: string } }[KafkaJsPasswordMechanism]
   | { mechanism: 'oauthbearer'; oauthBearerProvider: () => Promise<{ value: string }> };

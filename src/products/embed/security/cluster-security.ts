@@ -27,7 +27,10 @@ export class ClusterSecurity {
   /** The password with which the brokers log in to each other if they have no certificate. */
   readonly #brokerPassword: string;
 
-  /** @param parts.hosts the names and addresses under which clients connect; parts.now the real time, which TLS compares with certificates */
+  /**
+   * Creates the security setup of a test cluster. @param parts.hosts the host names and addresses that clients connect to; parts.now the
+   * real time, against which TLS checks the validity of certificates
+   */
   static async create(
     options: SecurityOptions,
     { hosts, now, random }: { hosts: readonly string[]; now: number; random: Random },

@@ -7,7 +7,8 @@ import { type Acl, aclKey, hasOtherPassword } from '#security';
 import type { DirectCluster } from '../direct-cluster.ts';
 
 /**
- * Removes all client quotas, and all users and ACLs that are not in the description. Also removes users whose password differs from it.
+ * Removes all client quotas, and all users and ACLs that are not in the description. Also removes users whose password differs from the
+ * password in the description.
  * @throws KafkaError
  */
 export async function removeOtherAccess(cluster: DirectCluster, { users, acls }: Description): Promise<void> {
@@ -33,7 +34,7 @@ export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl
   );
   if (filters.length === 0) return;
   await removeAcls(cluster, filters).catch((error: unknown) => {
-    // A snapshot can contain ACLs, although this cluster has no authorizer.
+    // Ignore SECURITY_DISABLED, because a cluster without an authorizer can still have ACLs from a snapshot.
     if (!(error instanceof KafkaError && error.errorName === 'SECURITY_DISABLED')) throw error;
   });
 }

@@ -9,7 +9,8 @@ import { warn } from '../warn.ts';
 const problem = 'the data is from a secure cluster, but everybody';
 
 /**
- * Refuses a `host` that lets other machines read the data. Passwords are not enough, because a test cluster also accepts unsigned tokens.
+ * Rejects a `host` option that would let other machines read the restored data. Passwords are not enough protection, because a test cluster
+ * also accepts unsigned tokens.
  * @throws OptionError
  */
 export function refuseOtherMachines({ host, security }: ClusterOptions): void {
@@ -17,7 +18,10 @@ export function refuseOtherMachines({ host, security }: ClusterOptions): void {
     throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
 }
 
-/** Refuses or warns if a data directory was ever restored from the backup of a secure cluster. @throws OptionError */
+/**
+ * Protects data directories that were ever restored from the backup of a secure cluster. Unless users log in with certificates, it throws
+ * if other machines can connect, and warns otherwise. @throws OptionError
+ */
 export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
   const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);
   if (!isFromSecureCluster || options.security?.login === 'certificate') return;

@@ -8,7 +8,7 @@ export class Addresses {
 
   /** @throws TypeError if an address is invalid */
   constructor(addresses: Address | readonly Address[]) {
-    // Kafka clients separate addresses by commas.
+    // Split at commas, because Kafka clients also take a comma-separated list of addresses.
     this.#urls = [addresses].flat().flatMap((address) => textOf(address).split(',').map(toBaseUrl));
     if (this.#urls.length === 0) throw new TypeError('The list of addresses is empty');
   }
@@ -35,7 +35,7 @@ function textOf(address: Address): string {
 
 function toBaseUrl(address: string): string {
   const text = address.trim().replace(/\/+$/, '');
-  // In a browser, this is the server of the page.
+  // Keep an empty or relative address unchanged. In a browser, it refers to the server that served the page.
   if (text === '' || text.startsWith('/')) return text;
   const url = text.includes('://') ? text : `http://${text}`;
   if (!/^https?:/i.test(url) || !URL.canParse(url))

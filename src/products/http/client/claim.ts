@@ -3,7 +3,7 @@ import { type Job, type JobHandler, RejectJobError, RetryJobError } from './job.
 import type { RouteMethods } from './routes.ts';
 import { after, Condition, withTimeout } from './wait.ts';
 
-/** How long a finished job waits for others of its claim, so that one request acknowledges them together. */
+/** How long a finished job waits for the other jobs of its claim, so that one request acknowledges them together. */
 const batchMs = 50;
 const retryDelayMs = 250;
 
@@ -18,7 +18,10 @@ export interface ClaimContext {
   onProgress(): void;
 }
 
-/** Whether a request fails in the same way until a person changes something, such as a login, an ACL or the name of a topic. */
+/**
+ * Whether an error is permanent: the request keeps failing until a person changes something, such as a login, an ACL or the name of a
+ * topic.
+ */
 export function isPermanent(error: unknown): error is KafkaHttpError {
   if (!(error instanceof KafkaHttpError)) return false;
   return error.status === 501 || (error.status < 500 && error.status !== 408 && error.status !== 429);
@@ -32,7 +35,7 @@ export class Claim {
   readonly #context: ClaimContext;
   readonly #running = new Set<AbortController>();
   readonly #changed = new Condition();
-  /** Outcomes of the finished jobs that the token still contains. */
+  /** Outcomes of the jobs that have finished but are not acknowledged yet, so the claim's token still covers them. */
   #finished: Outcome[] = [];
   #token: string;
   #lockMs: number;
@@ -92,7 +95,10 @@ export class Claim {
     this.#context.onProgress();
   }
 
-  /** Each renewal also acknowledges the finished jobs, so that a long job does not delay the others. */
+  /**
+   * Renews the locks while handlers are running. Each renewal also acknowledges the finished jobs, so that a long job does not delay the
+   * other jobs.
+   */
   async #renewWhileRunning(): Promise<void> {
     const { api, group, onProgress } = this.#context;
     const isOver = () => this.#running.size === 0 || this.#isLost;
@@ -106,7 +112,7 @@ export class Claim {
         this.#token = renewed.claim;
         this.#lockMs = renewed.lockMs;
       } catch (error) {
-        // A group can forbid renewals. The locks then last until they expire.
+        // Only report a permanent error, because the share group may forbid renewals. The locks then stay valid until they expire.
         if (isPermanent(error) && error.code !== 'CLAIM_ENDED') this.#context.report(error);
         else this.#loseLock(error);
         return;
@@ -117,7 +123,10 @@ export class Claim {
     }
   }
 
-  /** Also tries once after the locks are lost: a claim has several partitions, and only some of them may have a new leader. */
+  /**
+   * Acknowledges the remaining jobs. Makes one attempt even if the locks were reported lost: a claim can span several partitions, and
+   * perhaps only some of them have a new leader.
+   */
   async #end(): Promise<void> {
     const { api, group } = this.#context;
     const others = this.#finished.filter(({ type }) => type !== 'accept');
@@ -136,7 +145,7 @@ export class Claim {
       try {
         return await withTimeout(this.#lockMs / 2, undefined, (options) => request(outcomes, options));
       } catch (error) {
-        // Repeat the request without delays, which a gateway to Apache Kafka does not support.
+        // Repeat the request without redelivery delays, because a gateway to Apache Kafka does not support them.
         if (isPermanent(error) && error.status === 501 && outcomes.some(({ delayMs }) => delayMs)) {
           this.#context.report(error);
           const withoutDelays = outcomes.map(({ delayMs: _, ...outcome }) => outcome);

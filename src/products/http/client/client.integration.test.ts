@@ -121,7 +121,7 @@ describe('requests of the HTTP client', () => {
     for (const address of ['kafka://localhost:8080', 'localhost:port', []]) expect(() => createClient(address)).toThrow(TypeError);
   });
 
-  test('if a broker is down, the next one gets this request and all later ones', async () => {
+  test('if a broker is down, the HTTP client sends the failed request and all later requests to the next broker', async () => {
     const refused = new TypeError('fetch failed', { cause: Object.assign(new Error(), { code: 'ECONNREFUSED' }) });
     const { sent, fetch } = fakeFetch(refused, unavailable(), ...Array.from({ length: 2 }, () => Response.json({})));
     const kafka = createClient(['http://a', 'http://b', 'http://c'], { fetch, retryTimeoutMs: 0 });
@@ -255,7 +255,7 @@ describe('large integers in the HTTP client', () => {
     text: '"9007199254740993',
   };
 
-  test('pages and claims contain the exact integers of a value', async () => {
+  test('the HTTP client does not round large integers in the record values of pages and claims', async () => {
     const page = () => new Response(`{"records":[{"value":${valueJson}}]}`);
     const client = createClient('http://a', fakeFetch(page(), page()));
 
@@ -263,7 +263,7 @@ describe('large integers in the HTTP client', () => {
     expect((await client.claimRecords({ group: 'packers', topic: ['orders'] })).records).toEqual([{ value }]);
   });
 
-  test('a stream contains the exact integers of a value', async () => {
+  test('the HTTP client does not round large integers in the record values of a stream', async () => {
     const client = createClient('http://a', fakeFetch(new Response(`id: c\ndata: {"value":${valueJson}}\n\nevent: end\ndata: {}\n\n`)));
 
     const records = [];
@@ -272,7 +272,7 @@ describe('large integers in the HTTP client', () => {
     expect(records).toEqual([{ value, cursor: 'c' }]);
   });
 
-  test('a bigint is written as a number in a value, and as a string in other fields', async () => {
+  test('a bigint is sent as a JSON number inside a record value, and as a string in other fields', async () => {
     const { sent, fetch } = fakeFetch(Response.json([]));
     const records = [{ value }, { key: 'bigint1', value: 5n, timestamp: 2n ** 60n, headers: { value: 7n } }];
 

@@ -3,7 +3,7 @@ export class KafkaHttpError extends Error {
   readonly status: number;
   /** Error code, such as `UNKNOWN_TOPIC_OR_PARTITION`. It does not change between versions. */
   readonly code: string;
-  /** Name of Kafka's error, if it is one. */
+  /** The name of the Kafka error, if this error is a Kafka error. */
   readonly kafkaError: string | undefined;
   /** Whether the same request can succeed later. */
   readonly retriable: boolean;

@@ -1,15 +1,16 @@
 /** A string or a number in a JSON text. Strings are matched only to skip the digits in them. */
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-/** From here on, JavaScript numbers cannot hold every integer. */
+/** The first integer above which JavaScript numbers cannot represent every integer. */
 const firstUnsafeInteger = 2 ** 53;
 
 /**
- * Parses a response without rounding integers: those beyond ±(2^53 - 1) become bigints. They occur in the values of records.
+ * Parses a JSON response without rounding integers. Integers beyond ±(2^53 - 1), which occur in record values, become bigints.
  * @throws SyntaxError
  */
 export function fromJson(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
-  // Older engines give a reviver no source text. So each large number is replaced by another large number that encodes its index.
+  // Older JavaScript engines do not pass the source text of a number to the reviver of JSON.parse. So save each large number in this array,
+  // and replace it in the text with a large placeholder number that encodes the array index.
   const large: (bigint | number)[] = [];
   const marked = text.replace(stringOrNumber, (token) => {
     if (token.startsWith('"') || Math.abs(Number(token)) < firstUnsafeInteger) return token;

@@ -44,8 +44,8 @@ export function createClient(addresses: Address | readonly Address[], options: C
 function createMethod(requests: Requests, name: string, call: RouteCall) {
   if (call.result === 'records')
     return (input: Input = {}, options?: RequestOptions) => followRecords(requests, call, checkInput(name, input), options);
-  // Only responses with records need bigints. In other responses, large integers are strings, and a large number is a floating-point value
-  // such as a quota.
+  // Parse bigints only in responses that contain records. Other responses send large integers as strings, so a large number there is a
+  // floating-point value, such as a quota.
   const hasRecords = /\/(records|claims)$/.test(call.path);
   return async (input: Input = {}, options?: RequestOptions): Promise<unknown> => {
     const response = await requests.send(call, checkInput(name, input), options);
@@ -55,8 +55,8 @@ function createMethod(requests: Requests, name: string, call: RouteCall) {
 }
 
 /**
- * Checks that the input is an object. The server checks its fields, but cannot give a useful error for other input, such as a bare topic
- * name.
+ * Checks that the input of a method is an object. The server validates the fields of the object. But it cannot give a useful error for
+ * input of another type, such as a bare topic name.
  */
 function checkInput(method: string, input: Input): Input {
   if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input;

@@ -46,7 +46,8 @@ const defaultRetryDelayMs = 1_000;
 const unsentErrors: ReadonlySet<unknown> = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT']);
 
 /**
- * Sends requests, and retries them after temporary errors if they cannot take effect twice. If a broker is down, switches to the next one.
+ * Sends HTTP requests. Retries a request after a temporary error, unless the request could then take effect twice. If a broker is down,
+ * switches to the next broker.
  */
 export class Requests {
   readonly #addresses: Addresses;
@@ -83,7 +84,7 @@ export class Requests {
       }
       if (isUnavailable(error)) {
         this.#addresses.leave(address);
-        // Wait only after all brokers were tried.
+        // Back off only after every broker address has been tried.
         if (delayMs !== undefined && attempt % this.#addresses.count !== 0) continue;
       }
       waitedMs += delayMs ?? Number.POSITIVE_INFINITY;
@@ -112,7 +113,8 @@ function isUnavailable(error: unknown): boolean {
 
 /** Returns the time until the next attempt, or undefined if the request must not be retried. */
 function retryDelayOf({ status, headers }: Response, { code }: KafkaHttpError, isRepeatable: boolean): number | undefined {
-  // If a broker returns these errors, nothing was changed. A proxy can also return them after it has forwarded the request.
+  // Status 429 or 503 from a broker means that nothing was changed. From a proxy it does not, because the proxy may already have forwarded
+  // the request.
   const isRefused = (status === 429 || status === 503) && code !== 'UNEXPECTED_RESPONSE';
   if (!isRefused && !(isRepeatable && [429, 502, 503, 504].includes(status))) return undefined;
   const seconds = Number(headers.get('retry-after') ?? Number.NaN);
@@ -155,9 +157,9 @@ function encodeSegment(name: string, value: unknown): string {
 }
 
 /**
- * Finds out whether a request has failed because the server does not allow the origin of this web page (CORS). A browser reports that like
- * a lost connection. But every page may read the status of `HEAD /healthz`, which is 403 in this case. A proxy's error page is not
- * readable, so an outage behind a proxy is not mistaken for a CORS error.
+ * Finds out whether a request failed because the server does not allow the origin of this web page (CORS). A browser reports a CORS
+ * rejection like a lost connection. So this function sends `HEAD /healthz`, whose status every page may read. The status is 403 if the
+ * origin is not allowed. A page cannot read a proxy's error response, so an outage behind a proxy is not mistaken for a CORS error.
  * @returns undefined outside a browser, and if the server is down or allows the origin
  */
 async function findRefusedOrigin(

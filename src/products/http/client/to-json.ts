@@ -12,7 +12,8 @@ export function toJson(body: unknown, hasRecords = false): string {
     return String(value);
   });
   if (!hasBigints) return json;
-  // Older engines lack JSON.rawJSON. So mark the bigints with a text that no string contains, and then remove their quotes.
+  // Older JavaScript engines lack JSON.rawJSON. So write each bigint as a string with a marker that no other string contains. Then remove
+  // the marker and the quotes from the JSON text.
   let marker = 'bigint';
   while (json.includes(marker)) marker += marker;
   return stringify(body, records, (value) => `${marker}${value}`).replaceAll(new RegExp(`"${marker}(-?\\d+)"`, 'g'), '$1');
@@ -23,7 +24,7 @@ function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (
   /** The objects and arrays inside the values of records. */
   const valueParts = new Set<unknown>();
   return JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
-    // Read the original from `this`, because `value` is already the result of toJSON, and a Buffer has that method too.
+    // Read the original value from `this`. `value` is already the result of toJSON, which would have turned a Buffer into a plain object.
     const bytes = bytesOf(this[name]);
     if (bytes !== undefined) return { base64: toBase64(bytes) };
     const isInValue = valueParts.has(this) || (records.has(this) && (name === 'value' || (name === 'key' && isJsonKey(this))));
@@ -35,7 +36,7 @@ function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (
   });
 }
 
-/** Whether the key of a record is JSON. Other keys are text, so a bigint in them becomes a string. */
+/** Whether the key of a record is sent as JSON. Otherwise the key is text, so a bigint key becomes a string. */
 function isJsonKey({ key, keySchema }: Readonly<Record<string, unknown>>): boolean {
   return typeof key === 'object' || keySchema !== undefined;
 }
@@ -62,6 +63,6 @@ function lostTypeOf(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
   const prototype: unknown = Object.getPrototypeOf(value);
   const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
-  // For example a Map, a Promise or a Float32Array.
+  // Reject objects whose content JSON would lose, for example a Map, a Promise or a Float32Array.
   return !isPlain && (ArrayBuffer.isView(value) || Object.keys(value).length === 0) ? value.constructor.name : undefined;
 }

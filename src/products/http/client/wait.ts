@@ -1,6 +1,6 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: the client also runs in browsers, so it cannot use the platform's clock
 
-/** Waits for a time, or until the signal is aborted. @throws the reason of the signal */
+/** Waits for `ms` milliseconds, or until the signal is aborted. @throws the reason of the signal */
 export function wait(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) {
@@ -25,7 +25,9 @@ export function after(ms: number, callback: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-/** Runs a request with a signal that is aborted after a time, or together with `signal`. Leaves no timer behind. */
+/**
+ * Runs a request with an abort signal that fires after the timeout, or when `signal` is aborted. Clears the timer when the request ends.
+ */
 export async function withTimeout<Result>(
   ms: number,
   signal: AbortSignal | undefined,

@@ -75,7 +75,7 @@ test('one request accepts, releases, delays or rejects each job of a claim, depe
   expect(queue.sent[0]!.url.pathname).toBe('/v1/groups/orders/claims');
 });
 
-test('a long job keeps its lock, and neither delays the acknowledgement of other jobs nor takes their slots', async () => {
+test('a long job keeps its lock, and does not delay the acknowledgement or the start of other jobs', async () => {
   const queue = queueOf(5);
 
   const worker = queue.work(({ offset }) => sleep(offset === 0 ? 35_000 : 100), { concurrency: 3 });
@@ -130,7 +130,7 @@ test.each([
   expect(queue.bodiesOf('acknowledge').at(-1)).toEqual({ claim: 'c0+', type: 'accept', except: [] });
 });
 
-test('a job is released without its delay if the server does not support delays', async () => {
+test('a job is released without its retry delay if the server does not support retry delays', async () => {
   const queue = queueOf(1, ({ body }) => (JSON.stringify(body).includes('delayMs') ? problem(501, 'UNSUPPORTED_VERSION') : undefined));
 
   const worker = queue.work(() => Promise.reject(new RetryJobError('busy', { delayMs: 5 })));
@@ -141,7 +141,9 @@ test('a job is released without its delay if the server does not support delays'
   expect(queue.errors.at(-1)!.error).toMatchObject({ status: 501 });
 });
 
-test.each([401, 403, 404])('status %i ends the worker with an error, after its running job is acknowledged', async (status) => {
+test.each([
+  401, 403, 404,
+])('status %i stops the worker with an error, after the worker has acknowledged its running job', async (status) => {
   const queue = queueOf(1, ({ url }) => (url.searchParams.get('limit') === '1' ? problem(status, 'REFUSED') : undefined));
 
   const ended = queue.work(() => sleep(100), { group: 'packers', concurrency: 2 }).done.catch((error: unknown) => error);
@@ -151,7 +153,7 @@ test.each([401, 403, 404])('status %i ends the worker with an error, after its r
   expect(queue.bodiesOf('acknowledge')).toHaveLength(1);
 });
 
-test('a stop aborts the signals, renews the locks until the handlers end, and releases jobs that have not started', async () => {
+test("stopping a worker aborts its jobs' signals, renews locks until the handlers end, and releases unstarted jobs", async () => {
   const queue = queueOf(3, async ({ url }) => void (url.searchParams.get('limit') === '1' && (await sleep(300))));
   const stopping = new AbortController();
   const handler = vi.fn<JobHandler>(({ offset }) => (offset === 0 ? undefined : sleep(40_000)));

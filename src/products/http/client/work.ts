@@ -8,7 +8,7 @@ import { after, Condition, withTimeout } from './wait.ts';
 /** The most records that a broker returns in one claim. */
 const maxClaimRecords = 1_000;
 const claimWaitSeconds = 20;
-/** A broker that has not answered after this time is hung. The next request goes to another address. */
+/** Timeout of a claim request. A broker that has not responded by then counts as hung, and the next request goes to another address. */
 const claimTimeoutMs = (claimWaitSeconds + 15) * 1_000;
 /** How long a stopping worker waits for a pending claim response. Without this wait, the jobs in that response would stay locked. */
 const lastClaimMs = 500;

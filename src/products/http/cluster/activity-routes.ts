@@ -208,7 +208,7 @@ function requireBroker({ broker }: RouteContext): BrokerInfo {
   return broker;
 }
 
-/** Reads the reports of all brokers that are up. A broker that does not respond is only listed in the result. */
+/** Reads a report from every unfenced broker. A broker that does not respond causes no error: the result lists it in `unreachable`. */
 export async function readAllReports<Name extends keyof ActivityReports>(
   context: RouteContext,
   name: Name,
@@ -231,7 +231,7 @@ export async function readAllReports<Name extends keyof ActivityReports>(
   return { results: results.flat(), unreachable };
 }
 
-/** The timestamp of the last event of each broker. @throws HttpProblem 400 */
+/** Parses the `from` parameter into the timestamp of the last event of each broker. @throws HttpProblem 400 */
 function parsePositions(from: string): Map<number, number> {
   if (!/^(\d+:\d+(,|$))*$/.test(from))
     throw new HttpProblem(400, 'INVALID_REQUEST', '"from" must be the value of "next" in the previous response.');

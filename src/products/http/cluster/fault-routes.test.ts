@@ -55,7 +55,7 @@ describe('the brokers of `up` and startCluster()', () => {
     { state: 'stopped' },
     { state: 'paused' },
     { isolated: true },
-  ])('the last responding broker rejects the fault %j, because no broker would be left to undo it', async (change) => {
+  ])('the last reachable broker rejects the fault %j, because no broker would be left to undo the fault', async (change) => {
     brokers.set(1, { ...healthy, state: 'stopped' });
 
     expect(await send(listen(controls), 'PUT', '/v1/faults/2', change)).toMatchObject({ status: 409, body: { code: 'LAST_BROKER' } });

@@ -11,7 +11,7 @@ const maxInt32 = 2 ** 31 - 1;
 /** Kafka stores a replication factor in 16 bits. */
 const maxReplicas = 2 ** 15 - 1;
 
-/** With `examples`, the commands in /docs are dry runs, so a pasted command moves nothing. */
+/** `examples` puts dryRun=true into the example commands in /docs, so that a pasted command moves no replicas. */
 const query = Type.Object({
   dryRun: Type.Optional(Type.Boolean({ description: 'Return the plan, but change nothing', examples: [true] })),
 });

@@ -35,7 +35,7 @@ test('/readyz shows its counts while the broker catches up', async () => {
   });
 });
 
-test('?ignorePermanent=true ignores only the reasons for which waiting does not help', async () => {
+test('?ignorePermanent=true makes /readyz/safe-to-stop ignore only the obstacles that waiting cannot remove', async () => {
   const { backend, statusOf } = startServer({ stopObstacles: [singleReplica] });
   expect([await statusOf('/readyz/safe-to-stop'), await statusOf('/readyz/safe-to-stop?ignorePermanent=true')]).toEqual([503, 200]);
 
@@ -53,7 +53,7 @@ test('/readyz/safe-to-stop names partitions only to clients that may describe th
   expect((await listener.inject('/readyz/safe-to-stop')).body).not.toContain('secret');
 });
 
-test('?wait= repeats the check until it passes, or until the time is over', async () => {
+test('?wait= repeats a health check until it passes or the wait time expires', async () => {
   const { backend, statusOf } = startServer({ lag });
   expect(await statusOf('/readyz/caught-up?wait=1ms')).toBe(503);
   let checks = 0;
@@ -63,7 +63,7 @@ test('?wait= repeats the check until it passes, or until the time is over', asyn
   expect(await statusOf('/readyz/caught-up?wait=1m')).toBe(200);
 });
 
-test('a gateway has nothing to catch up on, and can always stop', async () => {
+test('a gateway always reports that it is caught up and safe to stop', async () => {
   const { statusOf } = startServer({ broker: undefined });
 
   expect([await statusOf('/readyz/caught-up'), await statusOf('/readyz/safe-to-stop')]).toEqual([200, 200]);

@@ -13,8 +13,8 @@ import { jsonRoute, type Route } from '../route/route.ts';
 import { nullable, oneOf, text } from '../route/schemas.ts';
 
 /**
- * How long a probe waits for other brokers. Kubernetes gives a probe 1 s by default. If a broker has not answered in time, the next request
- * reports it.
+ * How long a health probe waits for other brokers. Kubernetes times out a probe after 1 s by default. A broker that has not responded in
+ * time is reported by the next probe.
  */
 const probeWaitMs = 200;
 const maxWaitMs = 600_000;
@@ -54,8 +54,8 @@ export const healthRoutes: readonly Route[] = [
     worksWithoutController: true,
     async handle(_, context) {
       const { cluster, broker, server } = context;
-      // If this broker is not ready, read its own health. A broker that has restarted alone serves no requests, and may not know the ACLs
-      // yet.
+      // If this broker is not ready, read its local health instead of the cluster's. A broker that has restarted without the other brokers
+      // serves no Kafka requests, and may not know the ACLs yet.
       const own = server.readiness().ready ? [] : ((await broker?.readHealth(probeWaitMs))?.problems ?? []);
       const isAlone = own.some(({ kind }) => kind === 'no-controller');
       if (!isAlone) await waitUntilReady(context);
@@ -154,12 +154,12 @@ function verdictToJson({ problems: all, counts }: Awaited<ReturnType<BrokerInfo[
   };
 }
 
-/** Everyone may use these routes, but not everyone may learn the names of topics. */
+/** Whether the caller may see topic names. The health routes are open to everyone, but topic names are not. */
 function maySeeTopicNames({ caller }: RouteContext): boolean {
   return caller.mayAsFilter('describe', 'cluster');
 }
 
-/** A gateway stores nothing, so it can always stop. */
+/** Checks whether this server can stop safely. A gateway stores nothing, so it can always stop. */
 async function checkSafeToStop(context: RouteContext, ignoresPermanent: boolean): Promise<HttpProblem | undefined> {
   const obstacles = ((await context.broker?.findStopObstacles()) ?? []).filter(({ isPermanent }) => !(isPermanent && ignoresPermanent));
   if (obstacles.length === 0) return undefined;

@@ -162,7 +162,9 @@ function brokerToJson({ brokerId, host, port, rack, isFenced }: BrokerAddress) {
   return { id: brokerId, host, port, rack, fenced: isFenced };
 }
 
-/** Counts the partitions that each broker leads. Only a broker has the metadata of all topics. */
+/**
+ * Counts the partitions that each broker leads. This works only in a broker, because a gateway does not have the metadata of all topics.
+ */
 async function countLeaders({ metadata, clock }: Cluster): Promise<ReadonlyMap<number, number>> {
   const leaders = new Map<number, number>();
   const { scheduler } = clock;

@@ -19,7 +19,7 @@ const ConfigEntry = Type.Object(
   { title: 'ConfigEntry' },
 );
 
-/** A path for settings, and the topic, group or broker that has these settings. */
+/** A URL path for settings, and the topic, group or broker that these settings belong to. */
 interface SettingsPath {
   /** Last part of the route ids: `TopicConfig` for `getTopicConfig` and `updateTopicConfig`. */
   readonly id: string;
@@ -27,7 +27,7 @@ interface SettingsPath {
   readonly params?: TObject;
   readonly tag: RouteTag;
   readonly subject: string;
-  /** Settings that exist for this owner, with valid values. */
+  /** Example settings with valid values for this kind of resource (topic, group or broker). */
   readonly example: Readonly<Record<string, string>>;
   ownerOf(params: Readonly<Record<string, string>>): SettingsOwner;
 }

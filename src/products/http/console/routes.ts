@@ -65,7 +65,7 @@ export const consoleRoutes: readonly Route[] = [
     params: Type.Object({ path: text('identifier') }),
     async handle({ params: { path }, headers }, context, request, reply) {
       const loaded = await loadFiles();
-      // Views have addresses without a file, such as /console/topics/orders.
+      // Serve index.html for paths that are views of the console instead of files, such as /console/topics/orders.
       const isFile = path.startsWith('assets/') || loaded.has(path);
       const file = loaded.get(isFile ? path : 'index.html');
       if (file === undefined) throw new HttpProblem(404, 'NOT_FOUND', `The console has no file ${path}.`);
@@ -73,7 +73,7 @@ export const consoleRoutes: readonly Route[] = [
       if (file.type.startsWith('text/html')) {
         const brokers = brokerAddresses(context, headers.host ?? '', context.client.local);
         reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
-        // The links of the page are relative to /console/, but each view has another address.
+        // Rewrite the links in the page. They are relative to /console/, but the page is also served at the path of each view.
         return reply.send(file.text.replaceAll('="./', `="${linkToRoot(request)}console/`));
       }
       reply.header('vary', 'accept-encoding');

@@ -42,7 +42,7 @@ function exampleBody({ content }: NonNullable<Operation['requestBody']>, schemas
   return ` -H 'content-type: application/json' -d '${JSON.stringify(exampleOf('body', json.schema, schemas)).replaceAll("'", "'\\''")}'`;
 }
 
-/** Creates an example of a value. Objects have their required keys, or the first one if none is required. */
+/** Creates an example value for a schema. An example object has the required keys, or only the first key if no key is required. */
 function exampleOf(name: string, schema: JsonSchema, schemas: Schemas): unknown {
   if (schema.$ref !== undefined) return exampleOf(name, schemas[printType(schema)]!, schemas);
   const { examples: given, default: initial, const: value, enum: values, anyOf, properties, required = [], items, type } = schema;

@@ -43,7 +43,7 @@ test('every example command in the documentation has a valid body', () => {
   expect(invalid).toEqual([]);
 });
 
-test('a schema with a title is written once, and schemas derived from it are separate', () => {
+test('the OpenAPI document defines a schema with a title only once, and keeps schemas derived from it separate', () => {
   const Topic = Type.Object({ name: Type.String(), partitions: Type.Integer() }, { title: 'Topic' });
   const route = jsonRoute({
     id: 'listTopics',

@@ -105,7 +105,7 @@ function parametersOf(place: 'query' | 'header', schema: JsonSchema | undefined,
   }));
 }
 
-/** The schemas that have a title, each of which is written only once. */
+/** The schemas that have a title. The OpenAPI document defines each of them only once. */
 class NamedSchemas {
   readonly all: Record<string, JsonSchema> = {};
 

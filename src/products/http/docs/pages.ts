@@ -14,7 +14,7 @@ export interface UnversionedRoute {
   readonly query?: JsonSchema;
 }
 
-/** Classes of the badges. Methods that only read have none. */
+/** CSS classes of the badges for HTTP methods. Read-only methods have no class. */
 const methodClasses: Readonly<Record<string, string>> = { POST: 'good', PUT: 'warning', PATCH: 'warning', DELETE: 'bad' };
 
 /** Renders the page with all routes. */

@@ -53,7 +53,7 @@ export function documentationRoutes(routes: () => readonly Route[]): Route[] {
   ];
 }
 
-/** Sends a page with the address that its reader has used, in example commands and links. */
+/** Sends a documentation page. Its example commands and links get the server address that the reader has used. */
 function sendPage(request: FastifyRequest, reply: FastifyReply, html: string): FastifyReply {
   const server = baseUrlOf(request)?.replace(/^http:\/\//, '') ?? exampleServer;
   return reply

@@ -18,7 +18,7 @@ export interface ProblemFormat {
   serialize(problem: HttpProblem): string | Buffer;
 }
 
-/** The format of the routes outside `/v1`: the keys `error` and `code`. */
+/** The error format of the routes outside `/v1`: a JSON object with the keys `error` and `code`. */
 export const originalFormat: ProblemFormat = {
   contentType: jsonContentType,
   serialize: ({ message, code, details }) => JSON.stringify({ error: message, code, ...details }),

@@ -113,10 +113,11 @@ export function httpProblemOfException(thrown: unknown, effect: RequestEffect, t
   return new HttpProblem(503, 'NETWORK_EXCEPTION', `The connection to ${target} failed (${thrown.code}). Retry later.`);
 }
 
-/** The key `registryError` has Confluent's error code. */
+/** Converts a schema registry error to an HTTP error. The key `registryError` contains Confluent's error code. */
 function httpProblemOfRegistryError(error: RegistryError): HttpProblem {
   const { status, errorCode, message } = error;
-  // An external registry has rejected the login of this server. The client must not conclude that its own login is wrong.
+  // Return 502 if an external registry has rejected the login of this server. Otherwise the client would conclude that its own login is
+  // wrong.
   if (status === 401 || status === 403 || error.is('FORWARDING_FAILED'))
     return new HttpProblem(502, 'SCHEMA_REGISTRY_FAILED', message, { details: { registryError: 50003 } });
   const options = { details: { registryError: errorCode } };

@@ -16,8 +16,8 @@ export interface PartitionKey {
 }
 
 /**
- * Converts an error of a partition's leader, or the lack of a leader, to an HTTP error. If the partition is unavailable, the message
- * explains why.
+ * Converts an error from a partition's leader, or a missing leader, to an HTTP error. If the partition is unavailable, the message explains
+ * why.
  */
 export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, error: KafkaError, effect: RequestEffect): HttpProblem {
   const topic = view.cluster.metadata.topics.byId(key.topicId);
@@ -25,7 +25,8 @@ export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, err
     return new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The topic was deleted during the request.');
   if (isValidationPostponed(error)) return new HttpProblem(503, 'SCHEMA_REGISTRY_FAILED', error.message);
   const partition = topic?.partitions[key.partition];
-  // Keep the leader's own reason if it refuses records for a while, for example during a restore.
+  // If the partition has enough replicas, pass on the leader's own message. The leader then rejects records temporarily for another reason,
+  // for example during a restore.
   if (error.errorName === 'NOT_ENOUGH_REPLICAS' && partition !== undefined && hasEnoughReplicas(view, topic!, partition))
     return new HttpProblem(503, error.errorName, `${asSentence(error.message)} ${retryAdvice}`);
   const reason = partition && explainUnavailability(view, `${topic!.name}-${key.partition}`, partition.leader, error);
@@ -39,8 +40,8 @@ export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, err
 }
 
 /**
- * Explains why the partition is unavailable, without a full stop. Returns undefined if the partition has an available leader, which rejected
- * the request.
+ * Explains why the partition is unavailable. The text has no final period. Returns undefined if the leader is available and has itself
+ * rejected the request.
  */
 function explainUnavailability(view: ClusterView, name: string, leaderId: number, { errorName, cause }: KafkaError): string | undefined {
   const leader = `Broker ${leaderId} at ${brokerAddress(view, leaderId) || 'an unknown address'}`;

@@ -16,8 +16,8 @@ export interface GatewayClusterOptions extends RemoteClusterOptions {
 }
 
 /**
- * Sends the requests of all HTTP clients that share a login to a Kafka cluster, whose brokers authorize them. Unlike our brokers, Apache
- * Kafka responds before all brokers know about a topic change. So this class waits until they do.
+ * Sends requests to a Kafka cluster for all HTTP clients that share a login. The cluster's brokers authorize the requests. Unlike our
+ * brokers, Apache Kafka responds to a topic change before all brokers know about it. So this class waits until all brokers know the change.
  */
 export class GatewayCluster extends RemoteCluster {
   /** True after the connections of the login were closed. */
@@ -46,8 +46,8 @@ export class GatewayCluster extends RemoteCluster {
   }
 
   /**
-   * Waits for the topics that a Metadata request auto-creates. Apache Kafka responds before they exist, with the same error as for topics
-   * that it does not create.
+   * Waits for the topics that a Metadata request auto-creates. Apache Kafka responds before these topics exist. It returns the same error
+   * for them as for topics that it will not create.
    */
   async #awaitNewTopics({ topics, allowAutoTopicCreation }: MetadataRequestInput, response: MetadataResponse): Promise<MetadataResponse> {
     if (topics === null || allowAutoTopicCreation === false) return response;

@@ -10,7 +10,7 @@ const maxWaitMs = 10_000;
 
 type TopicRow = MetadataResponse['topics'][number];
 
-/** Whether a broker knows a change, according to its Metadata response for the topic. */
+/** Whether a broker knows about a topic change, judged by the topic's entry in the broker's Metadata response. */
 type IsApplied = (topic: TopicRow) => boolean;
 
 const isUsable: IsApplied = ({ errorCode, partitions }) => errorCode === 'NONE' && partitions.every(({ leaderId }) => leaderId >= 0);
@@ -39,7 +39,8 @@ export function findTopicChanges(api: Api, request: unknown, response: unknown):
 
 /**
  * Waits until all brokers know the changed topics, so that the next request finds the change on any broker and through any gateway. Apache
- * Kafka responds before that. Returns after 10 s at the latest, because the change has already taken effect.
+ * Kafka responds before all brokers know a change. Returns without an error after at most 10 s, because the change has already taken
+ * effect.
  */
 export async function untilKnownToBrokers(cluster: Cluster, brokers: readonly number[], changes: ReadonlyMap<string, IsApplied>) {
   const { clock } = cluster;

@@ -18,19 +18,25 @@ import { findRejectedLogin, GatewayCluster } from './gateway-cluster.ts';
 const maxLogins = 1_000;
 const maxIdleMs = 300_000;
 const sweepIntervalMs = 30_000;
-/** How long a rejected login is not sent to the cluster again, because failed logins delay the user's other logins. */
+/**
+ * For this long after the cluster has rejected a login, the gateway does not try that login again. Failed logins delay the other logins of
+ * the same user.
+ */
 const rejectedLoginMs = 1_000;
 /** Maximum number of new logins that the cluster verifies at the same time. */
 const maxPendingLogins = 32;
 /**
- * Maximum number of concurrent verifications for one user name. A broker sees all clients of a gateway at one address, so it has one queue
- * for their logins as this user. This limit keeps that queue short. Logins wait in the gateway instead, which knows the client addresses
- * and serves them in turn.
+ * Maximum number of concurrent login verifications for one user name. To a broker, all clients of a gateway have the same address, so the
+ * broker puts all their logins as one user into one queue. This limit keeps that queue short. Further logins wait in the gateway, which
+ * knows the real client addresses and serves them in turn.
  */
 const maxPendingLoginsOfUser = 2;
 /** The cluster verifies a login again after this time, because Apache Kafka keeps the connections of a removed user open. */
 const verificationIntervalMs = 10_000;
-/** How long requests wait for this verification. It can take longer if a broker is down, or after wrong passwords for the same user. */
+/**
+ * How long requests wait while the cluster verifies their login again. The verification can take longer if a broker is down, or after wrong
+ * passwords for the same user.
+ */
 const maxVerificationWaitMs = 1_000;
 
 /** The SASL mechanisms with which users can log in with a password, in the order in which they are tried. */
@@ -63,7 +69,7 @@ interface Session {
   isRejected: boolean;
 }
 
-/** The client that waits for its turn to log in. */
+/** Identifies an HTTP client in the queue of pending logins. */
 type LoginClient = Parameters<LoginSlots['run']>[0];
 
 interface Login {
@@ -130,7 +136,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     return this.#verifyInTurn(`Bearer ${token}`, client, () => this.#open(sasl, expiryOfToken(token)));
   }
 
-  /** Finds the cluster that sends requests with the login of a client. Undefined for a client without a login. */
+  /** Returns the `GatewayCluster` that sends requests with the login of this client. Undefined for a client without a login. */
   clusterOf({ principal }: CallerIdentity): GatewayCluster | undefined {
     if (principal === undefined || isAnonymous(principal)) return undefined;
     const cluster = this.#byPrincipal.get(principal)?.opened?.cluster;
@@ -143,7 +149,10 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     for (const key of [...this.#logins.keys()]) this.#close(key);
   }
 
-  /** Verifies a login. Waits for a slot if the cluster has not accepted it yet. @throws TooManyLoginsError */
+  /**
+   * Verifies a login. If the cluster has not accepted this login before, it is queued, because only a limited number of verifications run
+   * at once. @throws TooManyLoginsError
+   */
   #verifyInTurn(credentials: string, client: LoginClient, open: () => Promise<Session>): Promise<LiveLogin> {
     const verify = () => this.#verify(credentials, client.user, open);
     return this.#logins.get(hash('sha256', credentials))?.opened === undefined ? this.#slots.run(client, verify) : verify();
@@ -171,7 +180,10 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     return isRejected ? 'The cluster no longer accepts the login' : undefined;
   }
 
-  /** Checks that a login is still valid, and asks the cluster if that is due. @throws KafkaError SASL_AUTHENTICATION_FAILED */
+  /**
+   * Checks that a login is still valid. Asks the cluster again if the verification interval has passed. @throws KafkaError
+   * SASL_AUTHENTICATION_FAILED
+   */
   async #confirm(session: Session): Promise<void> {
     const { clock } = this.#options;
     if (clock.monotonic() - session.verifiedAt >= verificationIntervalMs && this.#whyInvalid(session) === undefined)
@@ -217,7 +229,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
       isRejected: false,
     };
     try {
-      // The session has not started yet, so errors must not end it.
+      // Use a plain RemoteCluster for the first request, so that an error does not end the session, which has not started yet.
       await new RemoteCluster(connection).refresh([]);
     } catch (error) {
       client.close();
@@ -226,7 +238,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     return session;
   }
 
-  /** Verifies a login with a new connection. Ends all its connections if the cluster rejects it. */
+  /** Verifies a login again, on a new connection. If the cluster rejects the login, closes all connections of that login. */
   async #verifyAgain(session: Session): Promise<void> {
     session.verifiedAt = this.#options.clock.monotonic();
     try {
@@ -244,8 +256,8 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   }
 
   /**
-   * Finds the login to evict: one that the cluster has not accepted yet, or else the least recently used one. This way, wrong passwords
-   * never disconnect other users.
+   * Finds the login to evict. Prefers a login that the cluster has not accepted yet, and otherwise takes the least recently used login.
+   * This way, wrong passwords never disconnect other users.
    */
   #leastImportant(): string {
     for (const [key, { opened }] of this.#logins) if (opened === undefined) return key;

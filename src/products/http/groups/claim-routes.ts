@@ -30,11 +30,14 @@ import { decodeClaim, encodeClaim, maxClaimLength } from './claim-token.ts';
 
 const defaultRecords = 100;
 const maxFetchBytes = 1024 * 1024;
-/** Maximum length of decoded JSON per claim, because it can be far larger than the bytes. Further records of the claim are not decoded. */
+/**
+ * Maximum length of the decoded JSON in one claim. The JSON can be far larger than the encoded records. Records beyond this limit are not
+ * decoded.
+ */
 const maxDecodedLength = 16 * 1024 * 1024;
 const maxWaitMs = 60_000;
 
-/** A claim that has expired. With it, the example commands return an error that says what to do. */
+/** An expired claim token for the example commands. With this token, they return an error that tells the user what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
 const claimText = text('data', { maxLength: maxClaimLength, description: 'Token that identifies the locked records in the next request' });
 const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
@@ -212,7 +215,7 @@ async function findTopics(names: readonly string[], { cluster }: RouteContext): 
 
 /**
  * Returns a function that finds the outcome of each record of a claim.
- * @param outcome of the records that are not in `except`
+ * @param outcome the outcome of all records that are not in `except`
  * @throws HttpProblem 400, 501
  */
 function readOutcomes(
@@ -228,7 +231,8 @@ function readOutcomes(
 }
 
 /**
- * Checks that a claim contains the records in `except`. Otherwise, a typo would accept a record that the worker wants to reject.
+ * Checks that each record in `except` belongs to the claim. Otherwise, after a typo in `except`, a record that the worker wants to reject
+ * would be accepted.
  * @throws HttpProblem 400
  */
 function checkAreClaimed(records: readonly { topic: string; partition: number; offset: number }[], { ranges }: Claim): void {
@@ -244,7 +248,7 @@ function checkAreClaimed(records: readonly { topic: string; partition: number; o
     );
 }
 
-/** Rejects outcomes with a delay in a gateway, because Apache Kafka would ignore the delay. @throws HttpProblem 501 */
+/** In a gateway, rejects outcomes that have a redelivery delay, because Apache Kafka would ignore the delay. @throws HttpProblem 501 */
 function checkHaveNoDelay(outcomes: readonly RecordOutcome[]): void {
   if (outcomes.some(({ type, delayMs = 0 }) => type === 'release' && delayMs > 0))
     throw new HttpProblem(
@@ -256,8 +260,8 @@ function checkHaveNoDelay(outcomes: readonly RecordOutcome[]): void {
 }
 
 /**
- * Reports a lost response as a retriable 503 instead of an unknown outcome. Repeating a claim or a renewal is safe: records that a lost
- * claim has locked return to the queue.
+ * Reports a lost response as a retriable 503 instead of an unknown outcome. It is safe to repeat a claim request or a renewal: if the lost
+ * request has locked records, they return to the queue.
  */
 async function asRepeatable<Result>(run: () => Promise<Result>): Promise<Result> {
   try {

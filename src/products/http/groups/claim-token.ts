@@ -10,7 +10,7 @@ export const maxClaimLength = 512 * 1024;
 type Ranges = readonly (readonly [partition: number, firstOffset: string, count: number])[];
 type Content = readonly [memberId: string, leader: number, epoch: number, topics: readonly (readonly [name: string, id: string, Ranges])[]];
 
-/** Encodes a claim as text, so that every broker can handle the next request for it. */
+/** Encodes a claim as a text token, so that any broker can handle the next request for this claim. */
 export function encodeClaim({ memberId, leader, epoch, ranges }: Claim): string {
   const topics = [...Map.groupBy(ranges, ({ topicId }) => topicId)].map(([id, sameTopic]) => {
     const encoded = sameTopic.map(

@@ -42,7 +42,7 @@ const isBehind = Type.Boolean({
   description: 'Whether records have waited for too long (usually 30 s), cannot be read, or are being lost',
 });
 const causes = Type.Array(LagCause, { description: 'Why records wait, the most important reason first. Never empty if `isBehind`' });
-/** The brokers keep a sample for every 10 s of the last hour. */
+/** Number of samples in one hour. The brokers take a sample every 10 s, and keep the last hour. */
 const samplesOfAnHour = 360;
 
 /** A group without the details of its members and offsets. */
@@ -236,8 +236,8 @@ export const groupRoutes: readonly Route[] = [
 ];
 
 /**
- * Returns the sort rank of a lag, as an integer. An unknown lag ranks between a lag of 0 and a lag of 1, because records may wait for a
- * group that has never committed.
+ * Returns the sort rank of a lag, as an integer. An unknown lag ranks between a lag of 0 and a lag of 1, because a group that has never
+ * committed may have unread records.
  */
 function rankOfLag(lag: bigint | null): number {
   return lag === null ? 1 : 2 * Number(lag);

@@ -14,7 +14,8 @@ export const consumeRoute = rawRoute({
   api: originalApi,
   summary: 'Read the message at an offset',
   quota: 'fetched',
-  // The numbers are strings, because offsets have 64 bits, and because the conversion to numbers would accept 0x10 and 1e3.
+  // The numeric parameters are declared as strings. Offsets have 64 bits, and the automatic conversion to numbers would also accept 0x10
+  // and 1e3.
   query: Type.Object({
     topic: text('topicName', { minLength: 1, 'x-error': 'UNKNOWN_TOPIC_OR_PARTITION' }),
     partition: text('identifier', { pattern: '^-?[0-9]{1,19}$' }),

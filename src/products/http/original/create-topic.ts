@@ -59,7 +59,7 @@ async function createTopicWithRetries(
   const send = () => sendToController(cluster, createTopics, request, ({ topics }) => topics[0], options);
   const { response, mayHaveTakenEffect } = await send().catch(async (error: unknown) => {
     if (!(error instanceof UnknownOutcomeError)) throw error;
-    // Try once more, because a hanging controller can use up the retry timeout before its successor is elected.
+    // Try once more, because a hung controller can use up the whole retry timeout before a new controller is elected.
     const repeated = await send().catch(ignoreError);
     if (repeated === undefined) throw error;
     return { ...repeated, mayHaveTakenEffect: true };

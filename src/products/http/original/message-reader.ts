@@ -35,7 +35,7 @@ export type MessageContext = Pick<RouteContext, 'cluster' | 'broker' | 'server' 
 export async function readMessage(context: MessageContext, topic: KnownTopic, partition: number, offset: bigint): Promise<ReadResult> {
   const { server, clock, retryTimeouts } = context;
   const deadline = clock.monotonic() + retryTimeouts.leaderMs;
-  // This loop does all retries, so that they share one deadline.
+  // Disable the retries of single requests. This function does all retries itself, so that they share one deadline.
   const cluster = new ClusterWithTimeouts(context.cluster, 0, requestTimeoutMs);
   for (;;) {
     const result = await readOnce({ ...context, cluster }, topic, partition, offset);
@@ -62,10 +62,12 @@ async function readOnce(
       if (batch !== undefined) return await extractMessage(cluster, batch, offset, outcome.fetched);
     } else if (outcome.gap.reason === 'deleted')
       throw noMessageError(offset, outcome.gap.to, `The log starts at offset ${outcome.gap.to}. Earlier records were deleted.`);
-    // A new leader may not know the latest high watermark yet. ListOffsets then returns OFFSET_NOT_AVAILABLE (KIP-207).
+    // Confirm the end offset with ListOffsets, because a new leader may not know the latest high watermark yet. ListOffsets then returns
+    // OFFSET_NOT_AVAILABLE (KIP-207).
     const [end] = await findOffsetsOrThrow(cluster, [{ topic, partition }], latestTimestamp, 'read_committed');
     if (offset < end!.offset) return readTimeoutError(offset);
-    // Without contact with the controller, this broker may have sent the request to a former leader, which lacks the latest records.
+    // Report the end of the log only if this broker has contact with the controller. Otherwise it may have asked a former leader, which
+    // lacks the latest records.
     return context.hasSession() ? 'past-the-end' : lostControllerError();
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

@@ -145,7 +145,7 @@ describe('POST /create-topic', () => {
     expect(backend.sent.map(({ to }) => to)).not.toContain(2);
   });
 
-  test('POST /create-topic returns an error after a lost connection if the topic existed before or has another number of partitions', async () => {
+  test('POST /create-topic fails after a lost connection if the topic existed before or has a different partition count', async () => {
     backend.intercept = () => {
       backend.intercept = undefined;
       backend.addTopic('test', 1);
@@ -539,7 +539,7 @@ describe('GET /consume', () => {
   test.each([
     ['topic=&partition=0&offset=0', 'Parameter "topic" must not be empty.'],
     ['topic=test&partition=0&offset=0&offset=1', 'Parameter "offset" is given more than once.'],
-  ])('GET /consume?%s explains the mistake', async (query, error) => {
+  ])('GET /consume?%s returns an error that explains the mistake', async (query, error) => {
     expect((await consume(query)).json().error).toBe(error);
   });
 

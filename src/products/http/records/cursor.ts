@@ -13,8 +13,8 @@ const maxOffset = 2n ** 63n - 1n;
 export interface CursorTopic {
   readonly id: string;
   /**
-   * Checksum of the topic name. If the topic id is unknown, the checksum tells a different topic from one that was deleted and created
-   * again.
+   * Checksum of the topic name. If the topic id in a cursor is unknown, the checksum shows whether the cursor is for a different topic, or
+   * for a topic that was deleted and recreated.
    */
   readonly nameChecksum: number;
   readonly partitions: readonly PartitionPosition[];
@@ -91,7 +91,7 @@ function writePartitionNumbers(target: Buffer, from: number, partitions: readonl
   return at;
 }
 
-/** Writes the difference of each offset from the previous one. */
+/** Writes the offsets, each as its difference from the previous offset. */
 function writeOffsets(target: Buffer, from: number, partitions: readonly PartitionPosition[], moved: PartitionPosition): number {
   let at = from;
   let previous = 0n;
@@ -157,7 +157,7 @@ function readTopic(reader: VarintReader): CursorTopic {
   return { id: header.toString('base64url', 0, topicIdBytes), nameChecksum: header.readUInt16BE(topicIdBytes), partitions };
 }
 
-/** Checks the length of a list before it is allocated. A cursor has at least one byte for each element. */
+/** Checks the length of a list in a cursor before the list is allocated. A valid cursor has at least one byte for each element. */
 function readCount(reader: VarintReader, count: number): number {
   if (count < 0 || count > reader.bytes.length) throw invalidCursorError();
   return count;

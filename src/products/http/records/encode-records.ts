@@ -37,7 +37,7 @@ export type EncodingQuery = { readonly encode?: boolean } & { readonly [Name in 
   readonly [Name in `${RecordPart}${'Version' | 'SchemaId'}`]?: number;
 };
 
-/** Encodes the records of one request, within its limits. */
+/** Encodes the records of one request with their schemas, and enforces the limits of the request. */
 export class RequestEncoder {
   readonly #encoder: RecordEncoder;
   readonly #context: RouteContext;
@@ -82,7 +82,7 @@ export class RequestEncoder {
     }
     const bytes = estimateRecordSize(encoded);
     this.#bytes += bytes;
-    // Count the added bytes too, because the schema's defaults can make a record far larger than its JSON.
+    // Also count the bytes that encoding has added, because the schema's default values can make a record far larger than its JSON.
     const addedBytes = Math.max(0, bytes - estimateRecordSize(record));
     quota.countRequest(addedBytes);
     this.#addedBytes += addedBytes;
@@ -92,7 +92,7 @@ export class RequestEncoder {
     return encoded;
   }
 
-  /** Starts a new group of records. Returns the memory of the previous group. */
+  /** Returns the memory of the records that were encoded since the last call, and resets the counter. */
   takeMemory(): number {
     const bytes = this.#bytes;
     this.#bytes = this.#addedBytes = 0;

@@ -20,12 +20,12 @@ import { TopicBatch } from './topic-batch.ts';
 
 /** Size limit of a fetch, for all partitions together. */
 const defaultFetchBytes = 512 * 1024;
-/** A search keeps only the matching records, so it can fetch more at once. */
+/** Size limit of a fetch for a search. A search keeps only the matching records, so it can fetch more at once. */
 const searchFetchBytes = 1024 * 1024;
 const fetchTimeoutMs = 3_000;
 /** Decoding stops when the records of a fetch need this much memory, for all partitions together. */
 const maxDecodedBytes = 8 * 1024 * 1024;
-/** Maximum time that a fetch waits while the memory for HTTP is used up. */
+/** Maximum time that a fetch waits for memory while the HTTP memory budget is exhausted. */
 const maxMemoryWaitMs = 5_000;
 
 export interface LogBatchesOptions {
@@ -51,7 +51,7 @@ export interface PositionedGap {
   readonly gap: RecordGap;
 }
 
-/** The memory of one fetch: what it has reserved, and how much of that its decoded records use. */
+/** The memory of one fetch: the bytes that the fetch has reserved, and how many of them its decoded records use. */
 interface FetchMemory {
   reservedBytes: number;
   usedBytes: number;
@@ -65,20 +65,26 @@ interface UnreadBatches {
   next: TopicBatch | undefined;
 }
 
-/** The batches that a reader has fetched from the log, within the memory budget. */
+/** The record batches that a reader has fetched from the log. They count towards the memory budget. */
 export class LogBatches {
   readonly #options: LogBatchesOptions;
   #fetched: UnreadBatches[] = [];
   #heldBytes = 0;
   #readBytes = 0;
-  /** Memory that the next fetch reserves. It is more than the fetch size if the last fetch had no room for its decoded records. */
+  /**
+   * Memory that the next fetch must reserve. It exceeds the fetch size if the decoded records of the last fetch did not fit into the
+   * reserved memory.
+   */
   #neededBytes = 0;
-  /** Monotonic time until which a search is above its quota. */
+  /** Monotonic time until which a search is throttled, because its client has exceeded a quota. */
   throttledUntil = 0;
   readonly #settings: ReadSettings;
   readonly #ahead: ReadAhead;
   readonly #states = new Map<ReadPosition, RecordStates>();
-  /** Whether the last fetch had no matching records, so that the next batches are probably needed, too. */
+  /**
+   * Whether the last fetch of a search found no matching records. If so, the search will probably need the next batches too, so they are
+   * prefetched.
+   */
   #isSearching = false;
 
   constructor(options: LogBatchesOptions) {
@@ -189,7 +195,10 @@ export class LogBatches {
     if (advance(added, position.offset)) this.#fetched.push(added);
   }
 
-  /** Adds the states of the transactions. Returns undefined if the partition is unavailable. The reader then fetches it again later. */
+  /**
+   * Finds the transaction state of each fetched batch. Returns undefined if the partition is unavailable. The reader then fetches the
+   * partition again later.
+   */
   async #label(position: ReadPosition, fetched: FetchedBatches['fetched'], batches: LabelledBatch[]): Promise<LabelledBatch[] | undefined> {
     const { cluster } = this.#options;
     if (!this.#states.has(position)) this.#states.set(position, new RecordStates(cluster));

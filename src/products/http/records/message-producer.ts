@@ -38,7 +38,10 @@ export interface PartitionRecords {
    * again.
    */
   readonly identity?: RecordsIdentity | undefined;
-  /** True if the caller limits how many of its records wait to be written. Otherwise, the write fails while too many records wait. */
+  /**
+   * True if the caller itself limits how many of its records are queued for writing. If false, the write fails when too many records are
+   * queued.
+   */
   readonly isPaced?: boolean;
 }
 
@@ -48,7 +51,7 @@ export interface RecordsIdentity {
   readonly baseSequence: number;
 }
 
-/** The leader has rejected some records of a write. The message is that of the first rejected record. */
+/** The leader has rejected some records of a write. The error message is the reason for the first rejected record. */
 export class RejectedRecordsProblem extends HttpProblem {
   /** The reasons, by index in {@link PartitionRecords.records}. */
   readonly reasons: ReadonlyMap<number, string>;
@@ -68,7 +71,7 @@ export class MessageProducer {
   readonly #clock: Clock;
   readonly #retryTimeouts: RetryTimeouts;
   readonly #writer: SharedWriter<KnownTopic>;
-  /** Partitions for records without a key. */
+  /** Chooses the partitions for records without a key. */
   readonly keylessPartitions: StickyPartitions;
   #waitingBytes = 0;
 
@@ -117,8 +120,8 @@ export class MessageProducer {
   }
 
   /**
-   * Writes records with their own producer id. The leader detects a repeated request by the producer id and the sequence number, and
-   * returns the offset of the original request.
+   * Writes records under the producer id of their request, instead of the shared producer id. The leader detects a repeated request by the
+   * producer id and the sequence number, and returns the offset of the original request.
    */
   async #writeOnce(
     { topic, partition, records, expectedEndOffset }: PartitionRecords,

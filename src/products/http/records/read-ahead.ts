@@ -13,7 +13,10 @@ import type { ReadPosition } from './read-position.ts';
 /** The outcome of a fetch for each partition. */
 export type FetchOutcomes = ReadonlyMap<ReadPosition, ReadOutcome>;
 
-/** The position from which the reader will probably fetch next. It is a copy, because a fetch may change it. */
+/**
+ * The position from which the reader will probably fetch next. It is a copy of the reader's position, because a fetch may modify the
+ * position that it is given.
+ */
 interface ExpectedPosition extends LogPosition {
   readonly position: ReadPosition;
 }
@@ -24,7 +27,7 @@ interface StartedFetch {
   readonly outcomes: Promise<FetchOutcomes | undefined>;
 }
 
-/** Fetches the next batches of a search while another thread searches the previous ones. */
+/** Prefetches the next batches of a search while another thread searches the previous batches. */
 export class ReadAhead {
   readonly #cluster: Cluster;
   readonly #memory: MemoryAccount;
@@ -37,7 +40,7 @@ export class ReadAhead {
     this.#settings = settings;
   }
 
-  /** Starts to fetch the batches after these, unless memory is scarce. */
+  /** Starts to prefetch the batches that follow the given batches, unless memory is scarce. */
   start(fetched: readonly (readonly [ReadPosition, FetchedBatches])[]): void {
     const expected = fetched.flatMap(([position, batches]) => expectNext(position, batches) ?? []);
     if (expected.length === 0 || this.#memory.isScarce || !this.#memory.tryReserve(this.#settings.maxBytes)) return;
@@ -45,8 +48,8 @@ export class ReadAhead {
   }
 
   /**
-   * Returns the batches that were fetched for these positions. The caller must release their memory. Returns undefined if there are none,
-   * or if the caller must repeat the fetch to handle an error.
+   * Returns the batches that were prefetched for these positions. The caller must release their memory. Returns undefined if nothing was
+   * prefetched, or if the caller must repeat the fetch to handle an error.
    */
   async take(positions: readonly ReadPosition[]): Promise<FetchOutcomes | undefined> {
     const started = this.#started;
@@ -82,7 +85,7 @@ export class ReadAhead {
   }
 }
 
-/** Returns undefined if the reader is at the end of the partition. */
+/** Returns the position of the reader's next fetch. Returns undefined if the reader is at the end of the partition. */
 function expectNext(position: ReadPosition, { fetched, isAtEnd }: FetchedBatches): ExpectedPosition | undefined {
   const { topic, topicId, partition } = position;
   const next = positionAfterFetch(position, fetched);

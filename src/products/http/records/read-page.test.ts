@@ -39,7 +39,7 @@ interface Page {
   detail?: string;
 }
 
-test('a value with millions of control characters is returned as base64, because escapes would need six times its size', async () => {
+test('a value with millions of control characters is returned as base64, because JSON escapes would make it six times larger', async () => {
   const values = [Buffer.alloc(1_000), Buffer.alloc(1_200_000), Buffer.from(`[${'\n'.repeat(1_200_000)}]`)];
   cluster.append('orders', 0, { records: values.map((value) => ({ value, timestamp: 1n })), compression: 'zstd' });
 
@@ -139,7 +139,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(next).toContain('value=text');
   });
 
-  test('the URL for the next page returns records that are written later', async () => {
+  test('the URL for the next page returns records that were written after the current page was read', async () => {
     append(0, 'a');
     const { next } = await get('/v1/topics/orders/records');
     expect(valuesOf(await get(next))).toEqual([]);
@@ -218,7 +218,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(valuesOf(await get('/v1/topics/orders/records?from=-2'))).toEqual(['a', 'd']);
   });
 
-  test('from=earliest returns the records of available partitions, and the others later', async () => {
+  test('from=earliest returns the records of available partitions at once, and those of unavailable partitions later', async () => {
     append(0, 'a');
     append(1, 'b');
     const [unavailable] = cluster.topics.get('orders')!;
@@ -347,7 +347,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(bytes).toBeGreaterThan(100);
   });
 
-  test('a search without matches counts the decompressed bytes and its time, and stops when the client is above its quota', async () => {
+  test('a search without matches charges decompressed bytes and time to the quota, and stops when the quota is exceeded', async () => {
     for (let count = 0; count < 3; count++)
       cluster.append('orders', 0, { records: [{ value: Buffer.alloc(10_000_000), timestamp: 1n }], compression: 'zstd' });
     const used = { bytes: 0, busyMs: 0 };
@@ -431,7 +431,7 @@ describe('GET /v1/topics/{topic}/partitions/{partition}/records/{offset}', () =>
     expect((await read(0, { 'if-none-match': text.headers.etag })).statusCode).toBe(304);
   });
 
-  test('a new leader that does not know the high watermark yet does not hide an acknowledged record', async () => {
+  test('an acknowledged record can be read even if a new leader does not know the high watermark yet', async () => {
     append(0, 'a');
     const sent = backend.intercept!;
     let isKnown = false;
@@ -446,7 +446,7 @@ describe('GET /v1/topics/{topic}/partitions/{partition}/records/{offset}', () =>
     expect((await read(0)).body).toBe('a');
   });
 
-  test('returns 404 if there is no record at the offset', async () => {
+  test('a request for a single record returns 404 if there is no record at the offset', async () => {
     append(0, 'a');
 
     for (const offset of [1, 7]) {

@@ -3,7 +3,7 @@ import { backoffMs, backoffs } from '#platform';
 
 const maxOffset = 2n ** 63n - 1n;
 
-/** Position of a reader in one partition, and where it gets the next records. */
+/** Position of a reader in one partition, and the source from which the reader gets the next records. */
 export interface ReadPosition extends LogPosition {
   readonly topicAsJson: string;
   /** Exclusive end offset: reading stops before it. */
@@ -58,7 +58,7 @@ export function findPosition(positions: readonly ReadPosition[], partition: numb
   return expected?.partition === partition ? expected : positions.find((each) => each.partition === partition);
 }
 
-/** Fetches the partition again later. The time doubles with each error. */
+/** Schedules another fetch of the partition after an error. The backoff doubles with each error. */
 export function postpone(position: ReadPosition, error: Error, now: number): void {
   position.failure = error;
   position.retryAt = now + backoffMs(backoffs.connection, position.failures++);

@@ -13,7 +13,7 @@ const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type
   description: 'A string if the bytes are UTF-8',
 });
 
-/** Says that a key or value is JSON that this schema has decoded. */
+/** Identifies the schema with which a record's key or value was decoded to JSON. */
 export const RecordSchema = Type.Object(
   {
     id: Type.Optional(Type.Integer({ minimum: 1, description: 'The id in the prefix of the bytes' })),
@@ -198,7 +198,7 @@ const responses = {
 const description =
   'The server keeps no state: the client decides where to read, and the response contains the next position in `next`, in each line, or in the id of each event. The header `Accept` selects a page, NDJSON or Server-Sent Events. By default, only committed records are returned. Records of a partition are in order.';
 
-/** Sends errors as events, because an EventSource gives up after an error status and hides the reason. */
+/** Sends an error as a server-sent event. After an error status, an EventSource would stop reconnecting and hide the reason. */
 function sendErrorAsEvents(problem: HttpProblem, request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
   // Keep status 401, because browsers then ask for a password.
   if (request.headers.accept?.includes('text/event-stream') !== true || problem.status === 401) return undefined;

@@ -13,7 +13,7 @@ export interface PageRequest {
   readonly maxBytes: number;
   /** How long to wait for a record at the end of the log. */
   readonly waitMs: number;
-  /** How long to wait for a partition without a leader if there are no other records. */
+  /** How long to wait for a partition to get a leader, if the other partitions have no records. */
   readonly retryMs: number;
   readonly values: ValueFormat;
   readonly isSearch: boolean;
@@ -34,14 +34,14 @@ export interface RecordPage {
 }
 
 /**
- * Reads the next records. While the memory for HTTP is used up, a page has only one record.
+ * Reads the next page of records. While the HTTP memory budget is exhausted, a page has only one record.
  * @throws the error of an unavailable partition if there are no records in the other partitions
  */
 export async function readPage(reader: RecordReader, request: PageRequest, services: PageServices): Promise<RecordPage> {
   const used = { bytes: 0 };
   try {
     const page = await readRecords(reader, request, services, used);
-    // Pause before sending, because sending a large record takes as long as formatting it.
+    // Yield to the event loop before sending, because sending a large record takes as long as formatting it.
     await services.scheduler.pause();
     reader.authorize();
     return page;
@@ -62,7 +62,7 @@ async function readRecords(
   const records: string[] = [];
   const gaps: RecordGap[] = [];
   for (;;) {
-    // Pause directly before a record is formatted, because a large one can use up the whole tick.
+    // Yield to the event loop right before a record is formatted, because formatting a large record can take the whole tick.
     const pause = scheduler.pause();
     if (pause !== undefined) await pause;
     const item = reader.take();

@@ -70,7 +70,7 @@ async function readFor(reader: RecordReader, ms: number): Promise<{ values: stri
   return { values, loads };
 }
 
-test('a reader at the log end with an unknown leader epoch waits, although the tail keeps earlier records for slower readers', async () => {
+test('a reader at the log end with an unknown leader epoch waits, even if TopicTail keeps older records for slower readers', async () => {
   const slow = await appendForSlowReader('a', 'b');
   const reader = readerAt(2n);
 
@@ -81,7 +81,7 @@ test('a reader at the log end with an unknown leader epoch waits, although the t
   reader.close();
 });
 
-test('records that the tail has read before the log was truncated are not returned', async () => {
+test('a reader does not return records that the shared TopicTail fetched before the log was truncated', async () => {
   const slow = await appendForSlowReader('a', 'b', 'c');
   const [log] = cluster.topics.get('orders')!;
   Object.assign(log!, { batches: [], highWatermark: 0n, lastStableOffset: 0n });
@@ -121,7 +121,7 @@ test('a former leader that has not learned of the new leader does not make a rea
   reader.close();
 });
 
-test('a search fetches the next batch while it searches the previous one, and each batch only once', async () => {
+test('a search prefetches the next batch while it searches the previous batch, and fetches each batch only once', async () => {
   for (const value of ['coffee', 'coffee', 'tea 1', 'coffee', 'tea 2', 'tea 3', 'coffee', 'coffee', 'tea 4'])
     cluster.append('orders', 0, { records: [{ value }] });
   const reader = searchFor('tea');
@@ -153,7 +153,7 @@ test('a search that frees its memory continues at the same record', async () => 
   reader.close();
 });
 
-test('a search continues after fetching ahead has failed', async () => {
+test('a search continues after a prefetch has failed', async () => {
   for (const value of ['coffee', 'coffee', 'tea 1', 'tea 2']) cluster.append('orders', 0, { records: [{ value }] });
   const reader = searchFor('tea');
   let isFailing = false;

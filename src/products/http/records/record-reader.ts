@@ -24,18 +24,21 @@ import type { TopicBatch } from './topic-batch.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
 
 /**
- * Maximum memory of tail batches that a search compares on this thread without a pause. Further batches are fetched again for the search
- * thread.
+ * Maximum size in memory of the batches from a `TopicTail` that a search filters on this thread without yielding. Further batches are
+ * fetched again from the log and go to the search thread.
  */
 const maxComparedBytes = 256 * 1024;
-/** A tail has only committed records, so a read_uncommitted reader polls the end of the log. */
+/** How often a read_uncommitted reader polls the end of the log. It cannot use the shared `TopicTail`, which has only committed records. */
 const pollIntervalMs = 250;
 
 interface ReadTopic extends TopicPositions {
   readonly known: KnownTopic;
   readonly partitions: ReadPosition[];
   tail: TopicTail | undefined;
-  /** Progress in the tail: sequence number of the next batch, and revision of the tail when the positions were last checked. */
+  /**
+   * Progress in the shared `TopicTail`: the sequence number of the next batch to read, and the revision that the `TopicTail` had when the
+   * positions were last checked.
+   */
   nextSequence: number;
   revision: number;
 }
@@ -56,7 +59,10 @@ export interface RecordReaderOptions {
   readonly isolation?: Isolation | undefined;
   /** Omits the records that do not match. */
   readonly search?: Search | undefined;
-  /** Decodes the records that name a schema. The time counts towards the quota, because even a few bytes can be slow to decode. */
+  /**
+   * Decodes the records that contain a schema id. The decoding time counts towards the client's quota, because even a few bytes can be slow
+   * to decode.
+   */
   readonly decoding?: { readonly decoder: RecordDecoder; readonly quota: Pick<ClientQuota, 'measure'> } | undefined;
   readonly fetchBytes?: number;
   /** Number of records that the caller needs. The reader may still return more. */
@@ -77,10 +83,9 @@ export type ReadItem =
 
 /**
  * Reads the records of several topics. The records of each partition are in order, and none is missing or duplicated.
- *
  * {@link take} returns the records that are in memory. When there are none, {@link load} fetches more. At the end of the log, the reader
- * gets new records from a {@link TopicTail}, which all readers of a topic share. The tail has the rights of the broker, so the reader
- * authorizes its client for each batch, and after each wait.
+ * gets new records from a {@link TopicTail}, which all readers of a topic share. The `TopicTail` fetches with the permissions of the
+ * broker. So the reader authorizes its own client for each batch, and after each wait.
  */
 export class RecordReader {
   readonly topics: readonly TopicPositions[];
@@ -90,11 +95,14 @@ export class RecordReader {
   readonly #isolation: Isolation;
   readonly #gaps: ReadItem[] = [];
   #timestamp = -1n;
-  /** The batch that is being read, the index of its next record, and which records match. Default: all. */
+  /**
+   * The batch that is being read, the index of its next record, and which of its records match the filter. If `matches` is undefined, all
+   * records match.
+   */
   #current: (PositionedBatch & { index: number; matches: readonly boolean[] | undefined }) | undefined;
-  /** The next record, if it had to wait for its schemas or for the record thread. It is a promise while that wait lasts. */
+  /** The next record, if its decoding had to wait for schemas or for the background thread. Holds a promise until the decoding is done. */
   #decoded: DecodedRecord | Promise<DecodedRecord> | undefined;
-  /** Memory of the batches that this thread has compared since the last {@link load}. */
+  /** Size in memory of the batches that this thread has filtered since the last {@link load}. */
   #comparedBytes = 0;
   #isInterrupted = false;
   #isEndConfirmed = false;
@@ -109,7 +117,8 @@ export class RecordReader {
       id,
       known,
       partitions: partitions.map((position) => {
-        // Most producers use Kafka's default partitioner, so the records with the key are probably in this partition.
+        // If the search is for a key, read the partition of that key first. Most producers use Kafka's default partitioner, so the matching
+        // records are probably there.
         const preferredPartition = key && partitionForRecordKey(key, known.partitions.length);
         return createPosition(known, position, { ends, preferredPartition });
       }),
@@ -192,7 +201,7 @@ export class RecordReader {
     if (schemas === undefined) return undefined;
     if (!(schemas instanceof Promise)) return quota.measure(() => batch.decode(index, schemas, decoder));
     return schemas.then(async (loaded) => {
-      // Pause, because many readers can wait for the same schema and would all resume at once.
+      // Yield to the event loop, because many readers can wait for the same schema and would all resume at once.
       await this.#options.tails.scheduler.pause();
       return quota.measure(() => batch.decode(index, loaded, decoder));
     });
@@ -225,7 +234,7 @@ export class RecordReader {
 
   /**
    * Asks the leaders whether the reader has really reached the end of the log. A new leader may not know the latest high watermark yet, and
-   * then returns too few records. ListOffsets fails until the leader knows it (KIP-207), and is repeated.
+   * then returns too few records. ListOffsets fails until the leader knows the high watermark (KIP-207), so this method retries it.
    * @returns false if there may be more records
    */
   async confirmEnd(): Promise<boolean> {
@@ -252,7 +261,7 @@ export class RecordReader {
     return undefined;
   }
 
-  /** The partitions in which the reader waits at an open transaction. */
+  /** The partitions in which an open transaction blocks the reader. */
   get blocked(): BlockedPartition[] {
     if (this.#isolation === 'read_uncommitted') return [];
     return this.#topics.flatMap(({ partitions }) =>
@@ -274,7 +283,7 @@ export class RecordReader {
     return this.#options.ends !== undefined;
   }
 
-  /** Whether the reader has reached the end offsets of all partitions. Always false without them. */
+  /** Whether the reader has reached the end offsets of all partitions. Always false if the reader has no end offsets. */
   get isFinished(): boolean {
     return this.#gaps.length === 0 && this.#topics.every(({ partitions }) => partitions.every(({ offset, end }) => offset >= end));
   }
@@ -316,7 +325,7 @@ export class RecordReader {
     this.release();
   }
 
-  /** The partitions whose next records the reader fetches itself. */
+  /** The partitions that the reader must fetch itself, instead of getting their records from the shared `TopicTail`. */
   #partitionsToFetch(): ReadPosition[] {
     const behind = this.#topics.flatMap(({ partitions }) =>
       partitions.filter(({ source, offset, end }) => source === 'log' && offset < end),
@@ -329,7 +338,7 @@ export class RecordReader {
   async #fetch(positions: readonly ReadPosition[]): Promise<boolean> {
     const gaps = await this.#log.fetch(positions);
     for (const { position, gap } of gaps) {
-      // Stop at the end of the truncated log. It may never reach the previous end offset again.
+      // After a truncation, stop at the new end of the log, because the log may never reach the previous end offset again.
       if (gap.reason === 'truncated' && this.hasEnd) position.end = position.offset;
       this.#gaps.push({ position, gap });
     }
@@ -337,8 +346,8 @@ export class RecordReader {
   }
 
   /**
-   * Gets new records from the tails of all topics, starting at the current positions.
-   * @returns false if this reader must first fetch more records itself, because a tail no longer has them
+   * Switches to the shared `TopicTail` of each topic for new records, starting at the reader's current positions.
+   * @returns false if this reader must first fetch more records itself, because a `TopicTail` no longer has them
    */
   #joinTails(): boolean {
     let isJoined = true;
@@ -367,12 +376,13 @@ export class RecordReader {
         const batch = tail.batchAt(topic.nextSequence++);
         const position = findPosition(topic.partitions, batch.partition);
         if (position?.source !== 'tail') continue;
-        // The batch has offsets that were already read, but a later leader epoch, so the log was truncated. Read from the log, because the
-        // leader then returns the offset at which the logs diverge.
+        // If the batch repeats offsets that were already read, but has a later leader epoch, the log was truncated. In that case fetch from
+        // the log, because the leader then returns the offset at which the logs diverge.
         const isTruncated = batch.from < position.offset && position.leaderEpoch >= 0 && batch.leaderEpoch > position.leaderEpoch;
         if (isTruncated || batch.from > position.offset) position.source = 'log';
         else if (batch.nextOffset <= position.offset) continue;
-        // If the batch is too much for this thread or for the quota, the search reads it from the log instead of the tail.
+        // If filtering the batch would exceed the limit of this thread or the client's quota, the search fetches the batch from the log
+        // instead of taking it from the `TopicTail`.
         else if (this.#options.search !== undefined && !this.#mayCompare(batch)) position.source = 'log';
         else return { position, batch };
       }
@@ -381,13 +391,13 @@ export class RecordReader {
   }
 
   #mayCompare({ bytes, records }: TopicBatch): boolean {
-    // Do not compare records with a schema on this thread, because even a small record can be slow to decode.
+    // Do not filter schema-encoded records on this thread, because even a small record can be slow to decode.
     if (this.#options.search?.schemas?.isActive && records.some(namesSchema)) return false;
     this.#comparedBytes += bytes;
     return this.#comparedBytes <= maxComparedBytes && this.#log.throttledUntil <= this.#options.cluster.clock.monotonic();
   }
 
-  /** Compares the records of a tail with the filter. */
+  /** Applies the search filter to records from the `TopicTail`. Returns whether each record matches, or undefined if there is no filter. */
   #compare(records: readonly LogRecord[]): boolean[] | undefined {
     const { search, cluster } = this.#options;
     if (search === undefined) return undefined;
@@ -399,7 +409,10 @@ export class RecordReader {
     return matches;
   }
 
-  /** Finds partitions that the tail no longer reads from the current position, and new partitions of the topic. */
+  /**
+   * Switches a partition back to direct fetches if the shared `TopicTail` no longer has the records at this reader's position. Also adds
+   * new partitions of the topic.
+   */
   #checkTail(topic: ReadTopic, tail: TopicTail): void {
     topic.revision = tail.revision;
     topic.nextSequence = Math.max(topic.nextSequence, tail.firstSequence);
@@ -423,7 +436,7 @@ export class RecordReader {
         topic.partitions.push(createPosition(topic, { partition, offset: 0n, leaderEpoch: -1 }));
   }
 
-  /** Waits until a tail has new records, or until a monotonic time. */
+  /** Waits until a shared `TopicTail` has new records, or until the monotonic time `until`. */
   async #wait(until: number): Promise<void> {
     const { clock } = this.#options.cluster;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -434,7 +447,7 @@ export class RecordReader {
     timer.cancel();
     this.#wake = undefined;
     for (const { tail } of this.#topics) tail?.stopWaiting(resolve);
-    // A tail wakes all its readers at once. Spread their work over several turns of the event loop.
+    // A `TopicTail` wakes all its readers at once, so spread their work over several ticks of the event loop.
     await this.#options.tails.scheduler.pause();
   }
 }

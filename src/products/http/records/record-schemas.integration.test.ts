@@ -64,7 +64,7 @@ function written(): LogRecord[] {
 const writtenValues = (encoding: BufferEncoding = 'hex') => written().map(({ value }) => value?.toString(encoding) ?? null);
 
 describe('writing with a schema', () => {
-  test('JSON is encoded, but bytes, tombstones and exported records are not', async () => {
+  test("a write encodes JSON values with the topic's schema, but leaves bytes, tombstones and exported records unchanged", async () => {
     const records = [
       { value: { id: 1, item: 'tea' } },
       { value: base64Of('ff') },
@@ -79,13 +79,13 @@ describe('writing with a schema', () => {
     expect(writtenValues()).toEqual([teaBytes, 'ff', null, '61', '0061', '62']);
   });
 
-  test('an object is encoded, also if it still has the header of a schema', async () => {
+  test('an object is encoded with the schema, even if its record still has a schema header', async () => {
     await write('orders', { value: { id: 1, item: 'tea' }, headers: [['__value_schema_id', base64Of(`01${'ab'.repeat(16)}`)]] });
 
     expect(written()).toMatchObject([{ value: Buffer.from(teaBytes, 'hex'), headers: [] }]);
   });
 
-  test('a topic without a subject, and encode=false, write JSON as it is', async () => {
+  test('JSON is written unchanged if the topic has no subject, or with encode=false', async () => {
     await write('plain', '{"value":{"a": 1}}');
     await write('orders?encode=false', '{"value":{"a": 1}}');
 
@@ -100,7 +100,7 @@ describe('writing with a schema', () => {
     expect(written()).toEqual([]);
   });
 
-  test('a stream writes the records before a mismatch, and none after it', async () => {
+  test('a streamed upload writes the records before a schema mismatch, and none after it', async () => {
     const lines = ['{"value":{"id":1,"item":"tea"}}', '{"value":{"id":2,"item":5}}', '{"value":{"id":3,"item":"tea"}}'];
 
     const { body } = await write('orders', lines.join('\n'), 'application/x-ndjson');
@@ -113,7 +113,7 @@ describe('writing with a schema', () => {
     expect(writtenValues()).toEqual([teaBytes]);
   });
 
-  test('keys are encoded, also those in the query', async () => {
+  test('record keys are encoded with their schema, including a key that is given in the query', async () => {
     await registry.register('plain-key', { schema: '"string"' });
 
     await write('plain?key=7', [{ key: 'a', value: 'x' }, { value: 'y' }]);
@@ -122,7 +122,7 @@ describe('writing with a schema', () => {
     expect(await read('plain?key=7')).toMatchObject([{ key: '7', keySchema: { id: 2 }, value: 'y' }]);
   });
 
-  test('a record that needs a new schema version is encoded with it, although frequent writes use the cached version', async () => {
+  test('a record that needs a new schema version is encoded with it, even if frequent writes have cached the old version', async () => {
     for (let count = 0; count < 25; count++) await write('orders', []);
     await registry.register('orders-value', { schema: recordOf('Order', item) });
 
@@ -131,7 +131,7 @@ describe('writing with a schema', () => {
     expect(writtenValues()).toEqual(['00000000020261']);
   });
 
-  test('parameters choose the subject, version, id and Protobuf message', async () => {
+  test('query parameters select the subject, version, schema id and Protobuf message for encoding', async () => {
     await registry.register('orders-value', { schema: recordOf('Order', item) });
     await registry.register('shop', { schemaType: 'PROTOBUF', schema: proto });
 
@@ -154,7 +154,7 @@ describe('writing with a schema', () => {
     expect(written()).toEqual([]);
   });
 
-  test('defaults cannot make a small request arbitrarily large', async () => {
+  test('the default values of a schema cannot make a small request arbitrarily large', async () => {
     await registry.register('plain-value', { schema: recordOf('Large', { ...item, default: 'x'.repeat(100_000) }) });
 
     const response = await write(
@@ -173,7 +173,7 @@ describe('writing with a schema', () => {
 });
 
 describe('reading with a schema', () => {
-  test('a page and a single record are decoded, and return the bytes on request', async () => {
+  test('records in a page and single records are decoded with their schema, unless the client asks for the bytes', async () => {
     await write('orders', { value: base64Of(teaBytes) });
     const decoded = { value: { id: 1, item: 'tea' }, valueSchema: { id: 1, type: 'AVRO' } };
     const single = await listener.inject('/v1/topics/orders/partitions/0/records/0');
@@ -228,7 +228,7 @@ describe('reading with a schema', () => {
     expect(body.match(/"valueSchema"/g)?.length).toBe(query === '' ? 4 : undefined);
   });
 
-  test('a crafted record reveals nothing about a schema that the client may not read, and neither does a write', async () => {
+  test('neither reading a crafted record nor writing a record reveals a schema that the client may not read', async () => {
     await registry.register('secret-value', { schema: recordOf('Secret', { name: 'salary', type: 'int' }) });
     await write('orders', [{ value: base64Of('000000000202') }, { value: base64Of('000000000902') }]);
 
@@ -251,7 +251,7 @@ describe('reading with a schema', () => {
     expect(response.body).not.toContain('secret');
   });
 
-  test('streams that share a tail each decode with their own rights', async () => {
+  test('streams that share a TopicTail each decode records with the permissions of their own client', async () => {
     await registry.register('secret-value', { schema: recordOf('Secret', { name: 'salary', type: 'int' }) });
     const server = await startRecordServer();
     onTestFinished(() => server.close());
@@ -275,7 +275,7 @@ describe('reading with a schema', () => {
     expect(other).toEqual([{ id: 1, item: 'tea' }, '\0\0\0\0\x02\x02']);
   });
 
-  test('keys that only look like schema ids cause few lookups, and the values are still decoded', async () => {
+  test('keys that merely look like schema ids cause only a few registry lookups, and the values are still decoded', async () => {
     const getSchema = registry.getSchema.bind(registry);
     let lookups = 0;
     registry.getSchema = (...input) => {
@@ -293,7 +293,7 @@ describe('reading with a schema', () => {
     expect(lookups).toBeLessThan(150);
   });
 
-  test('a record with a schema from the subject of its topic is decoded and found, even after many unknown schema ids', async () => {
+  test("a search decodes and finds a record whose schema is in the topic's own subject, even after many unknown schema ids", async () => {
     const unknown = Array.from({ length: 120 }, (_, index) => ({ value: base64Of(`000009${1000 + index}01`) }));
     await write('orders', [...unknown, { value: base64Of(teaBytes) }]);
 
@@ -301,7 +301,7 @@ describe('reading with a schema', () => {
     expect(await read('orders?where=$.id=1')).toMatchObject([{ offset: 120 }]);
   });
 
-  test('filters see decoded values, also if the client gets the bytes', async () => {
+  test('filters match against decoded values, even if the client asks for the raw bytes', async () => {
     const state = { name: 'state', type: { type: 'enum', name: 'State', symbols: ['OPEN', 'PAID'] } };
     await registry.register('plain-value', { schema: recordOf('Bill', { name: 'n', type: 'int' }, state) });
     await write('plain', [{ value: { n: 1, state: 'OPEN' } }, { value: { n: 2, state: 'PAID' } }, { value: 'paid in cash', offset: 0 }]);
@@ -312,7 +312,7 @@ describe('reading with a schema', () => {
     expect(await find('contains=paid&decode=false')).toEqual([2]);
   });
 
-  test('a search through records that are slow to decode pauses, and still finds each match once', async () => {
+  test('a search through records that are slow to decode pauses in between, and still finds each match exactly once', async () => {
     await registry.register('plain-value', { schema: recordOf('Slow', { name: 'nulls', type: { type: 'array', items: 'null' } }, item) });
     // 300,000 nulls need four bytes.
     await write(
@@ -334,7 +334,7 @@ describe('reading with a schema', () => {
   });
 });
 
-test('the example of a version can be written', async () => {
+test('the example value that the API returns for a schema version can be written as a record', async () => {
   const example = (await listener.inject('/v1/subjects/orders-value/versions/latest/example')).json();
 
   expect(example).toMatchObject({ id: 1, version: 1, type: 'AVRO', messages: ['Order'] });

@@ -53,7 +53,7 @@ describe('a stream of Server-Sent Events', () => {
     }
   });
 
-  test('continues after the last event, although the URL still contains the first offset', async () => {
+  test('a resumed event stream continues after the last event, although the URL still contains the first offset', async () => {
     for (const value of ['a', 'b', 'c']) server.append('orders', 0, value);
     const url = `${orders}?partition=0&offset=1`;
     const first = await server.read(`${url}&limit=1`, events);
@@ -64,7 +64,7 @@ describe('a stream of Server-Sent Events', () => {
     await expect.poll(() => valuesIn(resumed.text)).toEqual(['c']);
   });
 
-  test('sets its id before the first record, so that a client that was disconnected misses nothing', async () => {
+  test('an event stream sends an event id before the first record, so that a disconnected client misses nothing', async () => {
     const stream = await server.read(orders, events);
     await expect.poll(() => stream.text).toMatch(/^retry: \d+\nid: \S+\nevent: position\n/);
     stream.stop();

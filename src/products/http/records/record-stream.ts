@@ -10,7 +10,8 @@ import type { StreamOutput } from './stream-output.ts';
 /** Length of the text that is written at once. */
 const chunkLength = 32 * 1024;
 /**
- * Time after which a chunk is written even if it is not full. A record that cannot be decoded may take long, although its text is short.
+ * Time after which a chunk is written even if it is not full. A failed attempt to decode a record can take a long time, but add little text
+ * to the chunk.
  */
 const maxChunkMs = 4;
 const keepAliveIntervalMs = 15_000;
@@ -32,7 +33,7 @@ export interface StreamServices {
   readonly output: StreamOutput;
   readonly decoded: Pick<DecodedResults, 'length' | 'release'>;
   readonly clock: Clock;
-  /** Waits while the client is above its quota. */
+  /** Counts sent bytes towards the client's quota. Returns a promise to wait for if the client is above its quota. */
   countBytes(bytes: number): Promise<void> | undefined;
   /**
    * Called every 15 s. Returns false if this broker may not know the latest records. The stream then ends, and the client continues with
@@ -70,7 +71,7 @@ export class RecordStream {
     await this.#write(format.start(this.#cursors.current()));
     for (;;) {
       await scheduler.pause();
-      // Keep no records in variables here. Otherwise, the reader could not free their memory while the client does not read.
+      // Do not keep records in local variables here. Otherwise, the reader could not free their memory while a slow client is not reading.
       await this.#writeRecords();
       const now = clock.monotonic();
       const isComplete = this.#count >= limit || reader.isFinished;
@@ -94,7 +95,8 @@ export class RecordStream {
   async #writeRecords(): Promise<void> {
     const { decoded } = this.#services;
     const writing = this.#write(this.#formatRecords());
-    // Release only what is decoded so far. The next record can be decoded during the write, and its memory must stay counted.
+    // After the write, release only the memory of the records that are decoded now. The next record may be decoded during the write, and
+    // its memory must stay counted.
     const { length } = decoded;
     await writing;
     decoded.release(length);

@@ -15,13 +15,13 @@ import { RecordWrites, resultOfProblem } from './record-writes.ts';
 import type { UploadResponse } from './upload-response.ts';
 import { hasSeveralObjects, locateProblem } from './write-problems.ts';
 
-/** Maximum size of the records of one stream that wait to be written. Above this size, the body is not read. */
+/** Maximum size of the records of one upload that are queued for writing. Above this size, the server stops reading the request body. */
 const maxWaitingBytes = 1024 * 1024;
 /** An incomplete line up to this size is accepted even if the memory for HTTP is used up. */
 const maxFreeLineBytes = 64 * 1024;
 /** Maximum time between the first and the last byte of a line. */
 const lineTimeoutMs = 60_000;
-/** How long the rest of the body is discarded after an error, so that the client can read the response. */
+/** After an error, how long the server keeps reading and discarding the request body, so that the client can read the response. */
 const discardMs = 5_000;
 /** Copies of a record in memory while it is written: as bytes, as text and in a record batch. */
 const copiesOfRecord = 3;
@@ -44,15 +44,15 @@ export class RecordUpload {
   readonly #series = new Map<number, WriteSeries>();
   /** Resolves when the results of all records so far were sent. */
   #results: Promise<void> = Promise.resolve();
-  /** Resolves when the last event of the body was handled. Undefined if none is waiting. */
+  /** Resolves when the latest event of the request body stream has been handled. Undefined if no event is pending. */
   #scheduled: Promise<void> | undefined;
   #waitingBytes = 0;
-  /** Number of the next line, from 1 on. */
+  /** Number of the next line, starting at 1. */
   #lineNumber = 1;
   #recordCount = 0;
   /** Size of the incomplete line, as counted in the memory budget. */
   #restBytes = 0;
-  /** Number of reasons why the body is currently not read. */
+  /** Number of active pauses. The request body is read only while this is 0. */
   #pauses = 0;
   #isWaitingForWrites = false;
   #hasStopped = false;
@@ -124,7 +124,7 @@ export class RecordUpload {
     if (lines !== undefined) yield* this.#write(lines);
     const { restBytes } = this.#lines;
     if (restBytes > maxLineBytes) this.#fail(lineTooLargeError(this.#lineNumber, maxLineBytes));
-    // Fail instead of waiting: if the memory is full of incomplete lines, none of them could ever be completed.
+    // Fail instead of waiting for memory. If incomplete lines filled the memory and all of them waited, no line could ever be completed.
     else if (restBytes > maxFreeLineBytes && this.#options.context.memory.isFull) this.#fail(memoryUsedUpError('Retry later.'));
     if (!this.#hasStopped) this.#countRest(restBytes);
     this.#pauseWhileThrottled();
@@ -143,14 +143,14 @@ export class RecordUpload {
     this.#stop();
   }
 
-  /** Writes complete lines. Sends their results after those of earlier lines. */
+  /** Writes the records in these complete lines. Sends their results after the results of earlier lines. */
   *#write(lines: Buffer): Task<void> {
     const { topic, encoder, context } = this.#options;
     const { caller, memory, producer } = context;
     const writes = new RecordWrites({ caller, topic, producer, series: this.#series, isPaced: true, firstIndex: this.#recordCount });
     const { problem, parsedBytes } = yield* context.quota.measureSteps(this.#addLines(lines, writes));
     const encodedBytes = encoder.takeMemory();
-    // The stream may have ended while it waited for a schema. These records would get no result.
+    // Write nothing if the upload ended while it waited for a schema, because the client would get no result for these records.
     if (this.#hasStopped) return;
     const bytes = lines.length * copiesOfRecord + parsedBytes + encodedBytes;
     memory.add(bytes);
@@ -180,7 +180,10 @@ export class RecordUpload {
     if (problem !== undefined) this.#stop();
   }
 
-  /** Adds the records in these lines. Returns their memory, and the problem of the first invalid line, at which it stops. */
+  /**
+   * Parses these lines and adds their records to `writes`. Stops at the first invalid line. Returns the memory of the added records, and
+   * the error of the invalid line, if any.
+   */
   *#addLines(lines: Buffer, writes: RecordWrites): Task<{ parsedBytes: number; problem?: HttpProblem }> {
     const { encoder } = this.#options;
     let parsedBytes = 0;
@@ -204,7 +207,7 @@ export class RecordUpload {
   }
 
   /**
-   * True if the stream must wait until some of its records are written. If none of its own records are pending, it never waits, because
+   * True if the upload must wait until some of its records are written. An upload without pending records of its own never waits, because
    * nothing would resume it.
    */
   get #mustWaitForWrites(): boolean {

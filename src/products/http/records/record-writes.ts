@@ -20,7 +20,10 @@ export interface WriteOptions {
   readonly identity?: RecordsIdentity | undefined;
   /** See {@link PartitionRecords}. */
   readonly isPaced?: boolean;
-  /** One series for each partition, shared by all writes of a stream. After a write to a partition has failed, later ones fail too. */
+  /**
+   * The failure state of each partition, shared by all writes of a streamed upload. After a write to a partition has failed, later writes
+   * to that partition fail too.
+   */
   readonly series?: Map<number, WriteSeries>;
   /** Number of earlier records in the stream. */
   readonly firstIndex?: number;
@@ -82,7 +85,7 @@ export class RecordWrites {
   readonly #writes: PartitionWrite[] = [];
   readonly #latest = new Map<number, PartitionWrite>();
   readonly #series: Map<number, WriteSeries>;
-  /** The current partition for records without a key, and the number of bytes that it has received. */
+  /** The current partition for records without a key, and the number of bytes that this partition has received. */
   #keylessPartition: number | undefined;
   #keylessBytes = 0;
 
@@ -131,7 +134,10 @@ export class RecordWrites {
     );
   }
 
-  /** The most important problem. Undefined if all records were written. */
+  /**
+   * The error to report for the request: an unknown outcome if there is one, otherwise the first error. Undefined if all records were
+   * written.
+   */
   get problem(): HttpProblem | undefined {
     const problem = mostImportantProblem(this.#writes.flatMap(({ problem }) => problem ?? []));
     return problem instanceof RejectedRecordsProblem ? this.#locate(problem) : problem;
@@ -153,14 +159,17 @@ export class RecordWrites {
     for (const write of this.#order) yield write.nextResult();
   }
 
-  /** Adds the position of the first rejected record in the request. */
+  /** Returns a copy of the error that says which record of the request was the first to be rejected. */
   #locate(problem: RejectedRecordsProblem): HttpProblem {
     let [left = 0] = problem.reasons.keys();
     const index = (this.#options.firstIndex ?? 0) + this.#order.findIndex((write) => write.problem === problem && left-- === 0);
     return new HttpProblem(problem.status, problem.code, `Record ${index + 1}: ${problem.message}`, { details: { index } });
   }
 
-  /** False for requests with an `Idempotency-Key` or `If-Match` header. Their records for a partition must be in a single batch. */
+  /**
+   * Whether the records for one partition may be split into several batches. False for requests with an `Idempotency-Key` or `If-Match`
+   * header.
+   */
   get #mayUseSeveralBatches(): boolean {
     return this.#options.identity === undefined && this.#options.expectedEndOffset === undefined;
   }
@@ -200,7 +209,7 @@ export class RecordWrites {
   }
 }
 
-/** Returns an unknown outcome, or else the first problem. */
+/** Returns an error with an unknown outcome if there is one, otherwise the first error. */
 export function mostImportantProblem(problems: readonly HttpProblem[]): HttpProblem | undefined {
   return problems.find(hasUnknownOutcome) ?? problems[0];
 }

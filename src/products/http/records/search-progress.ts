@@ -12,7 +12,10 @@ export class SearchProgress {
   readonly #start: bigint;
   #reportedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param ends ends of the partitions. If the reader continues after them, the number of records exceeds the total */
+  /**
+   * @param ends the end offset of each partition. If the reader continues past these offsets, the reported number of records exceeds the
+   * total
+   */
   constructor(reader: RecordReader, ends: EndOffsets) {
     this.#reader = reader;
     this.#start = this.#position;

@@ -1,12 +1,12 @@
 import { maxUnknownIds, type RecordDecoder, recordParts, type SearchSchema, textLengthOf, toSentSchema, type UnknownSchema } from '#client';
 import { HttpProblem } from '../errors/problem.ts';
 
-/** Total length of the schemas that a search keeps between fetches. Each task sends them to the thread. */
+/** Maximum total length of the schemas that a search keeps between fetches. They are sent to the search thread with each task. */
 const maxKeptLength = 2_000_000;
-/** The same within one fetch. */
+/** Maximum total length of the schemas that a search may load within one fetch. */
 const maxLength = 16_000_000;
 
-/** The schemas that the thread needs for the search of one client. */
+/** The schemas that the background thread needs to decode records for one client's search. */
 export class SearchSchemas {
   readonly #decoder: RecordDecoder;
   readonly #hasRegistry: () => boolean;
@@ -18,7 +18,7 @@ export class SearchSchemas {
     this.#hasRegistry = hasRegistry;
   }
 
-  /** False while there is no registry, so that no record can be decoded. */
+  /** Whether a schema registry exists. Without a registry, no record can be decoded. */
   get isActive(): boolean {
     return this.#hasRegistry();
   }
@@ -28,7 +28,7 @@ export class SearchSchemas {
   }
 
   /**
-   * Loads schemas. Returns whether one of them exists, and the client may read it.
+   * Loads the given schemas. Returns true if at least one of them exists and is readable by the client.
    * @throws HttpProblem if the search would miss records, because their schemas cannot be loaded
    */
   async add(topic: string, unknown: readonly UnknownSchema[]): Promise<boolean> {
@@ -49,8 +49,8 @@ export class SearchSchemas {
   }
 
   /**
-   * Adds the schema ids of the topic's own subjects if the list of unknown ids is full. A task reports only its first unknown ids, so it
-   * may have omitted these ids.
+   * If the list of unknown schema ids has reached its limit, adds the ids from the topic's own subjects. A search task reports only the
+   * first unknown ids that it finds, so the topic's own ids may be missing from the list.
    */
   async #withOwnIds(topic: string, unknown: readonly UnknownSchema[]): Promise<UnknownSchema[]> {
     const all = [...unknown];

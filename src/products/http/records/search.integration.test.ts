@@ -60,7 +60,7 @@ test.each([
   expect(await find('where=$.n>=2998&where=$.city!=Berlin')).toEqual([2_998, 2_999, 3_000]);
 });
 
-test('another thread searches the records, so the event loop decodes no batch without a match', async () => {
+test('a search runs in a background thread, so the event loop decodes only batches that contain a match', async () => {
   const records = Array.from({ length: 500 }, (_, index) => ({ value: Buffer.from(JSON.stringify({ n: index })) }));
   for (let batch = 0; batch < 10; batch++) server.cluster.append('orders', 0, { records, compression: 'lz4' });
   using run = vi.spyOn(BackgroundThread.prototype, 'run');
@@ -120,7 +120,7 @@ test('a search reports its progress, even while no record matches', async () => 
   await expect.poll(() => next.text).toMatch(/^{.*"value":"tea".*\n$/);
 });
 
-test('until=TIME and until=CURSOR end before the first record after it, even in the middle of a batch', async () => {
+test('until=TIME and until=CURSOR stop before the first record past that point, even in the middle of a batch', async () => {
   const records = [1n, 2n, 3n, 4n].map((time) => ({ value: Buffer.from(`v${time}`), timestamp: 1_700_000_000_000n + time }));
   server.cluster.append('orders', 0, { records });
   const read = async (query: string) => {
@@ -140,7 +140,7 @@ test('until=TIME and until=CURSOR end before the first record after it, even in 
   expect(await read(`until=${untilTime[0]!.cursor}&offset=1`.replace('from=earliest&', ''))).toEqual([]);
 });
 
-test('a page with until ends there, and its next page has the records that were written later', async () => {
+test('a page ends at the until position, and the next page has the records that were written later', async () => {
   append(0, 'tea 1', 'coffee');
   const read = async (url: string) => (await fetch(server.url + url)).json() as Promise<{ records: { value: string }[]; next: string }>;
 
@@ -164,7 +164,7 @@ test.each([
   expect(((await response.json()) as { detail: string }).detail).toContain(detail);
 });
 
-test('the client ends with the search, and calls onProgress', async () => {
+test('readRecords() of the HTTP client ends when the search is complete, and calls onProgress', async () => {
   append(0, 'tea', 'coffee');
   const progress: SearchProgress[] = [];
   const values: unknown[] = [];

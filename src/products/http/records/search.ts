@@ -13,14 +13,14 @@ import { KafkaError } from '#protocol';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { SearchSchemas } from './search-schemas.ts';
 
-/** Maximum number of matches that the thread returns at once. */
+/** Maximum number of matches that the search thread returns at once. */
 const maxMatches = 20_000;
 
 /** The filter of a client, and the quota that the search counts towards. */
 export interface Search {
   readonly filter: RecordFilter;
   readonly quota: Pick<ClientQuota, 'countSearch' | 'user'>;
-  /** Undefined to search the bytes of all records. */
+  /** The schemas with which records are decoded before they are filtered. If undefined, the search uses the raw bytes of all records. */
   readonly schemas?: SearchSchemas | undefined;
 }
 
@@ -43,11 +43,11 @@ export async function findInBatches(
   let found: ThreadOutcome<'search'>;
   let throttleMs: number;
   const create = () => {
-    // The fetched batches may belong to the cache of this broker, so the thread gets a copy.
+    // Give the search thread a copy of the batches, because the original buffer may belong to this broker's cache.
     const batches = new Uint8Array(fetched.records!);
     return { task: { ...task, batches, schemas: schemas?.of(topic) }, transferred: [batches.buffer] };
   };
-  // The thread reports the schemas that it lacks. Search the same batches again when it has them.
+  // The search thread reports the schemas that it lacks. Load these schemas, and then search the same batches again.
   do {
     // Reserve no memory here, because the reader already counts its batches.
     found = await runInRecordThread('search', { user: search.quota.user, bytes: 0, create });

@@ -21,7 +21,10 @@ export interface RecordAddress {
   readonly isolation?: Isolation;
 }
 
-/** Returns the value of one record, decoded if it names a schema. The header `kafka-record` contains everything else as JSON. */
+/**
+ * Responds with the value of one record. The value is decoded if it contains a schema id. The header `kafka-record` contains the other
+ * fields of the record as JSON.
+ */
 export async function serveRecord(
   { topic, partition, offset, decode = true, isolation }: RecordAddress,
   context: RouteContext,
@@ -50,7 +53,7 @@ export async function serveRecord(
     await context.clock.scheduler.pause();
     const decoded = schemas && (await context.quota.measure(() => decoder.decodeWith(schemas, record)));
     reader.authorize();
-    // Put the decoded parts into the ETag, because the response changes when the schemas become available.
+    // Include in the ETag whether the key and the value were decoded, because the response changes when their schemas become available.
     const form = recordParts.map((part) => (decoded?.[part] === undefined ? '' : `-${'json' in decoded[part] ? part : 'bytes'}`)).join('');
     const etag = `"${topics[0]!.id}-${partition}-${offset}-${leaderEpoch}${form}${transaction ? `-${transaction.state}` : ''}"`;
     reply.header('etag', etag).header('cache-control', 'private, no-cache');

@@ -32,7 +32,7 @@ const maxPageWaitMs = 5 * 60_000;
  * only 16 KiB of headers.
  */
 export const maxPartitions = 1_000;
-/** How long a client may take to read what was sent. Other responses have a shorter timeout. */
+/** How long the client of a stream may take to read the data that was sent. Other responses have a shorter timeout. */
 const streamTimeoutMs = 10 * 60_000;
 const sessionCheckIntervalMs = 50;
 
@@ -76,7 +76,7 @@ export async function serveRecords(
   const { cluster, caller, tails, memory } = context;
   const { value: values = 'json', decode = values === 'json', limit, maxBytes = defaultPageBytes } = query;
   const decoder = createDecoder(context);
-  // Filters see decoded values even if the client gets the bytes.
+  // Filters match against decoded values, even if the client asks for the raw bytes.
   const schemas =
     filter?.needsPayloads && query.decode !== false
       ? new SearchSchemas(decoder, () => context.registries.mayHaveSchemas(cluster))
@@ -180,7 +180,8 @@ async function assertOffsetExists({ name, known, partitions }: KnownPositions, c
     return 'value' in end! ? end.value.offset : offset;
   };
   if ((await findEnd()) >= offset) return;
-  // This broker may not know yet that the partition has another leader.
+  // Before rejecting the offset, wait until this broker has contact with the controller. Otherwise it may not know that the partition has a
+  // new leader.
   await assertEndIsCurrent(context, context.retryTimeouts.leaderMs);
   const endOffset = await findEnd();
   if (endOffset < offset)
@@ -193,8 +194,8 @@ async function assertOffsetExists({ name, known, partitions }: KnownPositions, c
 }
 
 /**
- * Waits until this broker has contact with the controller. Without it, the broker may not know the current leaders and their latest
- * records.
+ * Waits until this broker has contact with the controller. Without that contact, the broker may not know the current leaders and their
+ * latest records.
  * @throws HttpProblem 503
  */
 export async function assertEndIsCurrent({ hasSession, clock }: RouteContext, timeoutMs: number): Promise<void> {
@@ -210,7 +211,10 @@ export async function assertEndIsCurrent({ hasSession, clock }: RouteContext, ti
   }
 }
 
-/** Finds where the reader stops, or the ends of the partitions to report the progress. */
+/**
+ * Finds the end offset of each partition: the offset for `until`, or the latest offset if the client only wants progress reports. Returns
+ * undefined if the client asked for neither.
+ */
 async function findEnds(
   topics: readonly KnownPositions[],
   { until, progress = false, partition, isolation }: RecordQuery,
@@ -241,7 +245,7 @@ function pageAsJson({ records, gaps, isAtEnd }: RecordPage, blocked: readonly Bl
 /** Returns the URL that continues at a cursor, with the other parameters of the request. */
 function continueUrl({ url, headers }: FastifyRequest, cursor: string): string {
   const [path] = url.split('?', 1) as [string];
-  // The query itself may contain question marks.
+  // Take everything after the first question mark, because the query itself may contain more question marks.
   const parameters = new URLSearchParams(url.slice(path.length));
   parameters.delete('offset');
   parameters.set('from', cursor);
@@ -288,7 +292,7 @@ async function sendStream(
     const { waitMs, limit } = streamRequest;
     const hasEnd = reader.hasEnd || waitMs < Number.POSITIVE_INFINITY || limit < Number.POSITIVE_INFINITY;
     if (end === 'complete') response.end(format.complete());
-    // Destroy the connection. A normal end would look like a complete result.
+    // Destroy the connection, because the client would mistake a normal end of the response for a complete result.
     else if (hasEnd && format === jsonLines) response.destroy();
     else response.end(format.interrupted());
   } catch (error) {

@@ -6,8 +6,8 @@ import type { TopicPositions } from './positions.ts';
 import { type SearchServices, scanRecords } from './scan-records.ts';
 
 /**
- * Maximum N in `newest:N` and `-N`, and the maximum total of `-N` over all partitions. The offsets of more records would need too much
- * memory.
+ * Maximum N in the start positions `newest:N` and `-N`. For `-N`, the limit also applies to the sum over all partitions. Finding the
+ * offsets of more records would need too much memory.
  */
 const maxRecordsBack = 1_000;
 const maxTotalRecordsBack = 100_000;
@@ -16,7 +16,7 @@ const maxTotalRecordsBack = 100_000;
 export interface StartRequest {
   /** A position or a cursor. */
   readonly from: string;
-  /** Name of the query parameter with this text. Default: `from`. */
+  /** Name of the query parameter that contained the value of `from`. Default: `from`. */
   readonly parameter?: 'from' | 'until';
   /** First offset, if the client reads a single partition. A cursor takes precedence. */
   readonly offset: bigint | undefined;
@@ -35,7 +35,8 @@ export async function findStartPositions(
 ): Promise<KnownPositions[]> {
   const { from, parameter, partitions } = request;
   const selected = topics.map((topic) => ({ topic, numbers: selectPartitions(topic, partitions) }));
-  // A client that continues with a cursor may still send the offset of its first request. An EventSource always does.
+  // A cursor takes precedence over the offset. A client that resumes with a cursor may still send the offset of its first request, as an
+  // EventSource always does.
   if (!isCursor(from)) {
     const requested = selected.flatMap(({ topic, numbers }) => numbers.map((partition) => ({ topic, partition })));
     const search = {

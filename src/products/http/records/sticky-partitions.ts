@@ -10,7 +10,8 @@ const bytesPerPartition = 64 * 1024;
 export class StickyPartitions {
   readonly #first: number;
   /**
-   * The current partition of each topic. This map needs no limit: a changed topic has a new image, and the old entry is garbage-collected.
+   * The current partition of each topic. This WeakMap needs no size limit: when a topic changes, it gets a new metadata object, and the old
+   * entry is garbage-collected.
    */
   readonly #current = new WeakMap<KnownTopic, { partition: number; bytes: number }>();
 

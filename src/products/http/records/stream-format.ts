@@ -8,7 +8,7 @@ const retryMs = 1_000;
 /** Event id that marks the end of a stream. An EventSource that connects again with this id gets status 204, and stops. */
 export const finalEventId = 'end';
 
-/** Text of an endless response with records. */
+/** The text format of a streamed response with records. */
 export interface StreamFormat {
   readonly contentType: string;
   start(cursor: string): string;
@@ -27,7 +27,7 @@ export interface StreamFormat {
 /** Server-Sent Events. The id of each event is the cursor after it, so that an EventSource resumes automatically. */
 export const eventStream: StreamFormat = {
   contentType: 'text/event-stream; charset=utf-8',
-  // Tells web pages the cursor before the first record, so that they can continue with another broker.
+  // Send the cursor in an event before the first record, so that a web page can resume on another broker.
   start: (cursor) => `retry: ${retryMs}\nid: ${cursor}\nevent: position\ndata: {}\n\n`,
   record: (json, cursor) => `id: ${cursor}\ndata: ${json}\n\n`,
   gap: (gap, cursor) => `id: ${cursor}\nevent: gap\ndata: ${gapAsJson(gap)}\n\n`,

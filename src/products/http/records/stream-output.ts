@@ -5,7 +5,7 @@ import type { DecodedResults } from '../schemas/decoded-memory.ts';
 
 /** If the client does not read for this long, the records in memory are freed. */
 const slowClientMs = 1_000;
-/** If the client does not read for this long, it is disconnected, but only while memory is scarce or others wait for it. */
+/** A client that does not read for this long is disconnected, but only if memory is scarce or other requests are waiting for memory. */
 const stalledClientMs = 30_000;
 
 /** Writes a stream only as fast as its client reads. */

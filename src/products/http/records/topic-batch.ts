@@ -4,7 +4,10 @@ import type { Codec } from '#schemas';
 import { type DecodedRecord, jsonOfPart, type ValueFormat } from '#text';
 import { toJson } from '../json.ts';
 
-/** A batch caches decoded JSON only up to this multiple of its own memory, because the JSON can be far larger than the bytes. */
+/**
+ * Limit for the decoded JSON that a batch caches, as a multiple of the batch's own memory. The JSON can be far larger than the encoded
+ * records.
+ */
 const maxDecodedRatio = 2;
 
 /** A batch of records. Readers that share it also share the JSON text of its records. */
@@ -38,9 +41,10 @@ export class TopicBatch {
     this.transaction = batch.transaction;
   }
 
-  /** Decodes the record with this index. Returns a promise if that takes long. */
+  /** Decodes the record with this index. Returns a promise if the decoding is slow. */
   decode(index: number, schemas: RecordSchemas<Codec>, decoder: RecordDecoder): DecodedRecord | Promise<DecodedRecord> {
-    // Do not share a result with a schema error. A schema can be missing for one reader, and available for a reader with more rights.
+    // Do not share the result with other readers if it has a schema error. A schema can be missing for one reader, but available to a
+    // reader with more permissions.
     const isShared = !Object.values(schemas).some((found) => found !== undefined && 'error' in found);
     const keep = (decoded: DecodedRecord) => {
       this.#decodedLength += (jsonOfPart(decoded.key)?.length ?? 0) + (jsonOfPart(decoded.value)?.length ?? 0);

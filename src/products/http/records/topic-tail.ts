@@ -15,19 +15,19 @@ import { getOrInsert } from '#util';
 import { TopicBatch } from './topic-batch.ts';
 
 const fetchSettings = { maxWaitMs: 500, maxBytes: 1024 * 1024, partitionBytes: 256 * 1024, timeoutMs: 2_000 };
-/** How often a tail looks for new partitions. */
+/** How often a `TopicTail` looks for new partitions. */
 const metadataIntervalMs = 1_000;
-/** Maximum size of the batches that a tail keeps for slower readers. */
+/** Maximum size of the batches that a `TopicTail` keeps for slower readers. */
 const maxKeptBytes = 4 * 1024 * 1024;
 /** Estimated memory of a batch, as a multiple of the memory of its records. Includes their JSON text. */
 const copiesInMemory = 2;
 /** Estimated memory of a batch without records. */
 const emptyBatchBytes = 100;
-/** Time for which a tail without readers is kept. Clients with long polls leave and join it often. */
+/** How long a `TopicTail` is kept after its last reader has left. Clients that use long polling leave and rejoin often. */
 const lingerMs = 5_000;
 
 export interface TopicTailsOptions {
-  /** Sends requests for all readers. `RecordReader` authorizes each of them for each batch. */
+  /** Sends the Kafka requests that all readers share. `RecordReader` authorizes each reader's client for each batch. */
   readonly cluster: Cluster;
   readonly memory: MemoryAccount;
   readonly closing: AbortSignal;
@@ -45,7 +45,7 @@ export class TopicTails {
     this.scheduler = options.cluster.clock.scheduler;
   }
 
-  /** Returns the tail of a topic. Call {@link TopicTail.leave} when it is no longer needed. */
+  /** Returns the shared `TopicTail` that fetches the new records of a topic. Call {@link TopicTail.leave} when it is no longer needed. */
   join(topic: KnownTopic): TopicTail {
     const key = `${topic.id} ${topic.name}`;
     const tail = getOrInsert(
@@ -64,9 +64,9 @@ interface TopicTailOptions extends TopicTailsOptions {
   onStopped(): void;
 }
 
-/** A partition that the tail reads. */
+/** A partition that a `TopicTail` fetches. */
 interface FollowedPartition extends LogPosition {
-  /** First offset that readers can still get from the tail. */
+  /** First offset that readers can still get from the `TopicTail`. */
   start: bigint;
 }
 
@@ -104,7 +104,7 @@ export class TopicTail {
     options.closing.addEventListener('abort', this.#stop);
   }
 
-  /** The topic, with all partitions that the tail has seen. */
+  /** The metadata of the topic, with all partitions that this `TopicTail` has seen. */
   get topic(): KnownTopic {
     return this.#topic;
   }
@@ -114,7 +114,7 @@ export class TopicTail {
     return this.#revision;
   }
 
-  /** Sequence number of the oldest batch that the tail still has. */
+  /** Sequence number of the oldest batch that is still in memory. */
   get firstSequence(): number {
     return this.#firstSequence;
   }
@@ -140,8 +140,8 @@ export class TopicTail {
   }
 
   /**
-   * Reads the partition from this position, if the tail does not read it already.
-   * @returns false if the tail no longer has the records at this position
+   * Starts to fetch the partition from this position, unless the partition is already being fetched.
+   * @returns false if the records at this position are no longer in memory
    */
   follow(position: PartitionPosition): boolean {
     const { partition, offset, leaderEpoch } = position;
@@ -153,7 +153,7 @@ export class TopicTail {
     return this.covers(position);
   }
 
-  /** Whether a reader at this position gets all further records of the partition from the tail. */
+  /** Whether a reader at this position can get all further records of the partition from this `TopicTail`. */
   covers({ partition, offset }: PartitionPosition): boolean {
     const followed = this.#followed.get(partition);
     return followed !== undefined && offset >= followed.start;
@@ -216,8 +216,8 @@ export class TopicTail {
   }
 
   /**
-   * Stops reading partitions. Their readers fetch the next records themselves, and find out what has happened. The kept batches may no longer be
-   * in the log.
+   * Stops fetching these partitions. Their readers then fetch the next records themselves, and so find out what has happened. Also drops
+   * the batches in memory, because they may no longer be in the log.
    */
   #abandon(abandoned: readonly FollowedPartition[]): void {
     this.#loops.remove(abandoned);

@@ -47,7 +47,7 @@ const readStates = async (query = '') =>
     transaction === null ? value : `${value} ${transaction?.state} ${transaction?.producerId}`,
   );
 
-test('with read_uncommitted, each record has its state, also behind an open transaction', async () => {
+test('with read_uncommitted, each record has its transaction state, even after the start of an open transaction', async () => {
   write('a', 1n);
   end(1n, 'ABORT');
   write('b', 2n);
@@ -70,7 +70,7 @@ test('with read_uncommitted, each record has its state, also behind an open tran
   expect((await get(`partitions/0/records/0?${uncommitted}`)).headers.get('kafka-record')).toContain('"state":"aborted"');
 });
 
-test('the search for a marker stops after 16 MiB', async () => {
+test("the search for a transaction marker stops after 16 MiB, and the record's state is then unknown", async () => {
   write('open', 1n);
   write('far', 2n);
   for (let count = 0; count < 17; count++) write('x'.repeat(1024 * 1024));
@@ -92,7 +92,7 @@ test('without read_uncommitted, a page says that an open transaction hides furth
   expect(await (await get('partitions/0/records/2')).text()).toContain('An open transaction hides it');
 });
 
-test('a stream with read_uncommitted follows new records of an open transaction, and its marker', async () => {
+test('a stream with read_uncommitted delivers the new records of an open transaction, and then its marker', async () => {
   write('old', 1n);
   const stream = await server.read(`/v1/topics/ledger/records?${uncommitted}`, 'text/event-stream');
   const received = () => eventsIn(stream.text).map(({ data }) => data);

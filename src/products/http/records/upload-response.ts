@@ -3,12 +3,12 @@ import type { HttpProblem } from '../errors/problem.ts';
 import { mostImportantProblem } from './record-writes.ts';
 
 /**
- * The response to a stream of records, with one line per record. It starts with the first record that was written. If none was written, the
- * first error becomes the response, so that clients notice it by the status.
+ * The response to a streamed upload of records, with one line per record. The response starts only when a record has been written. If no
+ * record is written, the first error becomes the response, so that clients see the failure in the HTTP status.
  */
 export class UploadResponse {
   readonly #reply: FastifyReply;
-  /** Results of failed records, while no record was written. */
+  /** Results of failed records. They are held back until a record has been written. */
   readonly #failed: Iterable<string>[] = [];
   readonly #problems: HttpProblem[] = [];
 

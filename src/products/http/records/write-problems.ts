@@ -33,7 +33,7 @@ export function locateProblem(error: Error, place: string): Error {
     : error;
 }
 
-/** Whether JSON.parse has failed because another object follows the first one. */
+/** Whether JSON.parse failed because the text has a second JSON object after the first. */
 export function hasSeveralObjects({ message }: SyntaxError, text: string): boolean {
   const position = /after JSON at position (\d+)/.exec(message)?.[1];
   return position !== undefined && text[Number(position)] === '{';

@@ -77,7 +77,7 @@ describe('records that the leader rejects', () => {
     };
   });
 
-  test('the error for an array gives the index of the record in the request, and each result has its own reason', async () => {
+  test('the error for an array of records gives the index of the rejected record, and each result has its own reason', async () => {
     const records = ['a', 'b', 'c', 'bad'].map((value, index) => ({ value, partition: index % 2 }));
 
     const { status, body } = await post(records, { url: '/v1/topics/bills/records' });
@@ -91,7 +91,7 @@ describe('records that the leader rejects', () => {
     ]);
   });
 
-  test('the error of POST /produce names the reason', async () => {
+  test('the error of POST /produce says why the record was rejected', async () => {
     const { status, body } = await post({ topic: 'orders', partition: 0, message: 'bad' }, { url: '/produce' });
 
     expect([status, body]).toEqual([400, { code: 'INVALID_RECORD', error: expect.stringMatching(/ield price: missing/) }]);
@@ -150,7 +150,7 @@ describe('POST /v1/topics/{topic}/records', () => {
     { type: 'text/plain', body: '{"id":5}' },
     { type: 'image/png', body: Buffer.from([0x89, 0x50]) },
     { type: 'application/x-www-form-urlencoded', body: 'hello' },
-  ])('a body with the content type $type is the value of a record', async ({ type, body }) => {
+  ])('a request body with the content type $type is stored as the value of one record', async ({ type, body }) => {
     const query = '?key=a&timestamp=5&header=trace:x&header=trace:%20y';
 
     expect((await post(body, { url: url + query, headers: { 'content-type': type } })).status).toBe(200);
@@ -321,7 +321,7 @@ describe('If-Match', () => {
     expect([status, body.detail]).toEqual([400, expect.stringContaining(message)]);
   });
 
-  test('a gateway returns 501, and does not blame the cluster', async () => {
+  test('a gateway returns 501 for If-Match, and does not suggest upgrading the cluster', async () => {
     backend.broker = undefined;
 
     const { status, body } = await post({ value: 'a' }, { headers: { 'if-match': '"0"' } });
@@ -367,7 +367,7 @@ describe('a stream of records', () => {
     return { request, ended, results, problem: () => JSON.parse(text) };
   }
 
-  test('each record gets its result before the body ends', async () => {
+  test('in a streamed upload, each record gets its result before the request body ends', async () => {
     const { request, ended, results } = await startStream();
 
     request.write('{"value":"a"}\n\n{"value":{"id":5}}\n{"val');
@@ -380,7 +380,7 @@ describe('a stream of records', () => {
     await expect.poll(() => memory.http.usedBytes).toBe(0);
   });
 
-  test('the stream ends at the first invalid record, after the results of the earlier records', async () => {
+  test('a streamed upload ends at the first invalid record, after sending the results of the earlier records', async () => {
     const { request, ended, results } = await startStream();
 
     request.write('{"value":"a"}\n\n{"value":\n{"value":"c"}\n');
@@ -408,7 +408,7 @@ describe('a stream of records', () => {
     expect(values()).toEqual([]);
   });
 
-  test('if only some of the first records have failed, each has its result', async () => {
+  test('if only some of the first records of a streamed upload fail, each record gets its own result', async () => {
     backend.addTopic('many', 2);
     const { request, ended, results } = await startStream('/v1/topics/many/records');
     failWith('INVALID_TIMESTAMP');
@@ -460,7 +460,7 @@ describe('a stream of records', () => {
     request.destroy();
   });
 
-  test('an incomplete line counts as used memory, and ends the stream when the memory is used up', async () => {
+  test('an incomplete line of an upload counts towards the memory budget, and ends the upload if the budget is exhausted', async () => {
     const { request, ended, problem } = await startStream();
     request.write(`{"value":"${'x'.repeat(1024 * 1024)}`);
     await expect.poll(() => memory.http.usedBytes).toBeGreaterThan(1024 * 1024);
@@ -474,7 +474,7 @@ describe('a stream of records', () => {
     request.destroy();
   });
 
-  test('records after a failed one are not written', async () => {
+  test('a streamed upload writes no records after a failed record', async () => {
     const { request, ended, problem } = await startStream();
     failWith('INVALID_TIMESTAMP');
 
@@ -507,7 +507,7 @@ describe('a stream of records', () => {
     expect(results().map(({ offset }) => offset)).toEqual(Array.from({ length: count }, (_, offset) => offset));
   });
 
-  test('the stream ends when the server stops', async () => {
+  test('a streamed upload ends when the server stops', async () => {
     const { request, ended, results } = await startStream();
     request.write('{"value":"a"}\n');
     await expect.poll(() => results()).toHaveLength(1);

@@ -24,7 +24,10 @@ import { hasSeveralObjects, locateProblem } from './write-problems.ts';
 
 const formType = 'application/x-www-form-urlencoded';
 
-/** Limits the first sequence number to 30 bits. Sequence numbers have 31 bits, so the numbers of all records in the request fit. */
+/**
+ * Limits the first sequence number of a request to 30 bits. Sequence numbers have 31 bits, so the later records of the request cannot
+ * overflow.
+ */
 const sequenceMask = 2 ** 30 - 1;
 
 const bodyLimitHint =
@@ -33,7 +36,7 @@ const bodyLimitHint =
 /** Memory per record for its result, and for the copy of the record that has the defaults applied. */
 const bytesPerRecord = 128;
 
-/** Query parameters of a request that writes records. They apply to all records that do not have their own. */
+/** Query parameters of a request that writes records. They are the defaults for records that do not set these fields. */
 export interface WriteQuery extends EncodingQuery {
   readonly key?: string;
   readonly partition?: number;
@@ -252,10 +255,9 @@ function rejectForStreams({ headers }: FastifyRequest, query: WriteQuery): void 
 
 /**
  * Derives the producer id of a request from its `Idempotency-Key`, and the first sequence number from its content.
- *
- * The leader of a partition accepts any first sequence number from an unknown producer id. It detects a repeated request as a duplicate. It
- * rejects a different request with the same key, because the sequence number is not the next one. All replicas remember the producer id for
- * producer.id.expiration.ms, so the HTTP server needs no state.
+ * The leader of a partition accepts any first sequence number from an unknown producer id. The leader detects a repeated request as a
+ * duplicate. It rejects a different request with the same key, because that request does not have the expected sequence number. All
+ * replicas remember the producer id for producer.id.expiration.ms, so the HTTP server needs no state.
  * @param content everything that determines the records
  */
 function identifyRequest(key: string, topic: string, user: Principal, content: readonly (string | Buffer)[]): RecordsIdentity {
@@ -269,7 +271,7 @@ function hash(parts: readonly (string | Buffer)[]): Buffer {
   return sum.digest();
 }
 
-/** Rejects `curl -F`, whose body has more than the value. */
+/** Rejects a multipart form, as sent by `curl -F`, because its body contains more than the record's value. */
 function rejectForm(type: string): void {
   if (type !== 'multipart/form-data') return;
   const hint = 'Send the content of the file as the body. With curl, use --data-binary @FILE instead of -F, and set the Content-Type.';
@@ -277,8 +279,9 @@ function rejectForm(type: string): void {
 }
 
 /**
- * Checks a body that is the value of a record. Rejects JSON without a matching type, because the client probably meant to send records:
- * `curl -d '{...}'` sends JSON with the type of a form, and `curl -T orders.ndjson` sends no type.
+ * Checks a request body that is to be stored as the value of one record. Rejects JSON that lacks a JSON content type, because the client
+ * probably meant to send records. For example, `curl -d '{...}'` sends JSON with the content type of a form, and `curl -T orders.ndjson`
+ * sends no content type.
  */
 function checkRawValue(type: string, body: Buffer): void {
   if (type !== '' && type !== formType) return;

@@ -76,8 +76,8 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         const { registry, rights } = context;
         await rights.authorize('configure', subject);
         const config = parseConfig(body);
-        // Require all rights on the alias target. Otherwise, an admin who changes this subject would change a subject that the client has
-        // no rights to.
+        // To set an alias, the client needs all permissions on the alias target. Otherwise, an admin who later changes this subject would
+        // really change the target, which the client may not touch.
         if (config.alias) for (const action of subjectActions) await rights.authorize(action, config.alias);
         const describe = () => `change the config of ${nameOf(subject)}: set ${Object.keys(config).join(', ')}`;
         const owner = await rights.findOwner();
@@ -146,7 +146,10 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
   ];
 }
 
-/** Changes a mode. If that ends an import, also stores the schema context of each topic, as a takeover does. */
+/**
+ * Changes a registry mode. If the change ends IMPORT mode, also stores the schema context of each topic, as the takeover of another
+ * registry does.
+ */
 async function changeMode<Result>(
   context: RegistryContext,
   subject: string | undefined,
@@ -161,7 +164,10 @@ async function changeMode<Result>(
   return result;
 }
 
-/** The key of the level is `compatibility`. Responses call it `compatibilityLevel`, so users send that too. */
+/**
+ * Parses a config change. Requests give the compatibility level as `compatibility`. `compatibilityLevel` is accepted too, because users
+ * copy that name from responses.
+ */
 function parseConfig({
   compatibilityLevel,
   compatibility = compatibilityLevel,

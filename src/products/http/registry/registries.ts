@@ -6,7 +6,7 @@ import type { BrokerInfo } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import type { SchemaRegistrySettings } from '../security/access.ts';
 
-/** The schema registries of a server. Their code loads on first use. They do not authorize: see `SubjectRights`. */
+/** The schema registries of a server. Their code loads on first use. They do not check permissions; `SubjectRights` does that. */
 export class Registries {
   readonly #broker: BrokerInfo | undefined;
   readonly #settings: SchemaRegistrySettings | undefined;
@@ -34,27 +34,39 @@ export class Registries {
     return this.#broker?.schemaRegistry?.();
   }
 
-  /** The registry behind Confluent's routes: the built-in one in a broker, and the external one in a gateway. @throws HttpProblem 501 */
+  /**
+   * Returns the registry that serves Confluent's API routes: the built-in registry in a broker, and the external registry in a gateway.
+   * @throws HttpProblem 501
+   */
   served(): Promise<SchemaRegistry> {
     return this.builtIn() ?? this.external();
   }
 
-  /** The registry that has the schemas of records: the external one, if there is one. @throws HttpProblem 501 */
+  /**
+   * Returns the registry that holds the schemas of records. An external registry, if configured, takes precedence over the built-in
+   * registry. @throws HttpProblem 501
+   */
   ofRecords(): Promise<SchemaRegistry> {
     return this.hasExternal ? this.external() : this.served();
   }
 
-  /** False if {@link ofRecords} certainly has no schema. Loads no code. */
+  /**
+   * Whether the registry of {@link ofRecords} may contain schemas. False means that it is certainly empty. This check loads no registry
+   * code.
+   */
   mayHaveSchemas({ metadata }: Cluster): boolean {
     return this.hasExternal || (this.isAvailable && metadata.topics.byName(schemasTopic) !== undefined);
   }
 
-  /** The context of the schemas of a topic. Authorize the client for the topic first. */
+  /** Returns the schema registry context that holds the schemas of a topic. Authorize the client for the topic first. */
   contextOf(cluster: Cluster, topic: string): string | Promise<string> {
     return this.#broker?.schemaContexts?.contextOf(topic) ?? this.#contexts.of(cluster, topic);
   }
 
-  /** The parsed schemas of {@link ofRecords}. A broker shares them with the validation of records. @throws HttpProblem 501 */
+  /**
+   * Returns the parsed schemas of the registry of {@link ofRecords}. A broker uses the same parsed schemas to validate records. @throws
+   * HttpProblem 501
+   */
   async codecs(clock: Clock): Promise<SchemaCodecs> {
     if (this.#broker?.schemaCodecs !== undefined) return this.#broker.schemaCodecs();
     if (this.#codecs !== undefined) return this.#codecs;

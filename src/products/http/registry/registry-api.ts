@@ -9,7 +9,7 @@ const errorCodesByStatus: Readonly<Record<number, number>> = { 401: 40101, 403: 
 const registryFormat: ProblemFormat = {
   contentType,
   statusOf: (problem) => Number(String(errorCodeOf(problem)).slice(0, 3)),
-  // Fastify would add a charset to the content type of a string.
+  // Return a Buffer, because for a string Fastify would add a charset to the content type.
   serialize: (problem) => Buffer.from(JSON.stringify({ error_code: errorCodeOf(problem), message: problem.message })),
 };
 
@@ -28,8 +28,8 @@ export const registryApi: Api = {
 };
 
 /**
- * Accepts what Confluent's server accepts: null for an absent value that is not nullable, `True` as Python prints it, numbers as strings, and the reverse.
- * Removes unknown keys, so that they are not stored.
+ * Converts input as leniently as Confluent's server does. Treats null as absent if a value is not nullable. Accepts `True` as Python prints
+ * it, strings for numbers, and numbers for strings. Removes unknown keys, so that they are not stored.
  */
 function coerce(value: unknown, { type, items, properties, patternProperties, anyOf }: JsonSchema): unknown {
   if (anyOf?.at(-1)?.type === 'null') return value === null ? null : coerce(value, anyOf[0]!);

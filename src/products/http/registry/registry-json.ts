@@ -56,8 +56,8 @@ export const ConfigJson = some({
 });
 
 /**
- * Creates a response schema that only names the keys. Responses contain what the registry returns, so the registry's interface describes
- * them.
+ * Creates a response schema that names the keys, but not their types. The responses pass on what the registry returns, so the registry's
+ * interface defines the types.
  */
 function withKeys(...keys: readonly string[]) {
   return Type.Unsafe<object>(some(Object.fromEntries(keys.map((key) => [key, Type.Unknown()]))));
@@ -90,7 +90,7 @@ const parameters = {
   key: names,
   value: Type.Array(text('data'), { maxItems }),
   offset: Type.Integer({ minimum: 0 }),
-  /** A negative limit means none. */
+  /** A negative limit means no limit. */
   limit: Type.Integer(),
 };
 

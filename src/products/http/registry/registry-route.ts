@@ -22,7 +22,10 @@ interface RegistryRoute<Params, Query, Body, Result> extends Pick<JsonRoute, 'id
   handle(input: RouteInput<Typed<Params>, Typed<Query>, Typed<Body>>, context: RegistryContext): Promise<Result>;
 }
 
-/** Defines a route of Confluent's API. Reads do not wait for a controller, because the broker may know the answer. */
+/**
+ * Defines a route of Confluent's API. Read requests do not wait until the cluster has a controller, because the broker may be able to
+ * answer without one.
+ */
 export function registryRoute<
   Params extends TObject | undefined = undefined,
   Query extends TObject | undefined = undefined,
@@ -54,7 +57,7 @@ export function pageOf<Item>(items: readonly Item[], { offset = 0, limit = -1 }:
   return items.slice(offset, limit < 0 ? undefined : offset + limit);
 }
 
-/** Finds a name, ignoring case. @throws RegistryError */
+/** Finds a name among the allowed names, ignoring case. @throws RegistryError */
 export function parseName<Name extends string>(
   text: string | undefined,
   names: readonly Name[],
@@ -67,8 +70,8 @@ export function parseName<Name extends string>(
 }
 
 /**
- * Makes a change, and writes it to the audit log. A change with an unknown outcome counts as made.
- * @param describe returns undefined if nothing has changed. It gets no result after an error
+ * Makes a change, and writes it to the audit log. A change with an unknown outcome is logged as if it had succeeded.
+ * @param describe returns the text for the audit log, or undefined if nothing has changed. After an error, it is called without a result
  */
 export async function audited<Result>(
   { audit, client }: RouteContext,

@@ -8,8 +8,8 @@ export function isRegistryUrl(url: string): boolean {
 }
 
 /**
- * Converts the URL of a request to the form in the route table: without extra slashes at its ends, and with the context of the prefix
- * `/contexts/.name` in its subject. Returns the URLs of other routes unchanged.
+ * Converts the URL of a registry request to the form that the route table uses. Removes extra leading and trailing slashes. If the path
+ * starts with `/contexts/.name`, moves that context into the subject name. Returns the URLs of other routes unchanged.
  */
 export function normalizeRegistryUrl(method: string | undefined, url: string): string {
   if (!isRegistryUrl(url)) return url;
@@ -19,7 +19,7 @@ export function normalizeRegistryUrl(method: string | undefined, url: string): s
   const query = url.slice(queryStart);
   const [first, context, ...rest] = segments;
   if (first === 'contexts' && context !== undefined) {
-    // Tools check the health of a registry with a request for its address.
+    // Map a GET request for the registry's base URL to `/`, because tools use that request as a health check.
     if (rest.length === 0 && method === 'GET') return '/';
     const inner = rest.slice(Math.max(0, rest.findIndex(Boolean)));
     if (isRegistryUrl(`/${inner.join('/')}`)) return moveIntoContext(parseContext(context.replaceAll(/%3a/gi, ':')), inner, query);
@@ -27,7 +27,10 @@ export function normalizeRegistryUrl(method: string | undefined, url: string): s
   return `/${segments.join('/')}${query}`;
 }
 
-/** All arguments are percent-encoded. A subject that names its own context stays in it. */
+/**
+ * Rewrites a path so that it refers to the given schema context. A subject that already names a context keeps that context. All arguments
+ * are percent-encoded.
+ */
 function moveIntoContext(context: string, segments: readonly string[], query: string): string {
   const qualify = (subject = '') => (/^(:|%3a)\./i.test(subject) ? subject : qualifySubject(context, subject));
   const [first, second] = segments;

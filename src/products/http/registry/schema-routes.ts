@@ -114,8 +114,8 @@ export const schemaIdRoutes: readonly Route[] = [
 async function getSchema(id: SchemaId, options: RegistryOptions, { registry, rights }: RegistryContext) {
   const readable = await rights.authorizeSchema(registry, id, options);
   const { subject, version } = readable.findLast((each) => each.subject === options.subject) ?? readable[0]!;
-  // Pass a readable subject, because the subject selects the context of the id. The registry then cannot return the schema of another
-  // context.
+  // Pass a subject that the client may read, because the subject selects the context in which the id is looked up. The registry then cannot
+  // return a schema from another context.
   return { ...(typeof id === 'number' && { subject, version }), ...(await registry.getSchema(id, { ...options, subject })) };
 }
 
@@ -124,7 +124,7 @@ async function listVersions(id: number, options: RegistryOptions, { registry, ri
   return options.deleted ? withDeleted : rights.filter(await registry.listVersionsOfSchema(id, options), subjectOf);
 }
 
-/** Rejects a large page. If the page were shortened instead, clients would take it for the last one. */
+/** Rejects a page that is too large. If the page were shortened instead, clients would mistake it for the last page. */
 function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
   let bytes = 0;
   for (const [index, version] of page.entries()) {
@@ -136,8 +136,9 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
 }
 
 /**
- * Lists schemas, omitting the aliases that the client may not read. A target that is listed only for a hidden alias would reveal the prefix
- * of that alias. Only the last version of a subject names its aliases, which limits the size of a page.
+ * Lists schemas, omitting the aliases that the client may not read. Also omits a subject that matches the query only through such an alias,
+ * because listing the subject would reveal the alias's prefix. Only the last version of a subject lists the aliases, which limits the size
+ * of a page.
  */
 async function listWithReadableAliases(registry: SchemaRegistry, query: RegistryOptions, rights: SubjectRights): Promise<SubjectVersion[]> {
   const versions = await registry.listSchemas(query);

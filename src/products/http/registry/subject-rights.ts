@@ -7,7 +7,10 @@ import { chunksOf } from '#text';
 import { HttpProblem, quote } from '../errors/problem.ts';
 import type { RouteContext } from '../route/context.ts';
 
-/** The operations that allow each action, on the topic of a subject and on the cluster. One of them is enough. */
+/**
+ * For each action, the ACL operations that allow it: on the subject's topic, and on the cluster. The client needs only one of the listed
+ * operations.
+ */
 const neededOperations = {
   read: { topic: ['describe', 'read', 'write'], cluster: ['describe', 'describe-configs'] },
   register: { topic: ['write'], cluster: ['alter'] },
@@ -18,7 +21,10 @@ export type SubjectAction = keyof typeof neededOperations;
 export const subjectActions = Object.keys(neededOperations) as readonly SubjectAction[];
 
 const maxTopicsOfRequest = 1_000;
-/** `key`, `value`, or the full name of a record: it has a namespace, or starts with a capital. File names are not full names. */
+/**
+ * Matches the part of a subject after the topic name: `key`, `value`, or the full name of a record type. A full name has a namespace or
+ * starts with a capital letter. File names do not match.
+ */
 const topicSuffix = /^(?:key|value|[A-Z]\w*|(?!.*\.(?:proto|json|avsc)$)\w+(?:\.\w+)+)$/;
 
 /**
@@ -26,13 +32,14 @@ const topicSuffix = /^(?:key|value|[A-Z]\w*|(?!.*\.(?:proto|json|avsc)$)\w+(?:\.
  * subject counts as a topic with the same name. A whole context, or the whole registry (undefined), uses the ACLs of the cluster.
  */
 export function resourceOfSubject(subject: string | undefined): 'cluster' | { topic: string } {
-  // Strip every form of context, so that none can hide a topic from an ACL that denies it. Other registries also accept * as a context.
+  // Strip every form of context prefix, so that a prefix cannot be used to evade an ACL that denies the topic. Other registries also accept
+  // * as a context.
   const name = subject?.replace(/^(?::[.*][^:]*(?::|$))+/, '') ?? '';
   if (name === '') return 'cluster';
   const hyphen = name.lastIndexOf('-');
   const topic = hyphen > 0 && topicSuffix.test(name.slice(hyphen + 1)) ? name.slice(0, hyphen) : name;
-  // Truncate the name, because brokers reject longer names. The start is enough for prefixed ACLs. Leave two bytes spare, because a split
-  // character can grow by that much.
+  // Truncate a long name, because brokers would reject it. Prefixed ACLs need only the start of the name. Leave two spare bytes, because a
+  // character that is cut in half can grow by two bytes.
   const isTooLong = Buffer.byteLength(topic) > maxBytesOfKind.topicName;
   return { topic: isTooLong ? Buffer.from(topic).toString('utf8', 0, maxBytesOfKind.topicName - 2) : topic };
 }
@@ -58,7 +65,7 @@ export class SubjectRights {
   }
 
   /**
-   * {@link authorize} for a request that follows an alias. It needs the right on both subjects.
+   * Like {@link authorize}, for a request whose subject may be an alias. The client needs the permission on both the alias and its target.
    * @returns options that make the registry act on the authorized subject
    */
   async authorizeResolved(registry: SchemaRegistry, action: SubjectAction, subject: string): Promise<{ resolvedSubject: string }> {
@@ -74,7 +81,7 @@ export class SubjectRights {
     return broker === undefined || (await this.may('register', undefined)) ? undefined : quota.user;
   }
 
-  /** Like {@link authorize}, with one request to the cluster of a gateway. */
+  /** Like {@link authorize}, for several subjects. A gateway checks all of them with one request to its cluster. */
   async authorizeAll(action: SubjectAction, subjects: readonly (string | undefined)[]): Promise<void> {
     const { caller, clock } = this.#context;
     const resources = subjects.map(resourceOfSubject);
@@ -83,7 +90,7 @@ export class SubjectRights {
       const operations = operationsFor(action, resource);
       const allowed = operations.find((operation) => may(operation, resource));
       try {
-        // Checks the login. In a broker, it also writes a denial to the audit log.
+        // This call checks the login. In a broker, it also writes a denied operation to the audit log.
         caller.authorize(allowed ?? operations[0]!, resource);
       } catch (error) {
         if (!(error instanceof HttpProblem) || error.status !== 403) throw error;
@@ -92,7 +99,7 @@ export class SubjectRights {
     });
   }
 
-  /** Whether {@link authorize} would succeed. The audit log does not contain these denials. */
+  /** Whether {@link authorize} would succeed. A denial is not written to the audit log. */
   async may(action: SubjectAction, subject: string | undefined): Promise<boolean> {
     const resource = resourceOfSubject(subject);
     const may = await this.#loadRights([resource]);
@@ -109,8 +116,8 @@ export class SubjectRights {
   }
 
   /**
-   * Checks that the client may read a subject that has the schema, even a soft-deleted subject. Returns the versions that the client may
-   * read.
+   * Checks that the client may read at least one subject that contains the schema. Soft-deleted subjects count too. Returns the versions
+   * that the client may read.
    * @throws RegistryError SCHEMA_NOT_FOUND, with the same message as for a schema that does not exist
    */
   async authorizeSchema(registry: SchemaRegistry, id: SchemaId, { subject }: RegistryOptions = {}) {

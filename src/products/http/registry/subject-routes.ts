@@ -44,8 +44,8 @@ export const subjectRoutes: readonly Route[] = [
       const resolved = await rights.authorizeResolved(registry, 'register', subject);
       const { context: schemaContext } = splitSubject(resolved.resolvedSubject);
       const request = await readRequest(body, context);
-      // Choosing an id or creating a context needs rights on the cluster, because all subjects share them. The owner of one subject could
-      // block all others by taking the highest id.
+      // Choosing a schema id or creating a context needs permissions on the cluster, because all subjects share the ids and contexts.
+      // Otherwise, the owner of one subject could block all other subjects by taking the highest id.
       if (request.id !== undefined || (await isNewContext(schemaContext, registry))) await rights.authorize('register', undefined);
       const owner = await rights.findOwner();
       const describe = (result?: Registration) => {
@@ -58,7 +58,7 @@ export const subjectRoutes: readonly Route[] = [
         registry.register(subject, request, { ...query, ...resolved, owner }),
       );
       await forgetLatest(subject, context);
-      // Skip this during an import, which can bring further subjects of the topic.
+      // Do not store the topic's context during an import, because the import may still add more subjects for the topic.
       if (schemaContext !== defaultContext && request.id === undefined) await storeTopicContexts(context, registered.subject);
       const { id, version, guid, schemaType, references, metadata, ruleSet, schema, warning } = registered;
       if (warning !== undefined) context.log.warn({ subject: registered.subject, version }, warning);
@@ -223,7 +223,10 @@ async function isNewContext(context: string, registry: SchemaRegistry): Promise<
   return context !== defaultContext && !(await registry.listContexts()).includes(context);
 }
 
-/** Checks that the client may read the references. Clients send 0 or -1 for an absent id or version. */
+/**
+ * Reads a schema from a request, and checks that the client may read the subjects that it references. Clients send 0 or -1 for an absent id
+ * or version.
+ */
 async function readRequest(
   { id = 0, version = 0, ...content }: Static<typeof SchemaRequestJson>,
   { rights }: RegistryContext,
@@ -243,7 +246,7 @@ function deletionOf({ permanent }: { permanent?: boolean }): string {
   return permanent ? 'permanently delete' : 'soft-delete';
 }
 
-/** Makes the next record that this server encodes use the new latest version. */
+/** Drops the cached latest version of a subject, so that this server encodes the next record with the new latest version. */
 async function forgetLatest(subject: string, { registries, clock }: RegistryContext): Promise<void> {
   (await registries.codecs(clock)).forgetLatest(subject);
 }

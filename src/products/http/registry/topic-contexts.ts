@@ -4,9 +4,10 @@ import { audited } from './registry-route.ts';
 import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
 
 /**
- * Stores a context for each topic that has none, if all its subjects are in that one context. The context decides what the topic's records
- * mean. So this needs a client that may change the cluster, and subjects that such a client has registered.
- * @param subject selects one topic. Default: all
+ * Stores the schema context of each topic that has no context yet, if all subjects of the topic are in the same context. The context
+ * decides how the topic's records are decoded. So the client must be allowed to change the cluster, and such a client must have registered
+ * a subject of the topic.
+ * @param subject selects one topic. Default: all topics
  */
 export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {
   const { broker, registries, clock } = context;

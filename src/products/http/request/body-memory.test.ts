@@ -8,7 +8,10 @@ import { limitBodyMemory } from './body-memory.ts';
 test.each([
   { responseBytes: 100_000, status: 200 },
   { responseBytes: 200_000, status: 503 },
-])('if the memory fills during a request of 100 KB, a response of $responseBytes bytes gets $status', async ({ responseBytes, status }) => {
+])('if memory runs out during a 100 KB request, a response of $responseBytes bytes gets status $status', async ({
+  responseBytes,
+  status,
+}) => {
   const memory = new MemoryBudget(2 ** 25).http;
   const application = fastify();
   onTestFinished(() => application.close());

@@ -17,7 +17,7 @@ const smallBodyBytes = 64 * 1024;
 const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
-/** A longer response is encoded in steps. A socket would encode it at once, at about 2 ms for each MiB. */
+/** Responses longer than this are encoded as UTF-8 in steps. The socket would encode them in one blocking call, at about 2 ms per MiB. */
 const maxUnslicedLength = 2 * 1024 * 1024;
 
 interface BodyMemoryOptions {
@@ -26,10 +26,16 @@ interface BodyMemoryOptions {
   readonly limits: HttpLimits;
 }
 
-/** Counts the memory of parsed JSON bodies. It can be 30 times the size of a body, and is known only after the body was read. */
+/**
+ * Counts the memory of parsed JSON bodies. A parsed body can need 30 times its size in bytes, and the amount is known only after the body
+ * has been read.
+ */
 export class BodyMemory {
   readonly #options: Omit<BodyMemoryOptions, 'memory'>;
-  /** Lets one request at a time exceed the budget, to avoid a deadlock: each waiting request already holds the memory of its bytes. */
+  /**
+   * Lets one request at a time exceed the memory budget. Otherwise the waiting requests could deadlock, because each already holds memory
+   * for its unparsed body.
+   */
   readonly #overdraft = new Semaphore(1);
 
   constructor(options: Omit<BodyMemoryOptions, 'memory'>) {
@@ -37,7 +43,8 @@ export class BodyMemory {
   }
 
   /**
-   * @param memory the share of the user
+   * Reserves memory for a parsed body.
+   * @param memory the user's share of the memory budget
    * @returns a function that releases the memory
    * @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs}
    */
@@ -58,10 +65,10 @@ export class BodyMemory {
 }
 
 /**
- * Counts the bodies of HTTP requests and responses in their user's share of the memory. While the share is used up, a large request waits
- * before its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response is replaced by status 503
- * immediately. Exceptions are responses with the results of written records, and responses that need no more memory than their request has
- * waited for.
+ * Counts the bodies of HTTP requests and responses towards their user's share of the memory budget. While the share is used up, a large
+ * request waits before its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response does not
+ * wait, but is replaced by status 503 immediately. A response is still sent if it has the results of written records, or if it needs no
+ * more memory than its request has already waited for.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   const reservationOf = (request: FastifyRequest) =>
@@ -98,7 +105,7 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
       const share = memory.shareOf(user);
       share.add(bytes);
       onResponseEnd(reply.raw, () => share.release(bytes));
-      // Encode a large response in steps, because encoding takes about as long as building it.
+      // Encode a large response as UTF-8 in steps, because encoding it takes about as long as building it.
       if (typeof payload === 'string' && length > maxUnslicedLength)
         encodeLater(payload, clock).then((encoded) => done(null, encoded), done);
       else if (clock.scheduler.admit(() => done())) done();
@@ -106,7 +113,7 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
   });
 }
 
-/** Encodes a response in steps, so that new requests can overtake it. */
+/** Encodes a response as UTF-8 in steps, so that new requests can run in between. */
 async function encodeLater(text: string, { scheduler }: Clock): Promise<Buffer> {
   await scheduler.pause();
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
@@ -131,7 +138,10 @@ function waitForMemory(share: MemoryAccount, bytes: number, { clock, limits }: O
   });
 }
 
-/** The user in whose share a response counts. Undefined on an unauthenticated connection, which counts its memory itself. */
+/**
+ * Returns the user whose memory share a response counts towards. Undefined on an unauthenticated connection, because such a connection
+ * counts its own memory.
+ */
 function payerOf({ route, headers, login, socket }: FastifyRequest): string | undefined {
   const connection = connectionOf(socket);
   const hasOwnLogin = connection === undefined || (login !== undefined && route?.needsLogin?.(headers) !== false);
@@ -139,8 +149,8 @@ function payerOf({ route, headers, login, socket }: FastifyRequest): string | un
 }
 
 /**
- * Whether the route keeps the whole body in memory. A route with an endless stream counts its memory itself. Other routes, such as long
- * polls, never read a body, so an announced length holds no memory while they wait.
+ * Whether the route keeps the whole request body in memory. A route with an endless body counts its own memory. Other routes, such as long
+ * polls, never read a body, so their Content-Length must not reserve memory while they wait.
  */
 function readsWholeBody({ route, headers }: FastifyRequest): boolean {
   if (route?.kind !== 'raw' || route.body !== undefined) return route?.body !== undefined;
@@ -151,7 +161,7 @@ function readsWholeBody({ route, headers }: FastifyRequest): boolean {
 function bodyBytesOf(headers: IncomingHttpHeaders, maxBodyBytes: number): number {
   if (headers['transfer-encoding'] !== undefined) return maxBodyBytes;
   const length = Number(headers['content-length'] ?? 0);
-  // RequestBody rejects bodies that are too large.
+  // Reserve nothing for a body that is too large, because RequestBody rejects it.
   return length <= maxBodyBytes ? length : 0;
 }
 

@@ -40,7 +40,8 @@ export function* measureJson(
   let previous = 0;
   for (let at = skipMatch(untilPunctuation, text, 0); at < text.length; at = skipMatch(untilPunctuation, text, at + 1)) {
     const char = text.charCodeAt(at);
-    // Reject misplaced characters at once. They count as no memory, so no limit would stop a slow scan of millions of them.
+    // Reject misplaced punctuation at once. It adds nothing to the memory estimate, so no limit would stop a slow scan of millions of such
+    // characters.
     if (depth < 0 || (char === quote && previous === quote)) throw invalidRequestError(`The text is not JSON: see position ${at}.`);
     previous = char;
     if (char === quote) {

@@ -9,7 +9,7 @@ import { measureJson } from './json-size.ts';
 const nested = (depth: number) => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`;
 const arrayOf = (element: string, count: number) => `[${Array(count).fill(element)}]`;
 
-test('a JSON body is parsed like JSON.parse does', async () => {
+test('a JSON body is parsed with the same result as JSON.parse', async () => {
   await fc.assert(
     fc.asyncProperty(fc.json({ maxDepth: 10, stringUnit: 'grapheme' }), async (text) => {
       expect(await bodyOf(text).json()).toEqual(JSON.parse(text));
@@ -47,11 +47,11 @@ test.each([
   await expect(bodyOf(body).json()).rejects.toMatchObject({ status, message: expect.stringContaining(message) });
 });
 
-test('measuring an array takes a step for each element', () => {
+test('measuring the memory of a JSON array can pause after each element', () => {
   expect([...measureJson(arrayOf('{"a":[1,2]}', 1_000), {})]).toHaveLength(999);
 });
 
-test.each(['\n', '1', '"\\'])('measuring 4 MB of %j does not look at each character', (filling) => {
+test.each(['\n', '1', '"\\'])('measuring the memory of 4 MB of %j does not look at each character', (filling) => {
   const text = `[${filling.repeat(4_000_000 / filling.length)}`;
   const charCodeAt = vi.spyOn(String.prototype, 'charCodeAt');
 
@@ -62,18 +62,18 @@ test.each(['\n', '1', '"\\'])('measuring 4 MB of %j does not look at each charac
   expect(callCount).toBeLessThan(10_000);
 });
 
-test.each(['[]]]]', '["" ""]'])('measuring stops at the misplaced characters of %s', (text) => {
+test.each(['[]]]]', '["" ""]'])('measuring the memory of a JSON text stops at the misplaced characters in %s', (text) => {
   expect(() => finishSteps(measureJson(text, {}))).toThrow('not JSON');
 });
 
-test('in an array that is parsed in parts, the limit of values applies to each element', async () => {
+test('in an array that is parsed element by element, the limit on the number of values applies to each element', async () => {
   const limits = { isParsedInParts: true } as const;
 
   expect(await bodyOf(arrayOf(arrayOf('0', 1_000), 1_000)).jsonText(limits)).toMatchObject({ elementCount: 1_000 });
   await expect(bodyOf(`[1,${arrayOf('0', 1_000_000)}]`).jsonText(limits)).rejects.toMatchObject({ status: 413 });
 });
 
-test('a JSON body counts in the memory budget by its values, until it is released', async () => {
+test('the parsed values of a JSON body count towards the memory budget until the body is released', async () => {
   const memory = new MemoryBudget(2 ** 29).http;
   const body = bodyOf(arrayOf('{}', 100_000), memory);
 

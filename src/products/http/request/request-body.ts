@@ -96,7 +96,7 @@ export class RequestBody {
       const parts = new ByteParts();
       let size = Number(stream.headers['content-length'] ?? 0) > maxBytes ? Number.POSITIVE_INFINITY : 0;
       const end = () => {
-        // Node discards the rest of a large body, so that the client can read the error.
+        // Stop listening. Node then discards the rest of a large body, so that the client can read the error response.
         stream.off('data', receive).off('end', end).off('close', end);
         if (size > maxBytes)
           reject(new HttpProblem(413, 'MESSAGE_TOO_LARGE', `The body is larger than ${maxBytes} bytes.`, { details: { hint } }));
@@ -122,7 +122,7 @@ function* decodeJson(bytes: Buffer, limits: JsonLimits): Steps<JsonSize & { text
 }
 
 function* parseJson(text: string): Steps<unknown> {
-  // JSON.parse cannot pause, so it starts only while the tick has time left.
+  // Yield first. JSON.parse cannot be interrupted, so it should start only while the current tick has time left.
   yield;
   try {
     return JSON.parse(text);

@@ -25,11 +25,11 @@ test.each([
   '/console/',
   '/console/groups/a%2Fb/',
   '/docs/errors?a=/b',
-])('links on the page %s work behind a proxy that does not name its path prefix', (url) => {
+])('links on the page %s work behind a proxy that does not report its path prefix', (url) => {
   expect(new URL(linkToRoot({ url, protocol: 'http', headers: {} }), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
 });
 
-test('the base URL comes from the headers of the proxy, unless the host is not an address', () => {
+test("the base URL comes from the proxy's headers, unless they contain an invalid host", () => {
   const headers = { host: 'broker:8080', 'x-forwarded-proto': 'https', 'x-forwarded-prefix': '/kafka' };
   const urlFor = (host: string) => baseUrlOf({ url: '/', protocol: 'http', headers: { ...headers, 'x-forwarded-host': host } });
 

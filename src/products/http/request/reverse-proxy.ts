@@ -1,7 +1,7 @@
 /**
- * URLs in responses, for clients behind a reverse proxy. A proxy that serves the API below a path removes this path from each request, and
- * may name it in `X-Forwarded-Prefix`. Any client can send such headers, so they only change the URLs in its own response. These URLs get
- * into HTML and into commands that readers paste into a shell, so unusual values are ignored.
+ * Builds the URLs in responses for clients behind a reverse proxy. A proxy that serves the API under a path prefix removes the prefix from
+ * each request, and may report it in `X-Forwarded-Prefix`. Any client can send such headers, so they affect only the URLs in the response
+ * to that client. Unusual header values are ignored, because the URLs appear in HTML and in commands that readers paste into a shell.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
@@ -15,7 +15,7 @@ const pathPattern = /^(\/[\w.~%:@-]+)+$/;
 const maxPathLength = 500;
 const hostPattern = /^([\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
 
-/** The path that a proxy has removed, such as `/kafka`. Empty if there is none, or if the proxy does not name it. */
+/** The path prefix that a proxy has removed, such as `/kafka`. Empty if there is no prefix, or if the proxy does not report it. */
 export function pathPrefixOf(headers: IncomingHttpHeaders): string {
   // Each proxy of a chain adds its own path to the list.
   const paths = valuesOf(headers['x-forwarded-prefix']).map((path) => (path.endsWith('/') ? path.slice(0, -1) : path));
@@ -23,7 +23,10 @@ export function pathPrefixOf(headers: IncomingHttpHeaders): string {
   return prefix.length <= maxPathLength && pathPattern.test(prefix) ? prefix : '';
 }
 
-/** The start of links in pages and redirects, such as `../`. Such links also work if the proxy does not name its path. */
+/**
+ * Returns the relative path to the root, such as `../`, for links in pages and redirects. Relative links work even if a proxy does not
+ * report its path prefix.
+ */
 export function linkToRoot({ url, headers }: ProxiedRequest): string {
   const prefix = pathPrefixOf(headers);
   if (prefix !== '') return `${prefix}/`;
@@ -31,7 +34,10 @@ export function linkToRoot({ url, headers }: ProxiedRequest): string {
   return '../'.repeat(Math.max(0, depth)) || './';
 }
 
-/** The Host headers that proxies have replaced. The client's comes first, unless the client has sent X-Forwarded-Host itself. */
+/**
+ * Returns the original Host headers that proxies have saved in X-Forwarded-Host. The first is the client's Host header, unless the client
+ * has sent X-Forwarded-Host itself.
+ */
 export function forwardedHostsOf(headers: IncomingHttpHeaders): string[] {
   return valuesOf(headers['x-forwarded-host']);
 }

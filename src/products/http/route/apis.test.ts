@@ -17,7 +17,7 @@ describe('routes in /v1', () => {
     return { status: response.statusCode, type: response.headers['content-type'], body: response.json() };
   };
 
-  test('an unknown path returns 404 as RFC 9457 describes', async () => {
+  test('an unknown path returns 404 in the error format of RFC 9457', async () => {
     expect(await request('GET', '/v1/nothing')).toEqual({
       status: 404,
       type: 'application/problem+json; charset=utf-8',
@@ -87,7 +87,7 @@ describe('routes in /v1', () => {
   test.each([
     ['a malformed URL', 400, '/v1/%zz'],
     ['an unknown query parameter', 400, '/v1/brokers?limit=5'],
-  ])('%s returns status %i as RFC 9457 describes', async (_, status, url) => {
+  ])('%s returns status %i in the error format of RFC 9457', async (_, status, url) => {
     const response = await listener.inject({ url, headers: { host: 'localhost' } });
 
     expect([response.statusCode, response.headers['content-type']]).toEqual([status, expect.stringContaining('application/problem+json')]);

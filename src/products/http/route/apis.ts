@@ -2,7 +2,10 @@ import { originalFormat, type ProblemFormat, problemDetails } from '../errors/pr
 import type { BrowserBodies } from '../security/guard.ts';
 import type { JsonSchema } from './json-schema.ts';
 
-/** Conventions that a family of routes shares. Limits are not among them: those apply to all routes. */
+/**
+ * Conventions that a family of routes shares, such as the error format. Limits are not included, because the same limits apply to all
+ * routes.
+ */
 export interface Api {
   readonly problems: ProblemFormat;
   /** Whether unknown parameters and keys are ignored. Otherwise they are rejected, because they are usually typing errors. */
@@ -18,7 +21,7 @@ export interface Api {
   describeUnknownPath(path: string, routes: readonly string[]): string;
 }
 
-/** The routes in `/v1`. This is the default of a route. */
+/** The conventions of the routes in `/v1`. A route uses them by default. */
 export const v1Api: Api = {
   problems: problemDetails,
   ignoresUnknownKeys: false,
@@ -28,7 +31,10 @@ export const v1Api: Api = {
   describeUnknownPath: (path) => `The path ${path} does not exist.`,
 };
 
-/** Properties of the routes of the console and the documentation. They contain no data, and links to them may have any parameters. */
+/**
+ * Route properties for the console and the documentation. These pages contain no cluster data, and links to them may have any query
+ * parameters.
+ */
 export const staticPage = {
   method: 'GET',
   api: { ...v1Api, ignoresUnknownKeys: true },
@@ -37,7 +43,7 @@ export const staticPage = {
   responses: {},
 } as const;
 
-/** The routes that existed before `/v1`, health checks and metrics. Their responses never change. */
+/** The conventions of health checks, metrics, and the routes that existed before `/v1`. The format of their responses never changes. */
 export const originalApi: Api = {
   problems: originalFormat,
   ignoresUnknownKeys: true,

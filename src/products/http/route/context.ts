@@ -20,7 +20,9 @@ import type { RetryTimeouts } from '../server/retry-timeouts.ts';
 import type { SharedStreams } from '../streams/shared-streams.ts';
 import { findTopic } from './partitions.ts';
 
-/** Services for one request. A route that uses only these also works in the gateway, in front of any Kafka cluster. */
+/**
+ * The services that a route can use for one request. A route that uses only these services also works in a gateway to any Kafka cluster.
+ */
 export interface RouteContext {
   /** Sends Kafka requests for the client. The brokers authorize them. */
   readonly cluster: Cluster;
@@ -47,7 +49,7 @@ export interface RouteContext {
   metrics(): Promise<Metrics | undefined>;
   readonly client: CallerIdentity;
   readonly quota: ClientQuota;
-  /** The body, for raw routes without the schema `body`. */
+  /** The request body, for raw routes that declare no `body` schema. */
   readonly body: RequestBody;
   readonly log: Logger;
   /** Memory budget for the bodies of requests and responses. */
@@ -57,10 +59,10 @@ export interface RouteContext {
   readonly tickets: Tickets;
   /** Whether this port checks the passwords and tokens of clients. */
   readonly acceptsLogins: boolean;
-  /** Undefined if the broker was started with the command `broker`. */
+  /** Controls that inject faults into brokers. Undefined if the broker was started with the command `broker`. */
   readonly controls: ClusterControls | undefined;
   readonly registries: Registries;
-  /** For changes that are not Kafka requests. The brokers log those. */
+  /** The audit log for changes that are not made through Kafka requests. The brokers log Kafka requests themselves. */
   readonly audit: HttpAudit['log'] | undefined;
 }
 

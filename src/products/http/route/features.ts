@@ -1,6 +1,9 @@
 import type { RouteContext } from './context.ts';
 
-/** Parts of the API that not every server has. Clients can read the list in `GET /v1`, for example to hide what does not work. */
+/**
+ * Optional parts of the API, which not every server has. `GET /v1` lists the features of a server, so that a client can hide unavailable
+ * functions, for example.
+ */
 export const features = ['compareAndAppend', 'login', 'activity', 'faults', 'schemas', 'goals'] as const;
 export type Feature = (typeof features)[number];
 

@@ -11,7 +11,10 @@ export function translateFormerPath(url: string): string {
   return url.replace(formerPath, '$1/config');
 }
 
-/** Translates the keys of a body that creates or changes a topic. A former key beside its current one stays, and fails the validation. */
+/**
+ * Renames the former keys in a body that creates or changes a topic. If the body has both a former key and its current name, the former key
+ * is kept, so the validation fails.
+ */
 export function translateFormerKeys(routeId: string, body: unknown): unknown {
   if ((routeId !== 'createTopic' && routeId !== 'updateTopic') || typeof body !== 'object' || body === null) return body;
   const keys = body as Record<string, unknown>;

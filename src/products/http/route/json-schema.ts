@@ -30,8 +30,8 @@ export interface JsonSchema {
 }
 
 /**
- * Returns a copy of a schema whose objects reject unknown keys. Objects that allow them have the keyword `additionalProperties`, or are
- * parts of an intersection.
+ * Returns a copy of a schema in which objects reject unknown keys. Objects that already have the keyword `additionalProperties`, or that
+ * are part of an intersection, are exempt.
  */
 export function closeObjects(schema: JsonSchema): JsonSchema {
   return mapSchemas(schema, (each) => (each.properties === undefined ? each : { additionalProperties: false, ...each }));

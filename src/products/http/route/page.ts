@@ -31,7 +31,7 @@ export interface PageOptions<Item> {
   matches?(item: Item): boolean;
   /** Name of an entry. It is unique, and determines the order of entries with the same rank. */
   nameOf(item: Item): string;
-  /** The number by which the list is sorted (default: only by name). */
+  /** The number by which entries are sorted. By default, they are sorted only by name. */
   rankOf?(item: Item): number;
   readonly isDescending?: boolean;
 }
@@ -59,7 +59,10 @@ export async function pageOf<Item>(
     return a.name === b.name ? 0 : a.name < b.name ? -direction : direction;
   };
   const after = from === undefined ? undefined : parsePosition(from);
-  /** The first entries after the previous page, sorted: those to skip, those of this page, and the first one of the next page. */
+  /**
+   * The first entries after the previous page, in sorted order: the entries to skip, the entries of this page, and the first entry of the
+   * next page.
+   */
   const first: (Position & { readonly item: Item })[] = [];
   let total = 0;
   for (const item of items) {
@@ -69,7 +72,7 @@ export async function pageOf<Item>(
     const entry = { rank: rankOf(item), name: nameOf(item), item };
     if (after !== undefined && compare(entry, after) <= 0) continue;
     const last = first.at(-1);
-    // Most lists are already sorted by name.
+    // Try to append first, because most lists are already sorted by name.
     if (last === undefined || compare(entry, last) > 0) {
       if (first.length <= end) first.push(entry);
       continue;
@@ -84,13 +87,16 @@ export async function pageOf<Item>(
   return { page: page.map(({ item }) => item), total, next };
 }
 
-/** Rank of a name for lists that start with the best match: the name itself, then names that start with the text. @param text in lower case */
+/**
+ * Ranks how well a name matches a search text: 0 for an exact match, 1 if the name starts with the text, otherwise 2. @param text in lower
+ * case
+ */
 export function matchRank(name: string, text: string): number {
   const lower = name.toLowerCase();
   return lower === text ? 0 : lower.startsWith(text) ? 1 : 2;
 }
 
-/** Finds the index at which an entry keeps the list sorted. */
+/** Finds the index at which to insert an entry so that the list stays sorted. */
 function findPlace(sorted: readonly Position[], entry: Position, compare: (a: Position, b: Position) => number): number {
   return firstIndexWhere(sorted.length, (index) => compare(sorted[index]!, entry) >= 0);
 }

@@ -6,7 +6,7 @@ import { ProblemDetails } from '../errors/problem-format.ts';
 import { closeObjects } from './json-schema.ts';
 import type { Route } from './route.ts';
 
-// All applications of a process share the compiled schemas, because tests create hundreds of applications.
+// All Fastify applications of a process share the compiled schemas, because tests create hundreds of applications.
 let sharedAjv: Ajv | undefined;
 const compiled = new WeakMap<TSchema, ValidateFunction>();
 

@@ -18,7 +18,7 @@ interface RouteDescription {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Path with its parameters, such as `/v1/topics/{topic}`. */
   readonly path: `/${string}`;
-  /** The error format and other conventions. Default: those of `/v1`. */
+  /** The error format and other conventions of the route. Default: the conventions of `/v1`. */
   readonly api: Api;
   /** Routes without a tag are not in the OpenAPI document and the generated client. */
   readonly tag?: RouteTag;
@@ -30,15 +30,21 @@ interface RouteDescription {
   readonly isExperimental?: true;
   /** Set for a POST route that only reads, so that it also works in read-only mode. */
   readonly changesNothing?: true;
-  /** By default, a request needs a login if its port requires one. */
+  /** Whether this request needs a login. By default, it does if the port requires logins. */
   needsLogin?(headers: IncomingHttpHeaders): boolean;
-  /** Whether `?ticket=` can replace the Authorization header. The route must only read the topics in its parameters `topic`. */
+  /**
+   * Whether `?ticket=` can replace the Authorization header. Such a route must do nothing but read the topics that its `topic` parameters
+   * name.
+   */
   readonly acceptsTickets?: true;
-  /** The byte rate that applies in addition to request_percentage. `exempt` is for monitoring, which must always work. */
+  /**
+   * The byte-rate quota that applies to this route, in addition to request_percentage. `exempt` turns quotas off for monitoring routes,
+   * which must always work.
+   */
   readonly quota?: ByteRate | 'exempt';
   /** Set if the route works without a controller. Other routes wait until the cluster has one. */
   readonly worksWithoutController?: true;
-  /** Parameters in the path. Default: those of `{topic}`, `{group}`, `{user}` and `{transactionalId}`. */
+  /** Schema of the path parameters. The default covers `{topic}`, `{group}`, `{user}` and `{transactionalId}`. */
   readonly params: TObject;
   /** Whether the last parameter in the path may contain slashes. */
   readonly isPathOpen?: true;
@@ -87,13 +93,19 @@ export interface JsonRoute extends RouteDescription {
 /** A route that reads its body or writes its response as a stream, or that supports several content types. */
 export interface RawRoute extends RouteDescription {
   readonly kind: 'raw';
-  /** Schema of the body by content type, for a route that reads `context.body` itself. The route must enforce it. */
+  /**
+   * Schema of the request body for each content type, for a route that reads `context.body` itself. The route must validate the body
+   * itself.
+   */
   readonly requests?: Readonly<Record<string, TSchema>>;
   /** Schema of the successful response by content type. */
   readonly responses: Readonly<Record<string, TSchema>>;
   /** Whether a body with one JSON value per line may be endless. The route then counts its memory itself. */
   readonly hasEndlessBody?: true;
-  /** The result is sent, unless the handler has called `reply.hijack()`. A string is JSON, unless the handler sets another type. */
+  /**
+   * Handles the request. The return value is sent as the response, unless the handler has called `reply.hijack()`. A string is sent as
+   * JSON, unless the handler sets another content type.
+   */
   handle(
     input: RouteInput<unknown, unknown, unknown>,
     context: RouteContext,

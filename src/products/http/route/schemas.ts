@@ -3,7 +3,10 @@ import { type ErrorName, maxBytesOfKind } from '#protocol';
 
 /** Schemas that many routes use. */
 
-/** The kinds of Kafka's strings, and `data`: the content of a record or a token, which only the size of the request limits. */
+/**
+ * The kind of a string in a request, which determines its maximum length. `data` is for the content of a record or a token, and only the
+ * request size limits it. The other kinds are those of Kafka's strings.
+ */
 export type TextKind = keyof typeof maxBytesOfKind | 'data';
 
 /**
@@ -14,7 +17,7 @@ export function text(kind: TextKind, options: TStringOptions & { 'x-error'?: Err
   return Type.String({ 'x-kind': kind, ...(kind !== 'data' && { maxLength: maxBytesOfKind[kind] }), ...options });
 }
 
-/** An object in a request whose keys the client chooses. */
+/** Schema of a map in a request: an object whose keys the client chooses. */
 export function mapOf<Value extends TSchema>(keys: TextKind, values: Value, options: TSchemaOptions & { maxProperties: number }) {
   return Type.Record(Type.String(), values, { propertyNames: text(keys), ...options });
 }

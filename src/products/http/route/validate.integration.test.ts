@@ -41,7 +41,7 @@ describe('checking a request', () => {
     expect(validator.checkBody(Topic, body)).toEqual(body);
   });
 
-  test('an integer in a body that JSON.parse has rounded is rejected', () => {
+  test('a body with an integer so large that JSON.parse rounds it is rejected', () => {
     const Offset = Type.Object({ offsets: Type.Array(Type.Integer()) });
     const message = '"offsets.1" is above 2^53 - 1, the largest integer that JSON parsers represent exactly.';
 

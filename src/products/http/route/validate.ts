@@ -10,7 +10,10 @@ import type { Route } from './route.ts';
 
 const noParameters = Type.Object({});
 
-/** Checks a string with a kind. Ajv measures maxLength in characters, but Kafka's limits are in bytes. */
+/**
+ * Checks the length of a string against the limit for its kind, such as a topic name. Ajv's maxLength counts characters, but Kafka's limits
+ * are in bytes.
+ */
 const checkText: SchemaValidateFunction = (_kind, value: string, schema) =>
   value.isWellFormed() && (schema?.['maxLength'] === undefined || Buffer.byteLength(value) <= schema['maxLength']);
 const keywords: KeywordDefinition[] = [{ keyword: 'x-kind', type: 'string', errors: false, validate: checkText }];
@@ -23,7 +26,10 @@ const options = { useDefaults: true, strict: false, verbose: true, meta: false, 
  * is too long is rejected before its entries are checked.
  */
 export class InputValidator {
-  /** Query parameters are text, so they are converted. Bodies are not: `"5"` is not a number. */
+  /**
+   * Validates query parameters, which arrive as text, and converts them to their declared types. Bodies are not converted: `"5"` in a body
+   * is not a number.
+   */
   readonly #parameters = new Ajv({ ...options, coerceTypes: 'array' });
   readonly #bodies = new Ajv(options);
   readonly #compiled = new Map<TSchema, ValidateFunction>();
@@ -53,13 +59,14 @@ export class InputValidator {
     });
     if (validate(value)) return value;
     const error = mostSpecificError(validate.errors!);
-    // The errors contain the value. Without this, the validator would keep the last invalid body of each route in memory.
+    // Clear the errors, because they refer to the invalid value. Otherwise, the validator would keep the last invalid body of each route in
+    // memory.
     validate.errors = null;
     throw httpProblemOfErrorCode(errorCodeOf(error), 'read', describeInputError(error, where));
   }
 }
 
-/** Rejects numbers that JavaScript has rounded, or converted to Infinity. */
+/** Limits a numeric schema, so that it rejects numbers that JavaScript has rounded or converted to Infinity. */
 function limitNumber(schema: JsonSchema): JsonSchema {
   const isNumber = schema.type === 'integer' || schema.type === 'number';
   return isNumber ? { minimum: Number.MIN_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER, ...schema } : schema;
@@ -91,7 +98,7 @@ type Where = 'body' | 'path' | 'query' | 'header';
 function describeInputError(error: ErrorObject, where: Where): string {
   const { keyword, instancePath, params, parentSchema, schema, data, message, propertyName } = error;
   const keys = instancePath.slice(1).split('/');
-  // A query parameter that can be repeated is an array. The user has written only its name.
+  // For a query parameter, report only its name. A repeatable parameter is validated as an array, but the user has written no array index.
   const path = where === 'query' ? keys[0]! : keys.join('.');
   const prefix = { body: '', header: 'header ', path: 'parameter ', query: 'parameter ' }[where];
   const nameOf = (key: string) => `${prefix}"${truncateText(path === '' ? key : `${path}.${key}`, 60)}"`;

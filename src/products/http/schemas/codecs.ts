@@ -9,8 +9,8 @@ export function createDecoder(context: RouteContext): RecordDecoder {
 }
 
 /**
- * Schema access for a client that may read or write the topic that it names. Each codec is authorized once. The cache renews codecs
- * regularly, which also renews this check.
+ * Gives access to schemas for a client that is already authorized to read or write the topic in question. Access to each codec (parsed
+ * schema) is authorized only once. The cache replaces codecs regularly, so the authorization is repeated then.
  */
 export function schemaAccessOf(context: RouteContext): SchemaAccess {
   const { clock, registries, cluster } = context;

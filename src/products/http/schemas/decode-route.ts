@@ -108,7 +108,8 @@ function withRegistry(topic: string, part: RecordPart, context: RouteContext): D
 function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part: RecordPart, payloads: PayloadRunner): Task<Decoding> {
   if (type === 'AVRO' && text === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', 'Avro needs a schema. Set "schema.text".');
   const { parseSchema, unknownSchema } = yield* wait(import('#schemas'));
-  // Parse it like a registered schema, which may have missing imports. A single .proto file comes without its imports.
+  // Parse the text like a registered schema, for which missing imports are tolerated. The client sends a single .proto file without its
+  // imports.
   const source = text === undefined ? undefined : { type, schema: text, references: [] };
   const schema = source && (yield* parseSchema(source, { isRegistered: true }));
   const codec = { text: source, schema: schema ?? unknownSchema };
@@ -121,7 +122,7 @@ function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part:
       const afterId = named && (yield* attempt(payloads, codec, named.payload));
       if (afterId?.json !== undefined) return afterId;
       yield;
-      // Also try the whole data, because Avro without a schema id can start with a zero byte too.
+      // Also try to decode the data from its first byte. Avro data without a schema id can start with a zero byte too.
       const whole = yield* attempt(payloads, codec, bytes, message ?? messages[0]);
       return whole.json === undefined ? (afterId ?? whole) : whole;
     },

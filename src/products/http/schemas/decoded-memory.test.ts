@@ -18,7 +18,7 @@ function setUp() {
   return { memory, requestOf };
 }
 
-test('the next long decode of a user waits until a large result is handed over, but other users do not wait', async () => {
+test("a user's next slow decode waits until their previous large result is handed over, but other users do not wait", async () => {
   const { memory, requestOf } = setUp();
   const [first, second, third] = [requestOf('greedy'), requestOf('greedy'), requestOf('greedy')];
 
@@ -32,7 +32,7 @@ test('the next long decode of a user waits until a large result is handed over, 
   expect([second.results.length, third.results.length]).toEqual([16 * mebibyte, 0]);
 });
 
-test('many short results count too, and the oldest request can always finish', async () => {
+test('many small decoded results also count towards the memory limit, and the oldest request can always finish', async () => {
   const { memory, requestOf } = setUp();
   const [first, second] = [requestOf('greedy'), requestOf('greedy')];
 
@@ -44,7 +44,7 @@ test('many short results count too, and the oldest request can always finish', a
   expect(memory.usedBytes).toBe(0);
 });
 
-test('a request stops waiting when its client disconnects', async () => {
+test('a request stops waiting for decoding memory when its client disconnects', async () => {
   const { requestOf } = setUp();
   await requestOf('greedy').decode(16 * mebibyte);
   const { decode, response } = requestOf('greedy');

@@ -8,20 +8,20 @@ import { getOrInsert } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
-/** Length of the JSON that a request may hold uncounted, so that small reads never wait. */
+/** Length of decoded JSON that a request may hold without counting towards the memory budget, so that small reads never wait. */
 const freeLength = 128 * 1024;
 /** Copies of the JSON in memory: as a result, and in the text of the response. */
 const copies = 2;
-/** The part of the memory for HTTP above which the requests of a user wait. */
+/** The fraction of the HTTP memory budget that one user's decoded records may fill. Above it, the requests of that user wait. */
 const shareOfUser = 1 / 6;
-/** All users together may always hold this much, so that one user cannot block the others on a small broker. */
+/** Lower bound of the memory limit for all users together, so that one user cannot block the other users on a small broker. */
 const minTotalBytes = 4 * copies * schemaLimits.maxPayloadBytes;
 
 interface User {
   /** The counted bytes of each request, oldest first. */
   readonly held: Map<DecodedResults, number>;
   bytes: number;
-  /** Only one long decode runs at a time, because its size is still unknown. */
+  /** Whether a slow decode of this user is running. Only one runs at a time, because the size of its result is not known yet. */
   isDecoding: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Waiter {
   fail(error: Error): void;
 }
 
-/** The decoded JSON of all requests. It counts in the memory for HTTP until its request hands it over to the response. */
+/** Tracks the decoded JSON of all requests. The JSON counts towards the HTTP memory budget until the request moves it into the response. */
 export class DecodedMemory {
   readonly #memory: MemoryAccount;
   readonly #users = new Map<string, User>();
@@ -43,8 +43,8 @@ export class DecodedMemory {
   }
 
   /**
-   * Whether a request may decode more. The oldest request of a user that holds memory always may. Otherwise, requests with half of their
-   * results could deadlock.
+   * Whether a request may decode more records. Among a user's requests that hold memory, the oldest may always continue. Otherwise, several
+   * half-finished requests could deadlock.
    */
   hasRoom(request: DecodedResults): boolean {
     const { limitBytes } = this.#memory;
@@ -53,7 +53,7 @@ export class DecodedMemory {
     return user?.held.keys().next().value === request;
   }
 
-  /** Whether a request holds memory while another one waits for room. */
+  /** Whether this request holds memory while another request is waiting for memory. */
   isBlocking(request: DecodedResults): boolean {
     return this.#users.get(request.user)?.held.has(request) === true && [...this.#waiting].some((each) => !this.hasRoom(each.request));
   }
@@ -74,7 +74,10 @@ export class DecodedMemory {
     }
   }
 
-  /** Waits for room and for the turn of a long decode. Call {@link endTurn} after it. */
+  /**
+   * Waits until the request may start a slow decode: memory is available, and no other slow decode of the user is running. Call {@link
+   * endTurn} after the decode.
+   */
   takeTurn(request: DecodedResults): Promise<void> {
     return new Promise((start, fail) => {
       this.#waiting.add({ request, start, fail });
@@ -139,7 +142,7 @@ export class DecodedResults implements ResultMemory {
     if (!this.#isClosed) this.#resize(this.#length + length);
   }
 
-  /** Call it when a stream has sent results of this length. */
+  /** Releases the memory of decoded results with this total length. Call it after a stream has sent them. */
   release(length: number): void {
     this.add(-length);
   }
@@ -157,7 +160,10 @@ export class DecodedResults implements ResultMemory {
     }
   }
 
-  /** Call it when the route has returned. From then on, the text counts as response memory instead. */
+  /**
+   * Releases the memory of the decoded JSON. Call it when the route has returned. From then on, the JSON counts as memory of the response
+   * instead.
+   */
   close(): void {
     this.#isClosed = true;
     if (this.#response === undefined) this.#all.cancel(this);

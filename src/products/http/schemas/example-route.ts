@@ -35,7 +35,7 @@ export const exampleRoute: Route = jsonRoute({
     const codecs = await context.registries.codecs(context.clock);
     const codec = await codecs.findVersion(subject, version === 'latest' ? version : Number(version), { isCurrent: true });
     if (codec === undefined) throw new RegistryError('VERSION_NOT_FOUND', `Subject ${quote(subject)} has no version ${version}.`);
-    // Authorize all subjects of the codec, because the subject can have an alias.
+    // Authorize all subjects that have this schema, because the requested subject may be an alias of another subject.
     await rights.authorizeAll('read', [...codec.subjects]);
     const { type, recordNames } = codec.schema;
     if (message !== undefined && !recordNames.includes(message))

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { HttpProblem } from '../errors/problem.ts';
 import type { Tickets } from './tickets.ts';
 
-/** The URL contains a ticket, so neither other servers nor caches may see it. */
+/** Headers for a request with a ticket in its URL. They keep the URL away from other servers and from caches. */
 const ticketHeaders = { 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' };
 
 const expiries = new WeakMap<object, number>();
@@ -52,7 +52,7 @@ async function useTicket(ticket: string, request: FastifyRequest, tickets: Ticke
   const starts = [(request.query as { from?: unknown }).from, request.headers['last-event-id']];
   if (starts.some((each) => String(each).startsWith('group:')))
     throw new HttpProblem(403, 'GROUP_AUTHORIZATION_FAILED', 'The ticket is not valid for the offsets of groups.');
-  // The ticket's login wins, because a browser may also send a login that its user once entered.
+  // Use the login in the ticket instead of the Authorization header, because a browser may also send a password that its user once entered.
   if (authorization === undefined) delete request.headers.authorization;
   else request.headers.authorization = authorization;
   expiries.set(request, expiresAt);

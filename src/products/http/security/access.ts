@@ -20,7 +20,7 @@ export interface HttpAccess {
   readonly origins: readonly string[];
   /** Secret that encrypts tickets (`http.ticket.secret`). With a ticket, a browser can read topics without an Authorization header. */
   readonly ticketSecret?: string | undefined;
-  /** Returns the current secret of a secure cluster, which applies if `ticketSecret` is undefined. */
+  /** Returns the current ticket secret of a secure cluster. It is used if `ticketSecret` is undefined. */
   readonly defaultTicketSecret?: () => string | undefined;
   /** Read-only mode (`http.read.only`): requests that would change something get status 403. */
   readonly isReadOnly?: boolean;
@@ -35,7 +35,7 @@ export interface HttpAccess {
  * @param ownNames host names of this machine and of the cluster's brokers
  */
 export function readHttpAccess(properties: ReadonlyMap<string, string>, ownNames: readonly string[]): HttpAccess {
-  // Includes this broker itself, often with the service name of its container: 1@kafka:9093.
+  // The quorum addresses include this broker itself, often under the service name of its container, as in 1@kafka:9093.
   const quorum = [
     ...readConfig('broker', properties, 'controller.quorum.voters'),
     ...readConfig('broker', properties, 'controller.quorum.bootstrap.servers'),

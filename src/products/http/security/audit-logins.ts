@@ -5,10 +5,10 @@ import { connectionOf, isAnonymous, usesSasl } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { hasRejectedTicket, ticketExpiryOf } from './accept-tickets.ts';
 
-/** Maximum number of remembered logins of a connection. A proxy can send the requests of many users on one connection. */
+/** Maximum number of logins that are remembered for one connection. A proxy can send the requests of many users on one connection. */
 const maxLoginsOfConnection = 100;
 
-/** Hashes of the logins that the audit log contains, by connection. */
+/** For each connection, hashes of the logins that have already been written to the audit log. */
 const loginsByConnection = new WeakMap<object, Set<string>>();
 
 export interface HttpAudit {
@@ -21,7 +21,7 @@ export interface HttpAudit {
 export function auditLogins(application: FastifyInstance, { log, hasWrongLogins }: HttpAudit): void {
   application.addHook('onRequest', (request, _reply, done) => {
     const connection = connectionOf(request.socket);
-    // On a listener with SSL, the login is the TLS handshake, which the listener has logged.
+    // Log only on SASL listeners. On an SSL listener, the TLS handshake is the login, and the listener has already logged it.
     if (connection !== undefined && usesSasl(connection.listener) && !isAnonymous(request.login.principal)) {
       const mechanism = mechanismOf(request);
       if (isNewLogin(connection, `${mechanism} ${request.headers.authorization}`))

@@ -106,7 +106,10 @@ test.each([
 test.each([
   { mode: 'navigate', challenge: 'Basic realm="kafka-lite-cluster", charset="UTF-8", Bearer' },
   { mode: 'cors', challenge: 'Bearer' },
-])('a browser shows its own login dialog for typed addresses, but not for requests of scripts: $mode', async ({ mode, challenge }) => {
+])("a browser is asked to show its login dialog for a URL that the user typed, but not for a script's request: $mode", async ({
+  mode,
+  challenge,
+}) => {
   const port = await listen('SASL_PLAINTEXT');
   // `fetch` in Node overwrites these headers.
   const request = httpGet({ port, path: '/list-topics', headers: { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': mode } });
@@ -135,7 +138,7 @@ test.each([
   expect((await response.text()).includes('salaries')).toBe(isShown);
 });
 
-test('a port without logins rejects credentials, so that nobody believes they are checked', async () => {
+test('a port without authentication rejects credentials, so that nobody believes that they are checked', async () => {
   expect((await get('/list-topics', undefined, 'PLAINTEXT')).status).toBe(200);
 
   const response = await get('/list-topics', basic('alice:secret'), 'PLAINTEXT');
@@ -153,7 +156,7 @@ test('during a migration to TLS, requests without TLS need no login, and must no
   expect(users).toEqual(['ANONYMOUS']);
 });
 
-test('a client that closes its connection during the login still has its address, which ACLs may deny', async () => {
+test('a client that closes its connection during the login keeps its address, so ACLs that deny the address still apply', async () => {
   const authority = await TestAuthority.create();
   const server = new TlsServer({
     ...(await authority.issue('CN=broker')),
@@ -190,7 +193,7 @@ test('a client that closes its connection during the login still has its address
   await expect.poll(() => [users, hosts]).toEqual([['alice'], ['127.0.0.1']]);
 });
 
-test('a browser without a login gets from / to the console, but other clients need a login there', async () => {
+test('GET / without a login leads a browser to the console, but other clients need a login for it', async () => {
   const url = `http://127.0.0.1:${await listen('SASL_PLAINTEXT')}/`;
 
   const page = await fetch(url, { headers: { accept: 'text/html' }, redirect: 'manual' });

@@ -15,16 +15,19 @@ declare module 'fastify' {
 }
 
 const anonymousLogin = permanentLogin(anonymous);
-/** The caller of a probe or a static page on a listener that requires a login. It does not have the rights of `User:ANONYMOUS`. */
+/**
+ * The login that a health probe or a request for a static page gets on a listener that requires logins. It does not have the permissions of
+ * `User:ANONYMOUS`.
+ */
 const missingLogin: LiveLogin = { principal: anonymous, whyInvalid: () => 'This port requires a login' };
 
 /** Verifies the users of HTTP requests. @throws KafkaError SASL_AUTHENTICATION_FAILED */
 export type HttpLogins = Pick<ClientLogins, 'verifyPassword' | 'verifyToken'>;
 
 /**
- * Identifies the user of each HTTP request before its body is read. The listener decides, as for Kafka clients: a request has the login of
- * its connection, or a password (Basic) or an access token (Bearer). Browsers may add a remembered password to the requests of any
- * web page, so `CrossSiteGuard` must check the origin first.
+ * Identifies the user of each HTTP request before its body is read. As for Kafka clients, the listener determines the method: the login of
+ * the connection, a password (Basic) or an access token (Bearer). Browsers may add a remembered password to the requests of any web page,
+ * so `CrossSiteGuard` must check the origin first.
  */
 export function authenticateRequests(application: FastifyInstance, logins: HttpLogins | undefined, clock: Clock): void {
   application.decorateRequest('login');
@@ -58,7 +61,10 @@ export function acceptsLogins({ socket }: FastifyRequest): boolean {
   return connection !== undefined && usesSasl(connection.listener);
 }
 
-/** @param isRenewal whether this login was accepted before, as a ticket proves, so that it need not wait behind guesses @throws HttpProblem 400, 401 */
+/**
+ * Finds the login of a request. @param isRenewal true if a ticket proves that this login was accepted before. It then does not queue behind
+ * password guesses @throws HttpProblem 400, 401
+ */
 function findLogin(
   headers: IncomingHttpHeaders,
   connection: HttpConnection,

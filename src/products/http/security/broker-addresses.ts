@@ -14,7 +14,8 @@ export interface BrokerAddress {
 
 /**
  * Returns the addresses at which an HTTP client finds the brokers. Empty in a gateway.
- * @param host the Host header of the client. Brokers with the same host as this one get its name, because it works for the client
+ * @param host the client's Host header. Brokers on the same host as this broker are listed under this name, because the name is known to
+ * work for the client
  * @param local the address of this broker that the client connected to
  */
 export function brokerAddresses({ cluster, broker }: ClusterView, host: string, local: Address | undefined): BrokerAddress[] {
@@ -32,8 +33,8 @@ export function brokerAddresses({ cluster, broker }: ClusterView, host: string, 
 }
 
 /**
- * Whether a broker of the cluster has served the web page with this origin. The console continues with another broker if its own broker
- * stops.
+ * Whether this origin is a broker of the cluster. Such origins matter because the web console switches to another broker if the broker that
+ * served it stops.
  * @param host the Host header of the request
  */
 export function isBrokerOrigin(backend: HttpBackend, origin: string, host: string): boolean {

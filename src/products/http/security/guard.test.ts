@@ -59,7 +59,7 @@ describe('HTTP requests from cross-site web pages', () => {
     expect(backend.sent).toEqual([]);
   });
 
-  test('no route that changes something accepts a cross-site request, including those that browsers send without a CORS preflight', async () => {
+  test('every route that makes changes rejects cross-site requests, even requests that need no CORS preflight', async () => {
     const routes = table
       .filter(({ method }) => method !== 'GET')
       .map(({ method, path }) => ({ method, url: path.replaceAll(/\{\w+\}/g, 'test') }));
@@ -118,7 +118,7 @@ describe('HTTP requests from cross-site web pages', () => {
     ]);
   });
 
-  test('a cross-site web page can read only the status of HEAD /healthz, from which it learns that its origin is refused', async () => {
+  test('a cross-site web page can read only the status of HEAD /healthz, which tells it that its origin is not allowed', async () => {
     const headers = { host: 'localhost:8080', origin: chrome.origin };
 
     const responses = await Promise.all([
@@ -352,7 +352,7 @@ describe('requests from web pages to /v1', () => {
     [415, formContentType],
     [415, 'multipart/form-data; boundary=x'],
     [415, ''],
-  ])('status %i: a web page posts to an unknown path in /v1 with the content type "%s"', async (status, type) => {
+  ])('status %i is returned if a web page posts to an unknown path in /v1 with the content type "%s"', async (status, type) => {
     const response = await post({ origin: 'http://localhost:8080', ...(type !== '' && { 'content-type': type }) });
 
     expect(response.statusCode).toBe(status);

@@ -23,8 +23,8 @@ export class CrossSiteGuard {
   readonly #origins: readonly string[];
   readonly #hosts: AllowedHosts;
   /**
-   * Whether X-Forwarded-Host is checked. False until the operator has listed public names, so a proxy that replaces the Host header may
-   * then have any name.
+   * Whether X-Forwarded-Host is checked. False if the operator has configured no allowed hosts. In that case, a proxy that replaces the
+   * Host header may have any public name.
    */
   readonly #checksForwardedHosts: boolean;
   readonly #isBrokerOrigin: (origin: string, host: string) => boolean;
@@ -54,8 +54,8 @@ export class CrossSiteGuard {
   checkOrigin(method: string, headers: IncomingHttpHeaders): string | undefined {
     const { host, origin } = headers;
     if (host !== undefined) this.#checkHost(host);
-    // Check every forwarded host, because a page can send its own X-Forwarded-Host, to which the proxy adds the real one. After DNS
-    // rebinding, a GET request has no Origin to check.
+    // Check every host in X-Forwarded-Host, because a page can send its own value, to which the proxy appends the real host. The Origin
+    // check is not enough: after DNS rebinding, a GET request has no Origin header.
     if (this.#checksForwardedHosts) for (const forwarded of forwardedHostsOf(headers)) this.#checkHost(forwarded);
     const site = headers['sec-fetch-site'];
     if (origin === undefined && site === undefined) return undefined;
@@ -69,9 +69,9 @@ export class CrossSiteGuard {
   }
 
   /**
-   * Whether the page came through a reverse proxy that has changed the Host header. The browser or the proxy must report a same-origin
-   * request. They also do so after DNS rebinding, so the origin must have an allowed host name too. Pages of other origins cannot forge
-   * X-Forwarded-Host: they would need a preflight request, which lacks that header.
+   * Whether the request comes from this server's own page, through a reverse proxy that has changed the Host header. The browser or the
+   * proxy must report a same-origin request. A request after DNS rebinding also looks same-origin, so the origin must have an allowed host
+   * name too. Pages of other origins cannot forge X-Forwarded-Host: they would need a preflight request, which lacks that header.
    */
   #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
     const site = headers['sec-fetch-site'];

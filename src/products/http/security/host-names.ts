@@ -17,7 +17,10 @@ export class AllowedHosts {
     return isUnownedName(name) || this.#patterns.some((pattern) => matchesPattern(pattern, name)) || this.#isKnownName(name);
   }
 
-  /** True for a known name, and for its first label: a resolver completes `kafka-1` to `kafka-1.example.org`. */
+  /**
+   * True for a known host name, and for the first label of a known name, because a DNS resolver completes `kafka-1` to
+   * `kafka-1.example.org`.
+   */
   #isKnownName(name: string): boolean {
     const hasOneLabel = !name.includes('.');
     for (const host of this.#knownNames()) {

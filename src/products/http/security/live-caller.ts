@@ -4,9 +4,9 @@ import type { ClientRights } from '../backend.ts';
 import { httpProblemOfException } from '../errors/problem.ts';
 
 /**
- * The current rights of an HTTP client. A request can run for hours, and its access can be revoked at any time. So every reader and writer
- * of records checks these rights for each batch. A writer checks right before the write, and a reader after its last wait before the
- * delivery.
+ * The current permissions of an HTTP client. A request can run for hours, and its access can be revoked at any time. So every reader and
+ * writer of records checks the permissions for each batch. A writer checks right before it writes. A reader checks right before it delivers
+ * records, with no wait in between.
  */
 export interface LiveCaller {
   /**

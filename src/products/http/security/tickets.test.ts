@@ -31,7 +31,7 @@ async function get(url: string, { tickets = broker(), headers = {}, method = 'GE
   return { status: response.statusCode, headers: response.headers, body: response.json() };
 }
 
-test('a ticket from one broker reads its topics on another broker with the login of the user', async () => {
+test('a ticket issued by one broker can read its topics on another broker, with the login of its user', async () => {
   const ticket = await broker().issue({ topics: ['orders', 'payments'], authorization: 'Basic YTpi' }, now + minuteMs);
 
   const one = await get(`/v1/topics/orders/records?ticket=${ticket}&from=latest`);
@@ -114,7 +114,7 @@ test.each([
   expect(await get(`/v1/topics/orders/records?ticket=${ticket}`)).toMatchObject({ status: 401 });
 });
 
-test('a ticket with the public key cannot contain a login', async () => {
+test('a ticket that is encrypted with the non-secret key is rejected if it contains a login', async () => {
   const publicKey = createHash('sha256').update('kafka-lite-cluster http tickets: no login').digest();
   const forge = (fields: object) =>
     new EncryptJWT({ topics: ['orders'], ...fields })

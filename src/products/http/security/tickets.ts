@@ -29,7 +29,10 @@ export class Tickets {
    */
   readonly #openKey = hash('no login');
 
-  /** @param options.secret returns the secret that the brokers share. Without it, only this process accepts its tickets for users with a login */
+  /**
+   * @param options.secret returns the secret that the brokers share. Without a secret, a ticket that contains a login is valid only in the
+   * process that issued it
+   */
   constructor(options: { readonly clock: Pick<Clock, 'now'>; readonly secret: () => string | undefined }) {
     this.#clock = options.clock;
     this.#secret = options.secret;
@@ -63,10 +66,11 @@ export class Tickets {
         contentEncryptionAlgorithms: ['A256GCM'],
       });
       const { topics, authorization } = payload;
-      // Validate the fields, because anyone can create tickets with any content under the public key.
+      // Validate the fields, because anyone can use the non-secret key to create a ticket with any content.
       if (!isListOfStrings(topics) || (authorization !== undefined && typeof authorization !== 'string'))
         throw new TypeError('the ticket has other fields');
-      // A ticket with a login must use the secret key, because its password is not subject to the limit on password guesses.
+      // Reject a login in a ticket that uses the non-secret key. Passwords in tickets bypass the limit on password guesses, so such tickets
+      // must not be forgeable.
       if (authorization !== undefined && protectedHeader.kid === openKeyId) throw new TypeError('the ticket is forged');
       return { topics, authorization, expiresAt: payload.exp! * 1000 };
     } catch (error) {

@@ -31,16 +31,17 @@ export async function buildApplication(
   const served = routes.filter(({ feature }) => feature !== 'faults' || controls !== undefined);
   const validator = (sharedValidator ??= new InputValidator());
   const application = fastify({
-    // On a busy machine, loading may take longer than the default of 10 s.
+    // Disable the plugin timeout, because on a busy machine loading may take longer than the default of 10 s.
     pluginTimeout: 0,
     rewriteUrl: ({ method, url = '' }) => normalizeRegistryUrl(method, translateFormerPath(url)),
     routerOptions: { maxParamLength },
     frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, problemOfUrl(error, log), apiOfUrl(url).problems),
   });
-  // RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends application/x-www-form-urlencoded.
+  // Disable Fastify's body parsers, because RequestBody reads the body later. JSON routes ignore the Content-Type, because curl -d sends
+  // application/x-www-form-urlencoded.
   application.removeAllContentTypeParsers();
   application.addContentTypeParser('*', (_request, _stream, done) => done(null));
-  // Under jsdom, Fastify does not recognize a Buffer, unless it was bundled with the real globals.
+  // Pass Buffers through explicitly. Under jsdom, Fastify does not recognize a Buffer, unless Fastify was bundled with the real globals.
   application.setReplySerializer((payload) => (Buffer.isBuffer(payload) ? (payload as never) : JSON.stringify(payload)));
   addRequestHooks(application, options, apiOfUrl);
   if (process.env['CHECK_HTTP_RESPONSES'] !== undefined) checkResponses(application);
@@ -70,7 +71,7 @@ function describesCluster({ method, quota }: Route): boolean {
   return method === 'GET' && quota === undefined;
 }
 
-/** Builds only a few responses at a time. Skips the requests of clients that have left while they waited. */
+/** Wraps a handler so that only a few responses are built at a time. Skips requests whose client disconnected while they were queued. */
 function limitResponses(handler: Handler, limit: PausedWorkLimit): Handler {
   return (request, reply) => limit.run((hasWaited) => (hasWaited && request.socket.destroyed ? '' : handler(request, reply)));
 }
@@ -95,7 +96,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
     if (!isJson || reply.hasHeader('content-type')) return result;
     const { contentType } = route.api;
     reply.header('content-type', contentType ?? jsonContentType);
-    // Fastify would add a charset to the content type of a string.
+    // Send a Buffer, because for a string Fastify would add a charset to the content type.
     return contentType !== undefined && typeof result === 'string' ? Buffer.from(result) : result;
   } catch (error) {
     throw httpProblemOfException(error, route.method === 'GET' ? 'read' : 'write', 'the cluster');
@@ -114,7 +115,10 @@ function problemOf(error: Error & { code?: string }, { route, headers }: Fastify
   return new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The Content-Type ${contentType} is not a media type. Supported: ${supported}.`);
 }
 
-/** Converts an error of Fastify about the URL. Its own message for a long name repeats the whole path, and omits the limit. */
+/**
+ * Converts Fastify's error for an invalid URL to an HTTP error. For a name that is too long, Fastify's own message would repeat the whole
+ * path and omit the limit.
+ */
 function problemOfUrl(error: Error & { code?: string }, log: Logger): HttpProblem {
   if (error.code !== 'FST_ERR_MAX_PARAM_LENGTH') return toHttpProblem(error, log);
   return new HttpProblem(414, 'INVALID_REQUEST', `A name in the path is longer than ${maxParamLength} characters.`);

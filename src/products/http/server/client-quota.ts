@@ -10,8 +10,8 @@ export type ByteRate = 'produced' | 'fetched';
 
 /**
  * The quotas of an HTTP client for one request: request_percentage, and the byte rate of the route. Connections of HTTP clients are not
- * muted, because several clients may share a connection. Instead, the next requests of a client above its quota fail until the throttle time
- * is over.
+ * muted, because several clients may share a connection. Instead, if a client exceeds its quota, its next requests fail until the throttle
+ * time is over.
  */
 export class ClientQuota {
   readonly #quotas: ClientQuotas | undefined;
@@ -27,7 +27,7 @@ export class ClientQuota {
     this.#clock = clock;
   }
 
-  /** The user name by which the record thread schedules this client's work. */
+  /** The user name under which the background thread for records schedules this client's work. */
   get user(): string {
     return this.#client.principal.name;
   }
@@ -80,7 +80,7 @@ export class ClientQuota {
     }
   }
 
-  /** Passes on steps, and counts their time without the pauses. */
+  /** Runs a task step by step, and counts the time of its steps towards the quota. Pauses between steps do not count. */
   *measureSteps<Result>(steps: Task<Result>): Task<Result> {
     for (;;) {
       const { done, value } = this.measure(() => steps.next());

@@ -10,15 +10,15 @@ export interface HttpLimits {
   /** Timeout for receiving the whole request, including the body. After the timeout, the client gets status 408. */
   requestTimeoutMs: number;
   /**
-   * Time after which idle connections are closed. A connection pool or proxy must close them first, or its next request may fail. Go keeps
-   * a connection for 90 s, OkHttp for 300 s, and Google's load balancer for 600 s.
+   * Time after which the server closes an idle connection. A connection pool or proxy must close its idle connections earlier, or its next
+   * request may fail. Go keeps a connection for 90 s, OkHttp for 300 s, and Google's load balancer for 600 s.
    */
   keepAliveTimeoutMs: number;
   /** Time after which a connection is closed if the client does not read its response. */
   sendTimeoutMs: number;
   /** Maximum time that a large request waits while the memory for HTTP is used up. After the timeout, the client gets status 503. */
   memoryTimeoutMs: number;
-  /** Interval at which the server looks for connections that exceed these timeouts. */
+  /** Interval at which the server looks for connections that have timed out. */
   checkIntervalMs: number;
 }
 

@@ -25,7 +25,8 @@ export function createHttpServer(
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
       connectionsCheckingInterval: limits.checkIntervalMs,
-      // Node's own response to a missing Host header has no body. The hooks of the routes reject such requests.
+      // Disable Node's check for a missing Host header, because its error response has no body. The request hooks reject such requests
+      // instead.
       requireHostHeader: false,
     },
     addRequest,

@@ -22,7 +22,7 @@ export interface HttpListenerOptions {
   memory?: MemoryBudget;
   /** Verifies the logins of clients. Default: the users of the broker. */
   logins?: HttpLogins | undefined;
-  /** Receives the logins of clients. Default: the audit log of the broker. */
+  /** The log to which client logins are written. Default: the audit log of the broker. */
   audit?: HttpAudit['log'];
   /** Host names and browser origins that requests may use, in addition to the defaults. */
   access?: HttpAccess;

@@ -67,7 +67,7 @@ test('while the memory for HTTP is used up, small requests are served and large 
   await expect.poll(() => memory.http.usedBytes).toBe(0);
 });
 
-test('a response that is encoded in steps keeps its characters', async () => {
+test('a response that is encoded as UTF-8 in steps arrives with all characters intact', async () => {
   const { listener, backend } = await startHttpServer();
   backend.addTopic('test', 1);
   const message = `${'x'.repeat(2_000_000)}${'x😀'.repeat(200_000)}`;

@@ -17,7 +17,10 @@ export interface HttpListener {
   inject(request: InjectOptions | string): Promise<LightMyRequestResponse>;
 }
 
-/** The largest modules of the server, which are loaded one by one. A single import would compile and run all of them without a pause. */
+/**
+ * The largest modules of the server. They are loaded one by one, because a single import would compile and run all of them without yielding
+ * to the event loop.
+ */
 const largeModules = [
   // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
   ...['node:http', 'node:https', 'node:http2'].map((name) => () => process.getBuiltinModule(name)),
@@ -43,7 +46,7 @@ class LazyHttpListener implements HttpListener {
 
   constructor(options: HttpListenerOptions) {
     this.#options = options;
-    // Each open stream adds a listener to this signal.
+    // Remove the limit on listeners, because each open stream adds a listener to this signal.
     setMaxListeners(0, this.#closing.signal);
   }
 
@@ -100,7 +103,8 @@ class LazyHttpListener implements HttpListener {
     });
     server.closeAllConnections();
     await application.close();
-    // Fastify does not close a server that never listened on a port. Its timer for connection checks would keep the broker in memory.
+    // Close the server here, because Fastify does not close a server that never listened on a port. The server's timer for connection
+    // checks would keep the broker in memory.
     server.close();
   }
 

@@ -84,7 +84,10 @@ function createContextFactory(
   const decodedMemory = new DecodedMemory(memory);
   const registries = new Registries(broker, options.access?.schemaRegistry);
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
-  /** Services that many clients use together. Each of them requires the `LiveCaller` of a client to write or deliver its records. */
+  /**
+   * Services that many clients share. To write or deliver a client's records, each service requires that client's `LiveCaller`, which
+   * checks its current permissions.
+   */
   const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
   const sharedServicesOf = (sharedCluster: Cluster) => {
     const services = getOrInsert(shared, sharedCluster, () => {

@@ -61,7 +61,7 @@ async function start(limits: Partial<ServerLimits> = {}) {
   return { memory, backend, users, clock, send, statusOf };
 }
 
-test('a connection has one request in progress until it has logged in, and its further requests stay unparsed', async () => {
+test('before its login, a connection has only one request in progress, and its further requests are not parsed yet', async () => {
   const { send, users, memory } = await start();
   users.wait = new Promise(() => {});
   const text = headOf(consume, as('guest:wrong')).repeat(600);
@@ -73,7 +73,7 @@ test('a connection has one request in progress until it has logged in, and its f
   expect(memory.unauthenticated.usedBytes).toBeLessThan(text.length + 32 * 1024);
 });
 
-test('after its login, a connection has five requests in progress, and gets all responses in the end', async () => {
+test('after its login, a connection has up to five requests in progress, and eventually gets all responses', async () => {
   const { send, backend, memory } = await start();
   const finish: (() => void)[] = [];
   const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
@@ -89,7 +89,7 @@ test('after its login, a connection has five requests in progress, and gets all 
   await expect.poll(() => statuses).toHaveLength(201);
 });
 
-test('pipelined requests without a login stay within the budget, and probes, Prometheus and the users of a proxy get through', async () => {
+test('unauthenticated pipelined requests stay within the memory budget, and do not block probes, Prometheus or proxy users', async () => {
   const { send, statusOf, users, memory } = await start();
   users.wait = new Promise(() => {});
   const flood = Array.from({ length: 200 }, (_, index) =>
@@ -107,7 +107,7 @@ test('pipelined requests without a login stay within the budget, and probes, Pro
   expect(users.checks.some(({ aborted }) => aborted)).toBe(true);
 });
 
-test('unread pages without a login count in the same budget, and leave memory for the large response of a user', async () => {
+test("unread responses to unauthenticated clients count towards their budget, and leave memory for a user's large response", async () => {
   const { send, statusOf, memory } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(100_000) });
   await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message);
@@ -126,7 +126,7 @@ test.each([
     head: headOf('GET /v1/topics/test/records?wait=60s', `${as('alice:secret')}Content-Length: 1000000\r\n`),
   },
   { holder: 'the stalled write of another user', head: headOf('POST /produce', `${as('bob:secret')}Content-Length: 400000\r\n`) },
-])('a Content-Length announced by $holder leaves memory for a large write', async ({ head }) => {
+])('a large write still gets memory after $holder has sent a Content-Length header', async ({ head }) => {
   const { send, statusOf } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(900_000) });
   for (let count = 0; count < 20; count++) send(head);
@@ -138,7 +138,7 @@ test.each([
 test.each([
   { how: 'leaves', last: '' },
   { how: 'sends CONNECT', last: headOf('CONNECT example.com:1') },
-])('a client that $how during pipelined writes gives back all their memory', async ({ last }) => {
+])('if a client $how during pipelined writes, all memory of these writes is released', async ({ last }) => {
   const { send, memory } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(10_000) });
   const write = headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message;
@@ -153,7 +153,7 @@ test.each([
   await expect.poll(() => memory.http.usedBytes).toBe(0);
 });
 
-test('a body of tiny chunks that waits for its login needs no more memory than its bytes', async () => {
+test("a body of many tiny chunks needs no more memory than its size while the request's login is verified", async () => {
   const { send, users } = await start();
   users.wait = new Promise(() => {});
   const head = headOf('POST /produce', `${as('guest:wrong')}Transfer-Encoding: chunked\r\n`);
@@ -166,7 +166,7 @@ test('a body of tiny chunks that waits for its login needs no more memory than i
   expect(incoming.readableBuffer.length).toBeLessThan(40);
 });
 
-test('a malformed request gets its error after the response to the write before it', async () => {
+test('a malformed pipelined request gets its error only after the response to the preceding write', async () => {
   const { send } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x' });
   const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
@@ -178,7 +178,7 @@ test('a malformed request gets its error after the response to the write before 
   await expect.poll(() => statuses).toEqual([200, 200, 400]);
 });
 
-test('at max.connections, idle connections without a login block nobody, and probes pass even if users hold all slots', async () => {
+test('at max.connections, idle unauthenticated connections block nobody, and probes pass even if users hold all connections', async () => {
   const { statusOf } = await start({ maxConnections: 2 });
   for (let count = 0; count < 100; count++) await statusOf(headOf('GET /healthz'));
   const logIn = () => statusOf(headOf('GET /list-topics', as('alice:secret')));
@@ -186,7 +186,7 @@ test('at max.connections, idle connections without a login block nobody, and pro
   expect([await logIn(), await logIn(), await logIn(), await statusOf(headOf('GET /healthz'))]).toEqual([200, 200, 503, 200]);
 });
 
-test('the connection of a removed user becomes unauthenticated again, and frees its connection slot', async () => {
+test('the connection of a removed user becomes unauthenticated again, and no longer counts towards the connection limit', async () => {
   const { statusOf, users, clock } = await start({ maxConnections: 1 });
   await statusOf(headOf('GET /list-topics', as('alice:secret')));
 

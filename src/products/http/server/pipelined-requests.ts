@@ -11,8 +11,8 @@ const maxRequestsInProgress = 5;
 const [requestBytes, headerBytes] = [4096, 32];
 const endOfHeaders = Buffer.from('\r\n\r\n');
 /**
- * Minimum number of bytes that the parser gets at a time, so that a body with many empty lines stays cheap. Only a few requests fit into a
- * slice.
+ * Minimum number of bytes that are passed to the HTTP parser at a time, so that a body with many empty lines stays cheap to parse. The
+ * value is small enough that a slice holds only a few requests.
  */
 const minSliceBytes = 128;
 
@@ -23,11 +23,11 @@ export interface PipelineOptions {
 }
 
 /**
- * The requests of one HTTP connection. Limits how many are handled at the same time: one until the connection has logged in, or while its
- * user's memory is used up. The next request starts only after a response was sent, so a client that does not read cannot fill the memory.
- *
- * Node would parse everything that arrives, and one chunk can have thousands of requests. So this class stands between the socket and
- * the parser, and stops reading at the limit.
+ * The requests of one HTTP connection. Limits how many requests are handled at the same time. The limit is one request before the
+ * connection has logged in, and while its user's memory is used up. The next request starts only after a response was sent, so a client
+ * that does not read cannot fill the memory.
+ * Node would parse everything that arrives, and one chunk can have thousands of requests. So this class sits between the socket and the
+ * parser, and stops reading at the limit.
  */
 export class PipelinedRequests {
   /** URL of the last request. Empty before the first one. */
@@ -41,12 +41,12 @@ export class PipelinedRequests {
   #lastRequest: IncomingMessage | undefined;
   /** The response to the last request, until it was sent. */
   #lastResponse: ServerResponse | undefined;
-  /** Memory of what was parsed since the connection was last idle. */
+  /** Memory of the request data that was parsed since the connection was last idle. */
   #parsedBytes = 0;
   #isHeldBack = false;
   #isMalformed = false;
 
-  /** Call it right after the HTTP server has got the socket. */
+  /** Create this object right after the socket has been passed to the HTTP server. */
   constructor(socket: Socket, options: PipelineOptions) {
     this.#socket = socket;
     this.#connection = connectionOf(socket);
@@ -61,14 +61,14 @@ export class PipelinedRequests {
     return this.#inProgress.length > 0;
   }
 
-  /** Whether received bytes wait for earlier requests. Then it is not the client's fault that a request is incomplete. */
+  /** Whether received bytes are held back until earlier requests finish. If so, an incomplete request is not the client's fault. */
   get isHeldBack(): boolean {
     return this.#isHeldBack;
   }
 
   /**
-   * Ignores all further bytes, and calls `reject` after the responses to all complete requests. It must come last, because clients match
-   * responses to requests by order.
+   * Ignores all further bytes, and calls `reject` after the responses to all complete requests have been sent. The error response must come
+   * last, because clients match responses to requests by order.
    */
   endWith(reject: () => void): void {
     this.#isMalformed = true;
@@ -94,7 +94,8 @@ export class PipelinedRequests {
       const request = this.#lastRequest;
       const isBody = request?.complete === false;
       this.#isHeldBack = this.#waiting.length > 0 || !(isBody || this.#hasRoom());
-      // Node pauses the socket if a body or a response is not read. Its parser must not get bytes then.
+      // Hold the bytes back while the socket is paused, because Node's parser must not get bytes then. Node pauses the socket if a request
+      // body or a response is not being read.
       if (this.#isHeldBack || socket.isPaused()) {
         socket.pause().unshift(bytes.subarray(start));
         break;
@@ -104,7 +105,7 @@ export class PipelinedRequests {
       // Do not count body bytes that arrive after the response, because Node discards them.
       if (!isBody || this.isBusy) this.#parsedBytes += end - start;
       parse(bytes.subarray(start, end));
-      // Each chunk of a body becomes a Buffer.
+      // Join the unread chunks of the body, because the parser creates a separate Buffer for each chunk.
       if (request !== undefined) joinUnreadParts(request);
       if (this.#lastRequest !== undefined) joinUnreadParts(this.#lastRequest);
       start = end;
@@ -122,15 +123,16 @@ export class PipelinedRequests {
     const connection = this.#connection;
     this.#inProgress.push(response);
     onResponseEnd(response, () => this.#end(response));
-    // Count the response one tick after it was written. If the client reads, the operating system has taken the whole response by then.
+    // Count the memory of the response one tick after it was written. If the client is reading, the operating system has accepted the whole
+    // response by then.
     if (connection !== undefined && connection.user === undefined)
       response.once('prefinish', () => void this.#options.clock.nextTurn().then(() => connection.count()));
     this.#options.handle(request, response);
   }
 
   /**
-   * Ends the requests of a closed socket, unless Node already has. Node forgets them after a CONNECT request, and they would keep their
-   * memory.
+   * Ends the requests of a closed socket, unless Node has already ended them. After a CONNECT request, Node loses track of the requests, so
+   * their memory would never be released.
    */
   #abort(): void {
     for (const response of [...this.#inProgress]) {

@@ -22,7 +22,7 @@ import type { HttpLimits } from './http-limits.ts';
 
 const readMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
-/** How often a refused origin is logged. A refused page often keeps retrying for as long as it is open. */
+/** Minimum time between two log messages about the same rejected origin. A rejected page often keeps retrying for as long as it is open. */
 const refusalLogIntervalMs = 24 * 60 * 60_000;
 
 export interface ApplicationOptions {
@@ -58,8 +58,8 @@ declare module 'fastify' {
 }
 
 /**
- * Adds what happens to each request before its route runs: checks for browsers, the login, the read-only mode and the memory budget. Also
- * measures latencies, and counts responses in the quotas.
+ * Adds the hooks that run before each route: cross-site checks, authentication, read-only mode and the memory budget. Also measures
+ * latencies, and counts responses towards the quotas.
  * @param apiOfUrl finds the conventions for a request without a route
  */
 export function addRequestHooks(application: FastifyInstance, options: ApplicationOptions, apiOfUrl: (url: string) => Api): void {
@@ -85,7 +85,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
       if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
       if (bypassesLogins(request, options)) throw controllerListenerError();
       foreignOrigin = checkOrigin(request, reply);
-      // Without these headers, the browser would hide all later errors from the page.
+      // Set the CORS headers now. Without them, the browser would hide all later errors from the page.
       if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, api));
       checkContentType(method, headers, api.browserBodies);
       checkEncoding(request.raw);
@@ -111,8 +111,9 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
 }
 
 /**
- * Runs {@link CrossSiteGuard.checkOrigin}, and explains a refusal, which the browser hides from the page. The log gets the reason once.
- * The page may read the status of `HEAD /healthz`, so that it can tell a refusal from an outage. This response has no content.
+ * Runs {@link CrossSiteGuard.checkOrigin}. Browsers hide the reason for a rejection from the page, so the reason is logged once. A rejected
+ * page may still read the status of `HEAD /healthz`, so that it can tell a rejection from an outage. The response to that request has no
+ * content.
  */
 function createOriginCheck({ clock, log, guard }: ApplicationOptions) {
   const refusals = new LogLimiter(clock, { intervalMs: refusalLogIntervalMs });

@@ -36,7 +36,7 @@ export function decideAppend(state: StreamState, end: number, request: AppendReq
   const { messages, closes, producer, sequence } = request;
   const key = producer && createHash('sha256').update(producer.id).digest('base64url').slice(0, 16);
   const known = state.producers?.find(([each]) => each === key);
-  // A repeated request succeeds, even if the stream was closed or has a later Stream-Seq by now.
+  // Accept a duplicate request, even if the stream has since been closed or has a later Stream-Seq.
   if (producer !== undefined && known !== undefined && isDuplicate(producer, known))
     return { result: { state, isDuplicate: true, producerSequence: known[2] } };
   if (state.isClosed) {
@@ -58,7 +58,7 @@ export function decideAppend(state: StreamState, end: number, request: AppendReq
   return { append: { state: next, messages }, result: { state: next, isDuplicate: false, producerSequence: producer?.sequence } };
 }
 
-/** Returns the tail after an append of `count` messages at the offset `end`. */
+/** Returns the end position of the stream after `count` messages are appended at the topic offset `end`. */
 export function tailAfter(state: Pick<StreamState, 'base' | 'tail'>, end: number, count: number): number {
   return count === 0 ? state.tail : (state.base ?? 0) + end + count;
 }

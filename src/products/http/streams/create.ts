@@ -7,7 +7,7 @@ export const defaultContentType = 'application/octet-stream';
 /** The headers Stream-Forked-From, Stream-Fork-Offset and Stream-Fork-Sub-Offset. */
 export interface ForkRequest {
   readonly stream: string;
-  /** Default: the tail of the source. */
+  /** The position at which to fork. Default: the end of the source stream. */
   readonly offset: Position | undefined;
   /** Number of messages (JSON) or bytes that the fork inherits after `offset`. */
   readonly subOffset: number;
@@ -21,7 +21,10 @@ export interface CreateRequest {
   /** Milliseconds since 1970. */
   readonly expiresAt: number | undefined;
   readonly closes: boolean;
-  /** Reads the first messages. A fork may inherit the content type that decides how they are split. */
+  /**
+   * Reads the first messages of the stream. The content type decides how the body is split into messages. It is a parameter because a fork
+   * may inherit it from its source.
+   */
   readonly readMessages: (contentType: string) => Promise<Buffer[]>;
   readonly fork: ForkRequest | undefined;
 }

@@ -15,7 +15,10 @@ import { topicOfStream } from './topic-name.ts';
 
 /** Approximate size of a record without its message. */
 const recordOverheadBytes = 32;
-/** How long a request to create a stream waits while another request may be deleting the previous one. */
+/**
+ * How long a request to create a stream waits for the deletion of an ended stream with the same name. Another request may be deleting that
+ * stream.
+ */
 const deletionWaitMs = 2_000;
 /** Maximum number of deleted forks that a read checks to choose between the statuses 404 and 410. */
 const maxForksOfRead = 20;
@@ -39,13 +42,14 @@ export interface DurableStreamsOptions {
   readonly shared: SharedStreams;
   /** Identifies the principal, host and login of the client. */
   readonly client: string;
-  /** Whether reading must not renew streams. */
+  /** True if a read must not restart the TTL of a stream. */
   readonly isReadOnly: boolean;
 }
 
 /**
- * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic just
- * because its client asks. Other deletions need a proof that writers cannot forge, and reads delete nothing.
+ * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic merely
+ * because the client asks for it. Other methods delete a topic only if they have a proof of its removal that writers cannot forge. Reads
+ * delete nothing.
  */
 export class DurableStreams {
   readonly #cluster: Cluster;
@@ -139,14 +143,15 @@ export class DurableStreams {
     if (log === undefined || tail?.last === undefined) throw notFoundError(name);
     const wasRemoved = this.#isRemoved(tail);
     const removal = await this.#remove(log);
-    // Ignore a failure to set the mark. The topic then remains until a client deletes the stream again after its last fork.
+    // Ignore a failure to mark the topic for deletion. The topic then remains until its last fork is gone and a client deletes the stream
+    // again.
     if (removal === 'deleted') await log.topic.markForDeletion().catch(orElse(undefined));
     if (wasRemoved) throw removal === 'deleted' ? deletedError(name) : notFoundError(name);
   }
 
   /**
-   * Restarts the idle time (TTL) of a stream that is read. Has no effect if the client may not write to the stream. Writes to the stream at
-   * most ten times within the idle time.
+   * Restarts the idle timeout (TTL) of a stream when it is read. Has no effect if the client may not write to the stream. Writes to the
+   * stream at most ten times per TTL period.
    */
   async renew({ log, tail, state: { ttl } }: OpenStream): Promise<void> {
     const now = this.#cluster.clock.now();
@@ -245,7 +250,7 @@ export class DurableStreams {
 
   /**
    * Removes a stream that was deleted or has expired. If forks still use its messages, only marks the stream as deleted.
-   * @returns `gone` if the topic was deleted
+   * @returns `gone` if the topic was deleted, or `deleted` if the stream was only marked
    */
   async #remove(log: StreamLog): Promise<'deleted' | 'gone'> {
     const deadline = this.#cluster.clock.monotonic() + this.#retryTimeouts.outcomeMs;
@@ -271,7 +276,10 @@ export class DurableStreams {
     }
   }
 
-  /** @param removal the state of the stream before it was marked as gone */
+  /**
+   * Deletes the topic of a stream. @param removal the removal state that the stream had before it was marked as gone. It is restored if the
+   * client may not delete the topic
+   */
   async #deleteTopic(log: StreamLog, { inherited }: StreamState, removal: StreamState['removal']): Promise<void> {
     try {
       await log.topic.delete();
@@ -285,7 +293,7 @@ export class DurableStreams {
     if (part !== undefined) await this.#removeUnusedSource(part).catch(orElse(undefined));
   }
 
-  /** Deletes the source of a deleted fork, if it was kept only for this fork. */
+  /** After a fork was deleted, deletes its source stream too, if the source was kept only for this fork. */
   async #removeUnusedSource({ topic, topicId }: InheritedMessages): Promise<void> {
     const source = await this.#find(topic);
     if (source?.topic.id !== topicId) return;
@@ -295,22 +303,22 @@ export class DurableStreams {
   }
 
   /**
-   * Whether the removal of a stream is proven: it has expired as its creator specified, or a client that may change its configs has marked
-   * it for deletion.
+   * Whether a stream has provably ended. This is true if the expiry that its creator set has passed. It is also true if a client with
+   * permission to change the topic's configs has marked the topic for deletion.
    */
   async #isRemovalProven(log: StreamLog): Promise<boolean> {
     return (await log.hasExpiredAsCreated().catch(orElse(false))) || log.topic.isMarkedForDeletion().catch(orElse(false));
   }
 
-  /** Whether a stream may still have forks. True if the client may not see them. */
+  /** Whether a stream may still have forks. Also true if the client is not authorized to see the forks. */
   async #hasForks(log: StreamLog, { last }: Tail, maxForks = maxForksOfRead): Promise<boolean> {
     const { lastFork, removal } = last!.state;
     return removal !== 'gone' && this.#findFork(log, lastFork, maxForks).then((fork) => fork !== undefined, orElse(true));
   }
 
   /**
-   * Finds the last registered fork that still exists. A writer can forge a list of any length, so the search ends after `maxForks` or a
-   * timeout. It then returns the next fork, which may exist.
+   * Finds the most recently registered fork that still exists. A writer can forge a list of forks of any length, so the search stops after
+   * `maxForks` forks or a timeout. In that case it returns the first unchecked fork, which may still exist.
    */
   async #findFork(log: StreamLog, from: RegisteredFork | undefined, maxForks: number): Promise<RegisteredFork | undefined> {
     const { clock } = this.#cluster;
@@ -324,7 +332,7 @@ export class DurableStreams {
   }
 }
 
-/** Returns an error handler that replaces a failed request to the cluster with a value. */
+/** Returns a `catch` handler that turns a failed request to the cluster into the given fallback value. */
 function orElse<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof KafkaError || error instanceof NetworkError || error instanceof HttpProblem) return value;

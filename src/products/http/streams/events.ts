@@ -6,7 +6,7 @@ import { formatOffset } from './offset.ts';
 /** A cursor is the number of intervals of this length, in milliseconds, since 9 October 2024. */
 const cursorIntervalMs = 20_000;
 const cursorEpoch = 1_728_432_000_000;
-/** If the client already has the current cursor, the next one is up to this number of intervals (one hour) higher. */
+/** Maximum jitter of a cursor, in intervals (one hour in total). It is added if the client already has the current cursor. */
 const maxJitter = 180;
 
 /**
@@ -25,7 +25,7 @@ export function dataEvent(body: Buffer, encoding: 'base64' | 'utf8'): string {
   return `event: data\n${lines.map(dataLine).join('')}\n`;
 }
 
-/** Formats the event that follows each data event. The client resumes at its offset. */
+/** Formats the control event that follows each data event. It contains the offset at which the client resumes. */
 export function controlEvent(options: {
   readonly next: Position;
   readonly cursor: string;

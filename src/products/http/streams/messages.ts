@@ -3,7 +3,7 @@ import { maxDepth, type RequestBody } from '../request/request-body.ts';
 
 /** Maximum number of messages in a request. All of them are written in one batch. */
 const maxMessages = 10_000;
-/** Memory of a message in addition to its bytes: its buffer, its record and the header with its offset. */
+/** Memory overhead of a message beyond its bytes: its Buffer object, its record, and the record header with its offset. */
 const bytesPerMessage = 512;
 
 /** Returns the media type without parameters, in lower case. */

@@ -28,7 +28,7 @@ test('a query parameter that belongs to the topic routes is rejected, and other 
   expect(await mistake!.json()).toMatchObject({ detail: expect.stringContaining('Use offset=-1 for the start') });
 });
 
-test('a broker that has lost contact with the controller does not reject the latest offset', async () => {
+test('a broker that has lost contact with the controller does not reject a read at the latest offset', async () => {
   const [log] = server.cluster.topics.get('stream-chat')!;
   Object.assign(log!, { highWatermark: 1n, lastStableOffset: 1n });
   server.backend.hasBrokerSession = false;

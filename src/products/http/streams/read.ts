@@ -8,7 +8,7 @@ import { controlEvent, dataEvent, errorEvent, nextCursor } from './events.ts';
 import { isJson, joinMessages, mediaTypeOf } from './messages.ts';
 import type { Position } from './offset.ts';
 
-/** Size limit of a response. The message that reaches it is still returned. */
+/** Size limit of a response. The message that crosses the limit is still included. */
 const maxPageBytes = 1024 * 1024;
 /** Time after which an event stream ends. The client then connects again. */
 const eventStreamMs = 60_000;
@@ -54,7 +54,7 @@ export class StreamReader {
   async readPage(from: Position): Promise<Page> {
     const { log, tail, state } = this.#stream;
     const { messages, next } = await log.readMessages(tail, from, maxPageBytes);
-    // Authorize this client, because the latest messages come from the shared tail, which another client may have fetched.
+    // Authorize this client, because all readers share the latest messages, which may have been fetched with another client's permissions.
     this.#caller.authorize('read', { topic: log.topic.name });
     const isUpToDate = next >= state.tail;
     const isClosed = isUpToDate && state.isClosed === true;

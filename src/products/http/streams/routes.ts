@@ -22,7 +22,10 @@ const common = { path, isPathOpen: true, tag: 'Streams', params } as const;
 const textHeaders = (...names: string[]) => Type.Object(Object.fromEntries(names.map((name) => [name, Type.Optional(text('identifier'))])));
 const anyBody = { '*/*': Type.Unknown() };
 
-/** Maximum wait of a long poll. The first long poll of a client ends sooner, so that the client soon gets its cursor. */
+/**
+ * Maximum wait of a client's first long poll, and of its later polls. The first poll ends sooner, so that the client gets its cursor
+ * quickly.
+ */
 const [firstPollMs, nextPollsMs] = [3_000, 20_000];
 
 /** A stream can have any content type. Browsers must not run scripts in it, and other sites must not embed it. */
@@ -104,7 +107,8 @@ export const streamRoutes: readonly Route[] = [
       const streams = streamsFor(name, context, request);
       let stream = await streams.open(name);
       if (startOf(query, stream.state) > stream.state.tail) {
-        // This broker may not know yet that the stream has another leader.
+        // Before rejecting the offset, wait until this broker has contact with the controller. Otherwise it may not know that the stream's
+        // partition has a new leader.
         await assertEndIsCurrent(context, context.retryTimeouts.leaderMs);
         stream = await streams.open(name);
       }
@@ -150,7 +154,8 @@ export const streamRoutes: readonly Route[] = [
 ];
 
 /**
- * Query parameters of the topic routes. The protocol requires a server to ignore unknown parameters, but these are rejected as mistakes.
+ * Query parameters that belong to the topic routes. The Durable Streams protocol requires a server to ignore unknown parameters. These
+ * parameters are rejected anyway, because using them on a stream is a mistake.
  */
 const topicParameters = ['from', 'partition', 'limit', 'wait'];
 

@@ -22,7 +22,10 @@ export class SharedStreams {
   readonly #appends = new Map<string, PendingAppend[]>();
   readonly #waits = new Map<string, Promise<Tail>>();
 
-  /** Runs an append after all earlier ones to the same topic, so that they do not race. Combines small appends of a client. */
+  /**
+   * Runs an append after all earlier appends to the same topic, so that they do not race. Combines small appends of one client into one
+   * batch.
+   */
   append<R>(log: StreamLog, decide: Decide<R>, group?: AppendGroup): Promise<R> {
     return new Promise((resolve, reject) => {
       const append = { log, decide, group, resolve: resolve as (result: unknown) => void, reject };
@@ -56,8 +59,9 @@ export class SharedStreams {
   }
 
   /**
-   * Waits for new batches. All readers of a stream share one wait. Resolves with the same tail if no batch arrives for a few seconds. The
-   * Kafka requests use the rights of the first reader, so each reader must authorize its own client afterwards.
+   * Waits for new batches, and returns the new end of the stream. All readers of a stream share one wait. Returns `tail` unchanged if no
+   * batch arrives for a few seconds. The Kafka requests use the permissions of the first reader, so each reader must authorize its own
+   * client afterwards.
    */
   nextTail(log: StreamLog, tail: Tail): Promise<Tail> {
     const key = `${log.topic.id} ${tail.end}`;

@@ -20,9 +20,9 @@ const offsetHeader = 'offset';
 const stateHeader = 'stream';
 
 /**
- * Encodes the records of an append that is valid only at the offset `at`. Two servers may write at the same time, and a retried request may
- * be written twice. In both cases, only the first batch gets the offset for which it was written, and readers ignore the others. This makes
- * appends atomic with every Kafka cluster.
+ * Encodes the records of an append. The batch is valid only if it lands at the offset `at`. Two servers may write at the same time, and a
+ * retried request may be written twice. In both cases, only the first batch lands at its intended offset, and readers ignore the other
+ * batches. This makes appends atomic on any Kafka cluster.
  */
 export function encodeStreamBatch(options: {
   readonly at: number;
@@ -46,7 +46,7 @@ export function encodeStreamBatch(options: {
  */
 export async function decodeStreamBatch(cluster: Cluster, batch: RecordBatch): Promise<StreamBatch | undefined> {
   const [read] = await decodeBatches(cluster, { records: batch.buffer }, batch.baseOffset, { maxBytes: Number.POSITIVE_INFINITY });
-  // A batch that is too large has no records here. A server never writes such a batch.
+  // `records` is empty if the batch is too large to decode. A server never writes such a batch.
   const { records } = read!;
   const [first] = records;
   const text = first && textOfHeader(first, stateHeader);

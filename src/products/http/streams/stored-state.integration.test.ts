@@ -15,11 +15,11 @@ test.each([
   { because: 'its source is not a stream', changes: { base: 1, inherited: [{ ...source, topic: 'salaries', base: 0, until: 1 }] } },
   { because: 'no topic has its first positions', changes: { base: 1 } },
   { because: 'its source would have negative offsets', changes: { base: 1, inherited: [{ ...source, base: 5, until: 1 }] } },
-])('a state is invalid if $because', ({ changes }) => {
+])('a stored stream state is invalid if $because', ({ changes }) => {
   expect(parse(changes)).toBeUndefined();
 });
 
-test('unknown fields of a state are dropped, so that appends do not copy them', () => {
+test('unknown fields of a stored stream state are dropped, so that appends do not copy them', () => {
   expect(parse({ padding: 'x' })).toEqual(valid);
 });
 
@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test('reading a stream ends after a few requests and deletes nothing, whatever headers its topic contains', async () => {
+test('whatever record headers its topic contains, reading a stream ends after a few requests and deletes nothing', async () => {
   const number = fc.oneof({ weight: 8, arbitrary: fc.nat(4) }, fc.constantFrom(-1, 0.5, 2 ** 50, 2 ** 53, 1e300));
   let run = 0;
   const { topics } = server.cluster;

@@ -8,7 +8,9 @@ import { streamTopicPattern } from './topic-name.ts';
 export const maxSources = 30;
 /** Number of idempotent producers that a stream remembers. */
 export const maxProducers = 100;
-/** Maximum length of a state as JSON. Its longest values come from HTTP headers, which are far below this limit. */
+/**
+ * Maximum length of a stream's state as JSON. The longest values in a state come from HTTP headers, which are far shorter than this limit.
+ */
 const maxLength = 256 * 1024;
 /** The range of a JavaScript date, in milliseconds. */
 const maxTime = 8.64e15;
@@ -16,7 +18,7 @@ const maxTime = 8.64e15;
 type StoredState = StreamState & { readonly writer: string };
 
 const count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-/** Leaves room for the offsets of the topic, so that positions stay exact. */
+/** The maximum leaves room to add the topic's offsets to the base, so that positions stay exact integers. */
 const base = Type.Integer({ minimum: 0, maximum: 2 ** 50 });
 const topic = { topic: Type.String({ pattern: streamTopicPattern }), topicId: Type.String({ maxLength: 36 }) };
 const closed = { additionalProperties: false };
@@ -44,9 +46,9 @@ const schema = Type.Object(
 let validate: ValidateFunction<StoredState> | undefined;
 
 /**
- * Parses the header with the state of a stream, which any Kafka client may have written. Drops unknown fields.
- * @param batch the offset of the first record of the header's batch, and the offset after its last record
- * @returns undefined if no server could have written this state there
+ * Parses the record header that holds the state of a stream. Any Kafka client may have written this header. Drops unknown fields.
+ * @param batch the first offset of the batch that contains the header, and the offset after its last record
+ * @returns undefined if no server could have written this state in this batch
  */
 export function parseStoredState(text: string, batch: { readonly offset: number; readonly end: number }): StoredState | undefined {
   if (text.length > maxLength) return undefined;
@@ -56,7 +58,7 @@ export function parseStoredState(text: string, batch: { readonly offset: number;
   return validate(state) && hasValidPositions(state, batch) ? state : undefined;
 }
 
-/** Checks that readers find a record for each position, and that the list of forks ends. */
+/** Checks that a stored state is consistent: each position maps to a record, and the linked list of forks has no cycle. */
 function hasValidPositions({ base = 0, tail, inherited = [], lastFork }: StreamState, batch: { offset: number; end: number }): boolean {
   let position = 0;
   for (const part of inherited) {

@@ -120,7 +120,7 @@ test('records that other Kafka clients write to the topic of a stream are not pa
   expect(await contentOf(log)).toBe('ab');
 });
 
-test('if the stream cannot be read after a lost append, the error says that the messages may be in the stream', async () => {
+test("if an append's response is lost and the stream is unreadable, the error says that the messages may be in the stream", async () => {
   const topic = new FakeTopic();
   topic.outcomes = ['lost response'];
   topic.offsetOf = async () => {
@@ -131,7 +131,7 @@ test('if the stream cannot be read after a lost append, the error says that the 
   await expect(logOf(topic).append(appendText('a'))).rejects.toThrow(UnknownOutcomeError);
 });
 
-test('a reader of a truncated stream is not told that the messages were deleted', async () => {
+test('a read of a truncated stream reports an offset after the end, instead of deleted messages', async () => {
   const topic = new FakeTopic();
   const log = logOf(topic);
   for (const text of ['a', 'b', 'c']) await log.append(appendText(text));

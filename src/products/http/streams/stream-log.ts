@@ -9,7 +9,10 @@ import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
 const [minWaitMs, maxWaitMs] = [100, 5_000];
-/** Maximum time that a server pauses after it has won a race to append, so that other servers can append too. */
+/**
+ * Maximum time that a server waits after its append has won against a concurrent append of another server. The wait lets the other servers
+ * append too.
+ */
 const maxYieldMs = 50;
 /** Each message counts as at least this size, which limits the number of empty messages in a page. */
 const minMessageBytes = 16;
@@ -20,11 +23,11 @@ let appendCount = 0;
 export interface Tail {
   /** Offset of the next record. */
   readonly end: number;
-  /** The last batch of the stream. It contains the current state. Undefined while the stream is being created. */
+  /** The last batch of the stream, which contains the current state of the stream. Undefined while the stream is being created. */
   readonly last: StreamBatch | undefined;
 }
 
-/** Decision about a request: the messages to append, and the result. Without `append`, nothing is written. */
+/** The decision about a request: the messages to append, and the result of the request. If `append` is missing, nothing is written. */
 export interface Decision<R> {
   readonly append?: { readonly state: StreamState; readonly messages: readonly Uint8Array[] };
   readonly result: R;
@@ -42,7 +45,7 @@ export interface AppendGroup {
   readonly bytes: number;
 }
 
-/** Runs the appends of this process to a stream one after another. SharedStreams implements it. */
+/** A queue that runs this process's appends to a stream one at a time. SharedStreams implements this interface. */
 interface AppendQueue {
   /** Identifies the batches of this process. */
   readonly id: string;
@@ -67,11 +70,12 @@ export class StreamLog {
     this.#options = options;
   }
 
-  /** @param known an earlier tail. The records before its end are not read again */
+  /** @param known the result of an earlier call. The records before its `end` offset are not read again */
   async readTail(known: Tail = { end: 0, last: undefined }): Promise<Tail> {
     const end = await this.topic.offsetOf('end');
     if (end < known.end) return this.readTail();
-    // The last batch contains the state, unless it is not part of the stream. In that case, look further back.
+    // Search backwards for the last batch that is part of the stream, because that batch contains the state. The topic may end with batches
+    // that are not part of the stream.
     let last: StreamBatch | undefined;
     for (let until = end, distance = 1; last === undefined && until > known.end; distance *= 8) {
       const from = Math.max(known.end, end - distance);
@@ -81,7 +85,7 @@ export class StreamLog {
     return { end, last: last ?? known.last };
   }
 
-  /** Waits a few seconds for new records, and then reads the tail again. */
+  /** Waits up to a few seconds for new records. Then reads the end offset of the topic and the last batch of the stream again. */
   async waitForTail({ end, last }: Tail): Promise<Tail> {
     // Wait for a quarter of the idle time (TTL) at most, so that readers can renew the stream before it expires.
     const { ttl = maxWaitMs } = last!.state;
@@ -95,15 +99,18 @@ export class StreamLog {
     return batch && decodeStreamBatch(this.topic.cluster, batch);
   }
 
-  /** Reads the expiry from the first batch, which later writers cannot forge. Returns no expiry if that batch was deleted. */
+  /**
+   * Reads the expiry settings from the first batch of the stream, because later writers cannot forge that batch. Returns no expiry if the
+   * first batch was deleted.
+   */
   async expiryAsCreated(): Promise<Pick<StreamState, 'ttl' | 'expiresAt'>> {
     const first = (await this.topic.offsetOf('start')) === 0 ? await this.batchAt(0) : undefined;
     return { ttl: first?.state.ttl, expiresAt: first?.state.expiresAt };
   }
 
   /**
-   * Whether the stream has expired according to {@link expiryAsCreated}. A writer can delay the expiry but not bring it forward, because
-   * the latest timestamp counts.
+   * Whether the stream has expired according to {@link expiryAsCreated}. The idle time is measured from the highest record timestamp. So a
+   * writer can delay the expiry, but cannot make the stream expire earlier.
    */
   async hasExpiredAsCreated(): Promise<boolean> {
     const { expiresAt, ttl } = await this.expiryAsCreated();
@@ -113,8 +120,9 @@ export class StreamLog {
   }
 
   /**
-   * Decides with the current state what to append, and appends it. If another server has appended in the meantime, decides again.
-   * @param group set if the append may share a batch with others
+   * Calls `decide` with the current state of the stream, and appends the messages that it returns. If another server has appended in the
+   * meantime, calls `decide` again.
+   * @param group set if the append may share a batch with other appends
    * @throws UnknownOutcomeError if the messages may or may not be in the stream
    */
   append<R>(decide: Decide<R>, group?: AppendGroup): Promise<R> {
@@ -127,10 +135,13 @@ export class StreamLog {
     const writer = `${shared.id}.${appendCount++}`;
     const deadline = clock.monotonic() + retryTimeouts.outcomeMs;
     let attempt: { readonly at: number; readonly outcomes: readonly Outcome[] } | undefined;
-    /** Set while an attempt may or may not be in the stream. */
+    /** The error of an earlier append attempt. Set while it is unknown whether the batch of that attempt is in the stream. */
     let failure: UnknownOutcomeError | undefined;
     let hasYielded = false;
-    /** Converts errors of a read after a failed attempt, because they do not show whether the attempt has succeeded. */
+    /**
+     * If a read fails after an append with an unknown outcome, throws the UnknownOutcomeError of the append instead. The error of the read
+     * would hide that the append may have succeeded.
+     */
     const readAfterAttempt = async <T>(reading: Promise<T>): Promise<T> => {
       try {
         return await reading;
@@ -170,15 +181,16 @@ export class StreamLog {
   }
 
   /**
-   * True if another server has just lost a race against this process, and is retrying. Unless this process pauses, that server would lose
-   * again.
+   * True if another server's append has just lost against a concurrent append of this process. The other server is now retrying, and would
+   * lose again unless this process waits.
    */
   #hasBeatenOthers({ end, last }: Tail): boolean {
     return last !== undefined && last.end < end && last.writer.startsWith(this.#options.shared.id);
   }
 
   /**
-   * Reads the messages from a position to the tail, or until they have `maxBytes`. Always reads the first append completely.
+   * Reads the messages from a position to the end of the stream, or until their total size reaches `maxBytes`. Always reads all messages of
+   * the first append in that range.
    * @throws HttpProblem 410 if the messages were deleted
    */
   async readMessages({ last }: Tail, from: Position, maxBytes: number): Promise<{ messages: Buffer[]; next: Position }> {
@@ -210,7 +222,7 @@ export class StreamLog {
   }
 }
 
-/** Decides requests one after another. Each decision uses the state after the previous ones. */
+/** Decides for each request, in order, what to append. Each decision sees the stream state that results from the previous decisions. */
 function decideAll(
   { end, last }: Tail,
   requests: readonly Decide<unknown>[],

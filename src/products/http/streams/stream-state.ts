@@ -1,6 +1,6 @@
 import type { Position } from './offset.ts';
 
-/** Messages that a fork inherits, in the topic of another stream. */
+/** A range of messages that a forked stream inherits. The messages are stored in the topic of another stream. */
 export interface InheritedMessages {
   readonly topic: string;
   readonly topicId: string;
@@ -10,23 +10,22 @@ export interface InheritedMessages {
   readonly until: Position;
 }
 
-/** A fork that was registered in the log of its source. */
+/** A forked stream that was registered in the log of its source stream. */
 export interface RegisteredFork {
   readonly topic: string;
   readonly topicId: string;
-  /** Offset of the batch that contains the fork registered before this one. */
+  /** Offset of the batch that contains the registration of the previous fork. */
   readonly previous?: number | undefined;
 }
 
-/** The last accepted request of a producer: hash of its Producer-Id, Producer-Epoch and Producer-Seq. */
+/** The last accepted request of a producer: the hash of its Producer-Id, its Producer-Epoch, and its Producer-Seq. */
 export type ProducerState = readonly [key: string, epoch: number, sequence: number];
 
 /**
  * State of a stream between requests. Each append writes the new state together with its messages, so the last batch of the topic contains
  * the current state. Servers keep no state.
- *
- * Every client with WRITE on the topic can forge a state. So a state is never enough reason to delete anything, and the topics that it names
- * are accessed only with the rights of the current client.
+ * Every client with WRITE on the topic can forge a state. So a server never deletes anything only because of a state. If a state names
+ * other topics, the server accesses them only with the rights of the current client.
  */
 export interface StreamState {
   readonly contentType: string;
@@ -39,7 +38,7 @@ export interface StreamState {
   readonly expiresAt?: number | undefined;
   /** The last Stream-Seq. */
   readonly sequence?: string | undefined;
-  /** Producers, the most recent last. */
+  /** The last accepted request of each producer. The most recently active producer comes last. */
   readonly producers?: readonly ProducerState[] | undefined;
   /** The fork request that created this stream. */
   readonly forkedFrom?: { readonly stream: string; readonly offset: Position; readonly subOffset: number } | undefined;
@@ -47,6 +46,6 @@ export interface StreamState {
   readonly base?: Position | undefined;
   readonly inherited?: readonly InheritedMessages[] | undefined;
   readonly lastFork?: RegisteredFork | undefined;
-  /** `deleted`: forks still use the messages. `gone`: the topic is about to be deleted. */
+  /** `deleted`: the stream was deleted, but its forks still use its messages. `gone`: the topic of the stream is about to be deleted. */
   readonly removal?: 'deleted' | 'gone' | undefined;
 }

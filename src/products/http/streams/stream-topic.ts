@@ -31,9 +31,10 @@ const configs = [
 ];
 
 /**
- * The topic config that marks a deleted stream that still has forks. The mark is not a record, because any writer could forge a record. A
- * client that may change configs gains nothing, because it can already delete all records with `retention.ms`. Kafka rejects unknown
- * configs, so the mark is an unusual value of a config that affects only compacted topics.
+ * The topic config that marks a stream as deleted while the stream still has forks. The mark is a config instead of a record, because any
+ * writer could forge a record. Forging the config gives a client no new power: a client that may change configs can already delete all
+ * records with `retention.ms`. Kafka rejects unknown configs, so the mark is an unusual value of an existing config, which affects only
+ * compacted topics.
  */
 const deletionMark = { name: 'delete.retention.ms', value: '410' };
 
@@ -89,8 +90,8 @@ export class StreamTopic {
   }
 
   /**
-   * Returns the offset of the first record, or the offset after the last committed record.
-   * @param at a timestamp selects the first record from that time on. The result is -1 if there is none
+   * Returns the offset of the first record ('start'), or the offset after the last committed record ('end').
+   * @param at if it is a timestamp, selects the first record at or after that time. The result is -1 if there is no such record
    */
   offsetOf(at: 'start' | 'end' | number): Promise<number> {
     const timestamp = typeof at === 'number' ? BigInt(Math.floor(at)) : at === 'start' ? earliestTimestamp : latestTimestamp;
@@ -129,9 +130,10 @@ export class StreamTopic {
   }
 
   /**
-   * Appends one batch. It needs no producer id, because a batch belongs to the stream only at the offset for which it was written.
+   * Appends one batch. No producer id is needed to detect duplicates, because a batch counts as part of the stream only at the offset for
+   * which it was written.
    * @returns the offset of the first record
-   * @throws UnknownOutcomeError if the batch may be in the log; any other error if it is not
+   * @throws UnknownOutcomeError if the batch may be in the log. Any other error means that the batch is not in the log
    */
   async append(records: readonly RecordInput[], retryTimeouts: RetryTimeouts): Promise<number> {
     return Number(await createWriter(this.cluster, this, 0, { retryTimeouts, newIdentity: 'never' }).write(records));

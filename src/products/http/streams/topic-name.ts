@@ -3,13 +3,16 @@ import { createHash } from 'node:crypto';
 const prefix = 'stream-';
 /** Maximum length of a topic name in Kafka. */
 const maxTopicLength = 249;
-/** Maximum length before the hash. Longer names are truncated to this length, followed by a hash of the stream name. */
+/**
+ * Maximum length of the part of a topic name before the hash. A longer name is truncated to this length, and a hash of the stream name is
+ * appended.
+ */
 const keptLength = 200;
 
 /**
- * Returns the topic that stores a stream: `stream-` and the name of the stream. Each character except letters, digits and `-` is written as
- * `_` and its UTF-8 bytes in hexadecimal, and `_` as `__`. So `chat/1` is stored in `stream-chat_2F1`. Topic names never contain a dot,
- * because Kafka rejects topics whose names differ only in `.` and `_`.
+ * Returns the name of the topic that stores a stream: `stream-`, followed by the escaped stream name. Letters, digits and `-` stay
+ * unchanged, and `_` becomes `__`. Every other character becomes `_`, followed by its UTF-8 bytes in hexadecimal. So `chat/1` is stored in
+ * `stream-chat_2F1`. The result never contains a dot, because Kafka rejects topics whose names differ only in `.` and `_`.
  */
 export function topicOfStream(stream: string): string {
   const topic = prefix + stream.replace(/[^A-Za-z0-9-]/gu, (character) => (character === '_' ? '__' : escapeBytes(character)));

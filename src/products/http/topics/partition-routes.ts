@@ -72,7 +72,7 @@ export const partitionRoutes: readonly Route[] = [
       const topic = await findTopic(cluster, params['topic']!);
       if (partition !== undefined && partition >= topic.partitions)
         throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${partition}`);
-      // Read the end offsets only once. Records that arrive later are kept, even if a request is repeated.
+      // Read the end offsets only once. Then records that arrive later are not deleted, even if a request to a broker is retried.
       const ends = (await readOffsetBounds(cluster, [topic])).get(topic.name)!;
       const selected = ends
         .map(({ latest }, index) => ({ topic: topic.name, partition: index, offset: latest }))

@@ -45,7 +45,8 @@ export const topicRoutes: readonly Route[] = [
       const { clock, cluster, caller } = context;
       const { search = '', internal = false, sort = 'name' } = query;
       const searched = search.toLowerCase();
-      // Search the known topics, and request details only for the page. Metadata for thousands of topics would take much longer.
+      // Filter the cached list of topics, and request details only for the topics on the requested page. Metadata for thousands of topics
+      // would take much longer.
       await refreshTopics(context);
       const topics = cluster.metadata.topics.all();
       const moves = await readMoves(
@@ -115,7 +116,8 @@ export const topicRoutes: readonly Route[] = [
           ...(query.dryRun && { config: (created.configs ?? []).map(settingOfNewTopic) }),
         };
       } catch (error) {
-        // If the request has no `replicationFactor`, this error means that too few brokers are up for the default. It then stays retriable.
+        // Return 400 only if the request has a `replicationFactor`. Otherwise, the error stays retriable, because it means that too few
+        // brokers are up for the default replication factor.
         if (replicationFactor !== undefined && error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
           throw new HttpProblem(400, error.errorName, error.message);
         throw error;
@@ -176,13 +178,16 @@ export const topicRoutes: readonly Route[] = [
   }),
 ];
 
-/** The documentation comes from this program, because Kafka returns it only for topics that exist. */
+/**
+ * Adds the documentation to a config of a new topic. The text comes from this program's own definitions, because Kafka returns
+ * documentation only for existing topics.
+ */
 function settingOfNewTopic({ name, value }: { readonly name: string; readonly value: string | null }): Static<typeof NewTopicConfigEntry> {
   const known = topicConfigs.get(name);
   return { name, value, documentation: known?.effect === 'acts' ? known.doc : null };
 }
 
-/** Returns a function that computes the number by which topics are sorted. Sorting by bytes needs the sizes of all topics. */
+/** Returns a function that computes the numeric sort key of a topic. To sort by bytes, the sizes of all topics must be read. */
 async function rankBy(
   sort: string,
   text: string,

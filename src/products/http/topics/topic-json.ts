@@ -38,7 +38,7 @@ export function topicToJson({ isInternal, replicationFactor, ...topic }: ListedT
   return { name, id, internal: isInternal, partitions, replicationFactor, partitionsWithoutLeader, partitionsUnderReplicated };
 }
 
-/** Adds the numbers of records and bytes to topics. These need requests to all brokers. */
+/** Adds the record count and the size in bytes to each topic. Reading these totals needs requests to all brokers. */
 export async function topicsWithTotals(topics: readonly ListedTopic[], { cluster }: RouteContext): Promise<Static<typeof Topic>[]> {
   const totals = await readPartitionTotals(cluster, topics);
   return topics.map((topic) => ({ ...topicToJson(topic), ...sumTotals(totals.get(topic.name)!) }));

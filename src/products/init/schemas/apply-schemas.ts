@@ -1,4 +1,7 @@
-/** The part of a description that needs the code of the registry. Only descriptions with schemas load this file. */
+/**
+ * Checks and registers the schemas of an init description. This needs the code of the schema registry, so this file is loaded only if the
+ * description has schemas.
+ */
 import type { Clock } from '#platform';
 import {
   addIdPrefix,
@@ -48,8 +51,8 @@ export function verifySchemas({ schemas, topics }: Description): void {
 }
 
 /**
- * Lists all schemas in the order of registration. `owner` is the declared schema: either the listed schema itself, or the one that imports
- * it.
+ * Lists all schemas in the order of registration. `owner` is the schema that the description declares. For an imported file, that is the
+ * schema that imports the file. Otherwise, it is the listed schema itself.
  */
 function listSchemas(subjects: readonly DescribedSubject[]): { schema: LocalSchema; owner: DescribedSchema }[] {
   const owners = new Map<LocalSchema, DescribedSchema>();
@@ -71,8 +74,8 @@ interface RegisterOptions {
 }
 
 /**
- * Registers the schemas that the registry lacks. An unavailable registry causes only a warning. Otherwise one lost broker could keep all
- * others from restarting.
+ * Registers the schemas that the registry lacks. An unavailable registry causes only a warning. Otherwise, the loss of one broker could
+ * prevent all other brokers from restarting.
  * @returns the topics, with encoded seed records. A topic whose schema is not registered has no records
  * @throws InitError
  */
@@ -119,7 +122,8 @@ async function registerMissing(subjects: readonly DescribedSubject[], { registry
     } catch (error) {
       if (!isRejection(error)) throw error;
       const latest = await registry.getVersion(subject, 'latest').catch(ignoreNotFound);
-      // A conflict with the state of the cluster must not keep its brokers from starting. A conflict within the description is a mistake.
+      // Only warn if the schema conflicts with the existing state of the registry, so that the brokers can still start. A conflict between
+      // schemas of the same description is an error.
       const isOwn = [...registered.values()].some((own) => own.subject === latest?.subject && own.version === latest.version);
       const isConflict = error.is('OPERATION_NOT_PERMITTED') || (error.is('INCOMPATIBLE_SCHEMA') && !isOwn);
       if (!isConflict) throw new InitError([describeRejection(schema, owner, error)]);

@@ -19,7 +19,10 @@ export interface LocalSchema {
 export interface LocalReference {
   readonly name: string;
   readonly subject: string;
-  /** Default: the version that `local` gets, or else the latest one. */
+  /**
+   * The version of the referenced schema. Default: the version under which `local` is registered or, without `local`, the latest version of
+   * the subject.
+   */
   readonly version?: number | undefined;
   /** The referenced schema, if it must be registered first. */
   readonly local?: LocalSchema | undefined;
@@ -27,7 +30,7 @@ export interface LocalReference {
 
 /** An import of a .proto file cannot be resolved. */
 export class ImportError extends Error {
-  /** True if another directory or a reference would solve the problem. */
+  /** True if the imported file was not found. Another import directory or a schema reference would then solve the problem. */
   readonly isMissing: boolean;
 
   constructor(message: string, isMissing = false) {
@@ -36,7 +39,10 @@ export class ImportError extends Error {
   }
 }
 
-/** Infers the type from the extension, or else from the text. A text that is valid in Avro and JSON Schema is Avro, except in a .json file. */
+/**
+ * Infers the schema type from the file extension, or else from the text. A text that is valid both as Avro and as JSON Schema counts as
+ * Avro, except in a .json file.
+ */
 export function inferSchemaType(text: string, file = ''): SchemaType {
   const extension = extname(file).toLowerCase();
   if (extension === '.avsc') return 'AVRO';
@@ -44,8 +50,8 @@ export function inferSchemaType(text: string, file = ''): SchemaType {
   const code = blankComments(text).trim();
   if (code === 'true' || code === 'false') return 'JSON';
   if (!code.startsWith('{')) return /^["[]/.test(code) ? 'AVRO' : 'PROTOBUF';
-  // Look for the first keyword that is typical of a format. The text may have syntax errors, which only the parser of its format should
-  // report.
+  // Detect the format by its first typical keyword, instead of parsing the text. The text may have syntax errors, and only the parser of
+  // the right format should report them.
   const [, avro, json] = typicalKeyword.exec(code) ?? [];
   if (avro !== undefined) return 'AVRO';
   return json !== undefined || extension === '.json' || !code.includes('"type"') ? 'JSON' : 'AVRO';
@@ -66,17 +72,21 @@ const builtInImport = /^(google\/(protobuf|type)\/|confluent\/(type\/|meta\.prot
 
 interface ImportOptions {
   readonly disk: Disk;
-  /** Directories with imported files. If there are none: the directory of the schema, and the directories above it. */
+  /**
+   * Directories in which to search for imported files. If the list is empty, the directory of the schema and the directories above it are
+   * searched.
+   */
   readonly protoPath: readonly string[];
-  /** The directory of a schema without a file. */
+  /** The directory to use if the schema does not come from a file. */
   readonly directory: string;
-  /** Returns the reference for an import that must not be read from disk. */
+  /** Looks up an import before it is searched on disk. If this returns a reference, the import uses the reference, and no file is read. */
   findReference?(name: string): LocalReference | undefined;
 }
 
 /**
  * Adds a reference for each import of a Protobuf schema. The subject of an imported file is its import path, as in Confluent's serializers.
- * The schema's own references replace files of the same name, also in indirect imports.
+ * If the schema already has a reference with the name of an import, that reference is used instead of the file. This also applies to
+ * indirect imports.
  * @throws ImportError
  */
 export function resolveImports(root: LocalSchema, options: ImportOptions): LocalSchema {
@@ -114,7 +124,7 @@ export function resolveImports(root: LocalSchema, options: ImportOptions): Local
 
 function findImports(text: string): { name: string; line: number; column: number }[] {
   const code = blankComments(text);
-  // The other alternatives of the pattern skip string literals, which may contain the word `import`.
+  // The pattern also matches string literals in order to skip them, because they may contain the word `import`.
   const matches = code.matchAll(/\bimport\s*(?:(?:public|weak)\s*)?(["'])([^"'\n]*)\1|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/g);
   return [...matches].flatMap(({ 2: name, index }) => {
     if (name === undefined) return [];
@@ -132,13 +142,13 @@ function isFile(disk: Disk, path: string): boolean {
   try {
     return disk.stat(path)?.kind === 'file';
   } catch (error) {
-    // A directory above the schema may belong to another user.
+    // Treat an unreadable path as missing, because a directory above the schema may belong to another user.
     if (error instanceof DiskError) return false;
     throw error;
   }
 }
 
-/** Lists the schemas and the local schemas that they reference. Each comes after those that it references. */
+/** Lists the given schemas, and the local schemas that they reference. Each schema comes after the schemas that it references. */
 export function inDependencyOrder(schemas: readonly LocalSchema[]): LocalSchema[] {
   const ordered = new Set<LocalSchema>();
   const add = (schema: LocalSchema) => {
@@ -169,12 +179,16 @@ export async function toSchemaRequest(
   return { schemaType, schema, references: await Promise.all(numbered) };
 }
 
-/** Collects the texts that are needed to parse a schema. `findVersion` gets the references that are not local. @throws RegistryError */
+/**
+ * Collects the texts of a schema and its references, which the parser needs. `findVersion` is called to look up each reference that is not
+ * local. @throws RegistryError
+ */
 export function resolveLocalSchema(
   root: LocalSchema,
   findVersion: (subject: string, version: Version) => Task<SchemaContent>,
 ): Task<SchemaText> {
-  // A reference without a version gets a negative version, which identifies its target in this array.
+  // A reference without a version gets a negative placeholder version. Version -n means that the referenced schema is element n - 1 of this
+  // array.
   const targets: (LocalSchema | undefined)[] = [];
   const contentOf = ({ schemaType, schema, references }: LocalSchema): SchemaContent => ({
     schemaType,
@@ -187,7 +201,10 @@ export function resolveLocalSchema(
   });
 }
 
-/** Converts the message of error 42201 to the form of compilers, such as `order.avsc:3:17: unknown type "strng"`. */
+/**
+ * Converts the message of registry error 42201 (invalid schema) to the format of compiler errors, such as `order.avsc:3:17: unknown type
+ * "strng"`.
+ */
 export function describeInvalidSchema(schema: LocalSchema, message: string, hasPositions = true): string {
   const [, line, column, reason] = /^Invalid schema at line (\d+), column (\d+): (.*)$/s.exec(message) ?? [];
   const isKnown = reason !== undefined && (hasPositions || schema.file !== undefined);

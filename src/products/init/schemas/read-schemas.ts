@@ -10,8 +10,9 @@ import type { Place } from '../source.ts';
 import { ImportError, inferSchemaType, type LocalReference, resolveImports } from './local-schema.ts';
 
 /**
- * Reads the key `schemas`, with the files that it names. It does not parse them, because that needs the code of the registry.
- * @param schemas with undefined for each subject that has a wrong shape
+ * Reads the `schemas` section of a description, and the schema files that it names. Does not parse the schemas, because that needs the code
+ * of the schema registry.
+ * @param schemas the section. A subject that has failed the shape check has the value undefined
  */
 export function readSchemas(schemas: Partial<Schemas>, root: Place, disk: Disk): DescribedSubject[] {
   /** Referenced subjects come first. */

@@ -85,14 +85,14 @@ topics:
     ],
   };
 
-  test('are registered after their references and imports, and encode the seed records', async () => {
+  test('declared schemas are registered after their references and imports, and encode the seed records', async () => {
     const registry = createTestRegistry();
 
     expect(await apply(registry, yaml, files)).toEqual(expected);
     expect(await registry.getConfig('orders-value')).toEqual({ compatibilityLevel: 'FULL' });
   });
 
-  test('get the same ids if three brokers apply them at once, and need no change in a later start', async () => {
+  test('declared schemas get the same ids if three brokers register them at once, and a later start changes nothing', async () => {
     const registry = createTestRegistry();
     await Promise.all([1, 2, 3].map(() => apply(registry, yaml, files)));
     await registry.setMode(undefined, 'READONLY');
@@ -100,7 +100,7 @@ topics:
     expect(await apply(registry, yaml, files)).toEqual(expected);
   });
 
-  test('cause a warning and no seed records if they conflict with the cluster', async () => {
+  test('if declared schemas conflict with those in the cluster, there is a warning and no seed records are written', async () => {
     const registry = createTestRegistry();
     await apply(registry, `schemas: { a-value: '"int"' }`);
 
@@ -113,7 +113,7 @@ topics:
     });
   });
 
-  test('cause a warning and no seed records if the registry is unavailable', async () => {
+  test('if the schema registry is unavailable, there is a warning and no seed records are written', async () => {
     const registry = createTestRegistry();
     vi.spyOn(registry, 'register').mockRejectedValue(new RegistryError('UNKNOWN_LEADER', 'no leader'));
 
@@ -122,7 +122,7 @@ topics:
     expect(result).toMatchObject({ warnings: [expect.stringContaining('schemas: may be incomplete')], records: [[undefined, '79']] });
   });
 
-  test('are a mistake if they conflict with each other', async () => {
+  test('declared schemas that conflict with each other are reported as an error', async () => {
     await expect(apply(createTestRegistry(), `schemas: { a: ['"int"', '"string"'] }`)).rejects.toThrow(
       'k.yaml:1:25: schemas.a[1]: cannot register the schema: ',
     );

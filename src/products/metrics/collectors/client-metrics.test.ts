@@ -31,7 +31,7 @@ async function collect(clients: Readonly<Record<string, readonly Metric[]>>, max
   );
 }
 
-test('metrics of clients have their own names, attributes and the labels of the client', async () => {
+test('metrics that clients send keep their names and attributes, and get labels that identify the client', async () => {
   const sum = {
     name: 'org.apache.kafka.producer.node.requests',
     value: 7,

@@ -18,7 +18,7 @@ export function healthCollector(): Collector {
     async collect({ telemetry, samples }) {
       const { problems } = await telemetry.health.read();
       samples.set(level, healthLevels.indexOf(levelOf(problems)));
-      // A broker can have a problem twice, such as two certificates that expire.
+      // Merge the problems, because a broker can have two problems of the same kind, such as two expiring certificates.
       for (const { kind, broker = '', group = '' } of mergeProblems(problems.map((each) => [each])))
         samples.set(problem, 1, kind, describeKind(kind).level, broker, group);
     },

@@ -55,7 +55,10 @@ function hasNumericValue(line: Series | undefined): boolean {
   return line !== undefined && !Number.isNaN(line.value);
 }
 
-/** Event loop metrics: the delay, and the idle ratio under the names of Kafka's network and request handler threads. */
+/**
+ * Event loop metrics: the delay and the idle ratio. The idle ratio is reported under the metric names that Kafka uses for its network
+ * threads and request handler threads.
+ */
 export function eventLoopCollector(families: () => readonly MetricFamily[]): Collector {
   const idleness = new EventLoopIdleness();
   return {

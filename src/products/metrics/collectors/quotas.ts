@@ -33,7 +33,8 @@ function collectQuotaMetrics({ telemetry, samples, maxSeries }: ScrapeContext): 
     const throttled = [...quota.uses].filter(({ throttledMs }) => throttledMs > 0);
     const current = throttled.filter(({ throttledUntil }) => throttledUntil > now);
     samples.set(throttledClients, current.length, quota.name);
-    // Clients choose their client ids. If there are too many series, report only the clients that are throttled now.
+    // If there are too many series, report only the clients that are throttled now. The limit is needed, because clients can use any number
+    // of client ids.
     const reported = throttled.length > maxSeries ? current.slice(-maxSeries) : throttled;
     for (const { user = '', clientId = '', throttledMs, throttledUntil } of reported) {
       samples.set(throttledNow, throttledUntil > now ? 1 : 0, quota.name, user, clientId);

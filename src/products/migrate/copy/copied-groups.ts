@@ -17,7 +17,10 @@ export interface Side {
   readonly topic: KnownTopic;
 }
 
-/** Offsets of the same record in both topics. At the end of the copy, this is the next record. */
+/**
+ * The offsets of the same record in the source topic and in the target topic. At the end of the copied range, they are the offsets of the
+ * next record to copy.
+ */
 interface Match {
   readonly source: bigint;
   readonly target: bigint;
@@ -32,15 +35,19 @@ export interface CopiedGroupsOptions {
 }
 
 /**
- * Copies the committed offsets of consumer groups, so that their consumers can resume at the same record in the target cluster. Records
- * have different offsets there. To translate an offset, this class counts the records between it and a known match.
+ * Copies the committed offsets of consumer groups, so that their consumers can resume at the same record in the target cluster. A record
+ * has different offsets in the two clusters. To translate a committed offset, this class starts at a record for which both offsets are
+ * known, and counts the records from there.
  */
 export class CopiedGroups {
   readonly #options: CopiedGroupsOptions;
   readonly #groups: Set<string>;
-  /** How far the copy is, by partition. */
+  /** The source and target offsets up to which the topic has been copied, by partition. */
   #ends = new Map<number, Match>();
-  /** The last copied offsets, by group and partition. Counting continues there, because offsets usually advance. */
+  /**
+   * The last committed offset that was copied, by group and partition. The next translation counts records from this offset, because
+   * committed offsets usually advance.
+   */
   readonly #copied = new Map<string, Match>();
 
   constructor(options: CopiedGroupsOptions) {
@@ -62,7 +69,9 @@ export class CopiedGroups {
     );
   }
 
-  /** Copies the offsets that have advanced. Stops copying the offsets of a group once it has members in the target cluster. */
+  /**
+   * Copies the committed offsets that have advanced. Stops copying the offsets of a group once the group has members in the target cluster.
+   */
   async copy(): Promise<void> {
     const { source, target, note } = this.#options;
     for (const group of this.#groups) {
@@ -90,7 +99,8 @@ export class CopiedGroups {
     if (end === undefined) return undefined;
     const key = `${partition} ${group}`;
     const known = this.#copied.get(key);
-    // If the group is ahead of the copy, use the end of the copy. The translated offset becomes exact as soon as the copy has caught up.
+    // If the group has read further than the topic has been copied, use the end of the copied records. The translated offset becomes exact
+    // as soon as the copy has caught up.
     if (source >= end.source) return end.target;
     const target =
       known !== undefined && known.source <= source
@@ -161,7 +171,7 @@ async function read({ cluster, topic }: Side, range: BoundedRange, handle: (offs
     note: () => {},
     deliver: async (_, { records }) => {
       const offsets = records.map(({ offset }) => offset).filter((offset) => offset >= range.from && offset < range.until);
-      // The reader may deliver batches that it has already fetched.
+      // Ignore further batches once `handle` has returned false. A stopped reader may still deliver batches that it has already fetched.
       if (isDone || handle(offsets)) return;
       isDone = true;
       reader.stop();

@@ -36,11 +36,12 @@ const keepsTimestamps: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Returns the settings that a new topic needs to keep the timestamp of every copied record. The source's own limits are not enough, because
- * they may have changed after the records were written. Omits settings that the target cluster has by default, or does not know.
+ * Returns the settings that a new topic needs to keep the timestamp of every copied record. Copying the timestamp limits of the source
+ * topic is not enough, because the limits may have changed after the records were written. Omits settings that the target cluster has by
+ * default, or does not know.
  */
 export async function timestampSettings(target: Cluster, topic: string): Promise<{ name: string; value: string }[]> {
-  // If the topic cannot be created, the real request reports the error.
+  // Ignore a rejection of this dry run. If the topic cannot be created, the real CreateTopics request reports the error later.
   const defaults = await createTopic(target, { name: topic, partitions: 1 }, { isDryRun: true }).then(
     ({ configs }) => configs ?? [],
     (error: unknown) => (error instanceof KafkaError ? [] : Promise.reject(error)),

@@ -23,7 +23,7 @@ const groupIntervalMs = 5_000;
 const pollIntervalMs = 50;
 
 export interface CopyOptions extends CopiedGroupsOptions {
-  /** The target stores the progress under this name. */
+  /** The name of the copy. The target cluster stores the progress of the copy under this name. */
   readonly name: string;
   readonly mayAppend: boolean;
   readonly compression: Codec;
@@ -34,11 +34,14 @@ export interface CopyOptions extends CopiedGroupsOptions {
 export interface StartedCopy extends CopyOptions {
   readonly copy: ExactCopy;
   readonly ranges: readonly ReadRange[];
-  /** The number of offsets to copy; 0 if the copy follows new records. */
+  /** The number of offsets to copy; 0 if the copy has no end, because it keeps copying new records. */
   readonly total: number;
 }
 
-/** Fences other processes with the same name, and finds the records that earlier runs have not copied. @throws UserError, CopyRejected */
+/**
+ * Starts a topic copy. Fences other processes that run a copy with the same name, and finds the records that earlier runs have not copied.
+ * @throws UserError, CopyRejected
+ */
 export async function startCopy(options: CopyOptions): Promise<StartedCopy> {
   const { source, target, name, mayAppend, compression } = options;
   const id = `${source.topic.name} with id ${source.topic.id}`;

@@ -3,7 +3,7 @@ import { goalRecords, readGoals } from '#metadata';
 import { createReplicatedCluster } from '#metadata/controller/testing.ts';
 import { cancelGoals } from './cancel-goals.ts';
 
-test('each open goal is cancelled with a notice, and only a broker that has not registered again stays retired', () => {
+test('cancelGoals cancels each open goal with a notice, and keeps a broker retired only if it has not registered again', () => {
   const cluster = createReplicatedCluster().startBrokers(4);
   const goals = {
     retiring: [3],

@@ -9,7 +9,7 @@ export interface GoalCancellation {
   readonly notices: readonly string[];
 }
 
-/** How to reach each kind of goal after the move. */
+/** Advice for the user on how to reach each kind of goal after the migration. */
 const advice = {
   'Apache Kafka': {
     retire: (id: number) =>
@@ -25,9 +25,9 @@ const advice = {
 } as const;
 
 /**
- * Cancels the goals of a cluster that moves to or from Apache Kafka. Apache Kafka ignores goals, so a stored goal could retire a broker
- * months later, after `adopt`. Running moves are ordinary reassignments, and continue. A retired broker stays retired, unless it has
- * registered with Apache Kafka.
+ * Cancels the goals of a cluster that migrates to or from Apache Kafka. Apache Kafka ignores goals, so a stored goal could retire a broker
+ * months later, after `adopt`. Replica moves that have already started continue, because they are ordinary reassignments. A retired broker
+ * stays retired, unless it has registered again while the cluster ran on Apache Kafka.
  */
 export function cancelGoals(image: MetadataImage, target: keyof typeof advice): GoalCancellation {
   const { retiring, retired, balance, replicationFactors } = readGoals(image);

@@ -6,8 +6,8 @@ import type { StoppedCluster } from './stopped-cluster.ts';
 const allHosts = ['0.0.0.0'];
 
 /**
- * Chooses the ports of the controllers. In a secure cluster, the ports for connections between brokers follow. Addresses for clients do not
- * change.
+ * Chooses the controller ports for Apache Kafka. In a secure cluster, also chooses the inter-broker ports, which come after the controller
+ * ports. Addresses for clients do not change.
  * @param firstPort the first port to use. By default, uses the free ports after the client ports
  * @throws InvalidInputError if a port from `firstPort` on is in use, or if there are no free ports
  */

@@ -22,7 +22,7 @@ interface Download extends TieredPartition {
   readonly stored: StoredLog;
 }
 
-/** Keeps brokers from starting while `use` changes their replicas. @throws DiskError */
+/** Runs the callback `use`, and prevents the brokers from starting while the callback changes their replicas. @throws DiskError */
 export async function withLockedReplicas(disk: Disk, partitions: readonly TieredPartition[], use: () => Promise<void>): Promise<void> {
   const locks: DiskLock[] = [];
   try {
@@ -39,7 +39,7 @@ export async function withLockedReplicas(disk: Disk, partitions: readonly Tiered
  * finished segment then lowers the local log start offset, so no other progress has to be saved.
  */
 export class TieredDownload {
-  /** The bytes for each data directory. */
+  /** The number of bytes that the download will write to each data directory. */
   readonly needs: ReadonlyMap<string, number>;
   readonly #source: RestoreSource;
   readonly #downloads: readonly Download[];
@@ -61,7 +61,7 @@ export class TieredDownload {
       );
   }
 
-  /** Call it within {@link withLockedReplicas}. @throws DiskError */
+  /** Runs the download. Call this method within {@link withLockedReplicas}. @throws DiskError */
   async run(disk: Disk, onWritten: (bytes: number) => void): Promise<void> {
     const point = await this.#source.findPoint({ acceptsIncomplete: true });
     for (const download of this.#downloads) await downloadPartition(disk, point, download, onWritten);

@@ -16,11 +16,14 @@ export interface AdoptedBroker extends Address {
   readonly isSecure: boolean;
   /** The addresses to listen on, if the broker is reachable from other machines. */
   readonly listenHosts: readonly string[];
-  /** Settings of Apache Kafka that differ from the defaults here. */
+  /** Settings of Apache Kafka whose values differ from the defaults of kafka-lite-cluster. */
   readonly settings: ReadonlyMap<string, string>;
 }
 
-/** Prepares the data of Apache Kafka for this program. Controllers use the client ports again, because brokers here need only one port. */
+/**
+ * Converts the data directories of Apache Kafka for kafka-lite-cluster. Controllers use the client ports again, because a
+ * kafka-lite-cluster broker needs only one port.
+ */
 export async function adoptFromKafka(cluster: StoppedCluster): Promise<AdoptedBroker[]> {
   const { quorum, image, brokers, note } = cluster;
   refuseTieredTopics(image);

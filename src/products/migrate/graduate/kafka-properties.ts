@@ -11,10 +11,10 @@ export const scramMechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const scramLogin = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
 const standardAuthorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
-/** The principals of brokers in Apache Kafka: without TLS, brokers are anonymous, as all clients are. */
+/** The principal that brokers have when the cluster runs on Apache Kafka. Without TLS, brokers are anonymous, like all clients. */
 const brokerPrincipals = { open: 'User:ANONYMOUS', secure: `User:${brokerDistinguishedName}` } as const;
 
-/** The addresses of a broker when Apache Kafka runs. */
+/** The addresses that a broker has when it runs as Apache Kafka. */
 export interface KafkaBroker {
   readonly id: number;
   readonly directory: string;
@@ -86,7 +86,10 @@ export function kafkaProperties({
   ]);
 }
 
-/** Replication settings that are defaults here, but not in Apache Kafka. They depend on the number of brokers. */
+/**
+ * Returns the replication settings that are defaults in kafka-lite-cluster, but not in Apache Kafka. Their values depend on the number of
+ * brokers.
+ */
 export function replicationSettings(brokers: number): Record<string, string> {
   const replicas = String(Math.min(brokers, 3));
   const minInsyncReplicas = brokers >= 3 ? '2' : '1';
@@ -102,8 +105,8 @@ export function replicationSettings(brokers: number): Record<string, string> {
 }
 
 /**
- * Removes the principals of Apache Kafka's brokers from `super.users`. Brokers here do not need them, and clients could have the same
- * principal.
+ * Removes the principals of Apache Kafka's brokers from `super.users`. Brokers of kafka-lite-cluster do not need these entries, and a
+ * client with the same principal would be a super user.
  */
 export function withoutBrokers(superUsers: string): string {
   const principals: readonly string[] = Object.values(brokerPrincipals);
@@ -115,7 +118,7 @@ export function withoutBrokers(superUsers: string): string {
 /**
  * Returns the address to listen on; empty for all addresses. A listener must not become reachable from networks that could not reach it
  * before.
- * @param hosts the addresses on which the listener has listened so far. Apache Kafka accepts only one
+ * @param hosts the addresses on which the listener has listened so far. Apache Kafka accepts only one address per listener
  */
 function listenHost(advertised: string, hosts: readonly string[]): string {
   const isLocal = advertised === 'localhost' || loopbackHosts.includes(advertised);
@@ -137,7 +140,8 @@ export function securitySettings(files: SecurityFiles, endpoints: readonly Endpo
     ['ssl.keystore.location', files.path('keyStore')],
     ['ssl.truststore.type', 'PEM'],
     ['ssl.truststore.location', files.path('authority')],
-    // Applies to brokers and controllers. Apache Kafka ignores it for listeners with passwords.
+    // Require client certificates on the broker and controller listeners. Apache Kafka ignores this setting on listeners with password
+    // logins.
     ['ssl.client.auth', 'required'],
     ['ssl.endpoint.identification.algorithm', ''],
     ['sasl.enabled.mechanisms', scramMechanisms.join()],

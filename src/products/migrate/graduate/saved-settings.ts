@@ -11,7 +11,10 @@ import type { StoppedBroker } from './stopped-cluster.ts';
 /** The settings for Apache Kafka that `graduate` writes. */
 export const kafkaFile = 'server.properties';
 
-/** Settings of the machine, the network and the bucket, which `graduate` and `adopt` choose, and security settings, which they convert. */
+/**
+ * Matches the settings that are not copied as they are. `graduate` and `adopt` choose the settings for the machine, the network and the
+ * bucket themselves, and convert the security settings.
+ */
 const chosenSettings =
   /^(advertised\.listeners|broker\.id|controller\.(listener\.names|quorum\.(auto\.join\.enable|bootstrap\.servers|voters))|early\.start\.listeners|inter\.broker\..*|listener.*|log\.dirs?|metadata\.log\.dir|node\.id|process\.roles|remote\.log\.storage\.system\.enable|sasl\..*|security\..*|ssl\..*)$/;
 
@@ -24,8 +27,8 @@ interface StartedBroker {
 }
 
 /**
- * Saves the settings of a broker in its data directory, so that `graduate` can pass them on. Otherwise Apache Kafka could delete records that
- * this broker retains, because its default retention is shorter.
+ * Saves the settings of a broker in its data directory, so that `graduate` can pass them on to Apache Kafka. Otherwise, Apache Kafka could
+ * delete records that this broker retains, because Kafka's default retention is shorter.
  */
 export async function saveSettings(
   disk: Disk,
@@ -54,8 +57,8 @@ function hostsSetting(listener: string): string {
 }
 
 /**
- * Reads the security settings that the user has chosen: for the broker's last start, and in server.properties since then. A secret has the
- * value {@link hiddenValue}, unless server.properties contains it.
+ * Reads the security settings that the user has chosen: those of the broker's last start, and those that were set in server.properties
+ * since that start. A secret has the value {@link hiddenValue}, unless server.properties contains the secret.
  */
 export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<string, string> {
   const { directory, security } = broker;
@@ -71,7 +74,7 @@ export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<
   return own;
 }
 
-/** Reads a properties file. A missing file is empty, and older than all others. */
+/** Reads a properties file. A missing file counts as empty, and as older than any other file. */
 function readFile(disk: Disk, directory: string, name: string): { settings: ReadonlyMap<string, string>; modifiedMs: number } {
   const path = `${directory}/${name}`;
   const modifiedMs = disk.stat(path)?.modifiedMs ?? Number.NEGATIVE_INFINITY;
@@ -90,7 +93,10 @@ export function settingsForKafka(disk: Disk, directory: string, metadataVersion:
   return new Map([...merged].filter(([name]) => !chosenSettings.test(name) && !isMissingInKafka('broker', name, metadataVersion)));
 }
 
-/** Reads the settings from Apache Kafka's server.properties that also exist here, and differ from the defaults here. */
+/**
+ * Reads those settings from Apache Kafka's server.properties that kafka-lite-cluster also has, if their values differ from the defaults of
+ * kafka-lite-cluster.
+ */
 export function settingsFromKafka(disk: Disk, directory: string): Map<string, string> {
   const { settings } = readFile(disk, directory, kafkaFile);
   return new Map(

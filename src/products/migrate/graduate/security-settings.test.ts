@@ -32,13 +32,16 @@ test.each<{ own: Record<string, string>; expected?: Record<string, string>; remo
   expect(convert(own)).toEqual({ settings: new Map(Object.entries(expected)), removed });
 });
 
-test('a listener that accepts only tokens does not get logins with passwords', () => {
+test('a listener that accepts only tokens still accepts no passwords after its settings are converted', () => {
   const name = 'listener.name.clients.sasl.enabled.mechanisms';
 
   expect(findTokenOnlySettings(convert({ [name]: 'OAUTHBEARER' }).settings)).toEqual([name]);
 });
 
-test.each(['required', 'required '])('an SSL listener with "%s" still requires certificates after adopt has given it logins', (text) => {
+test.each([
+  'required',
+  'required ',
+])('an SSL listener with ssl.client.auth="%s" still requires certificates after adopt has changed it to SASL_SSL', (text) => {
   const own = new Map([
     ['ssl.client.auth', text],
     ['listener.name.clients.ssl.client.auth', 'none'],
@@ -61,7 +64,7 @@ test.each([
   expect(kafkaProperties({ ...options, hostsOf: () => hosts }).get('listeners')).toBe(`CLIENTS://${host}:9092,CONTROLLER://${host}:9094`);
 });
 
-test('adopt finds the dynamic security configs of Apache Kafka that have no effect here', () => {
+test('adopt finds the dynamic security configs of Apache Kafka that have no effect in kafka-lite-cluster', () => {
   const names = ['listener.name.clients.ssl.client.auth', 'listener.name.clients.max.connections', 'log.retention.ms'];
   const configs = { names: () => ['', '1'], of: () => new Map(names.map((name) => [name, 'x'])) };
 

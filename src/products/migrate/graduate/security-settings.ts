@@ -14,8 +14,8 @@ export const hiddenValue = '[hidden]';
 
 const mechanismsSetting = 'sasl.enabled.mechanisms';
 /**
- * Settings that decide who a client is. Apache Kafka gets them per listener, because its brokers and controllers need the unprefixed
- * settings for themselves.
+ * Settings that determine the identity of a client. For Apache Kafka, they are written with a listener prefix, because Kafka's brokers and
+ * controllers need the unprefixed settings for their own connections.
  */
 const clientIdentitySettings = /^ssl\.(keystore\.|truststore\.|key\.password|principal\.mapping\.rules)/;
 /** Settings of PLAIN, of OAUTHBEARER, and of the logins of brokers. Without them, fewer clients can log in. */
@@ -33,7 +33,10 @@ export function isSecuritySetting(name: string): boolean {
   return /^(ssl|sasl|listener\.name)\./.test(name);
 }
 
-/** Returns the security settings that differ from the generated ones. Generated files are recognized wherever their directory is. */
+/**
+ * Returns the security settings that differ from the generated settings. The path of a generated file counts as unchanged even if the data
+ * directory has moved.
+ */
 export function changedSettings(settings: Settings, generated: Settings): Map<string, string> {
   const isGenerated = (name: string, value: string): boolean => {
     const expected = generated.get(name);
@@ -67,14 +70,14 @@ export function securityForKafka(own: Settings, endpoints: readonly EndpointImag
 }
 
 /**
- * Converts the security settings of a user to those for the start command of `adopt`, which has only one listener.
+ * Converts the user's security settings for the start command that `adopt` prints. This command starts only one listener.
  * @param first the listener that the command starts
- * @param newName its name from now on
+ * @param newName the new name of that listener
  */
 export function securityAfterAdopt(own: Settings, first: EndpointImage, newName: string): ConvertedSettings {
   const settings = new Map<string, string>();
   const removed: string[] = [];
-  // The new listener has logins, so the unprefixed `ssl.client.auth` no longer applies to it. Set it for the listener.
+  // Set `ssl.client.auth` with the listener's prefix. The listener now uses SASL logins, so the unprefixed setting no longer applies to it.
   if (protocols[first.securityProtocol] === 'SSL' && readConfig('broker', own, 'ssl.client.auth') === 'required')
     settings.set(nameFor(newName, 'ssl.client.auth'), 'required');
   for (const [name, value] of own) {
@@ -86,13 +89,19 @@ export function securityAfterAdopt(own: Settings, first: EndpointImage, newName:
   return { settings, removed };
 }
 
-/** Returns the security settings that Apache Kafka has changed at runtime, but that brokers here read only when they start. */
+/**
+ * Returns the security settings that were set as dynamic configs in Apache Kafka. Brokers of kafka-lite-cluster read these settings only
+ * when they start.
+ */
 export function findStoredSecuritySettings(configs: MetadataImage['configs']): string[] {
   const stored = configs.names('broker').flatMap((broker) => [...configs.of('broker', broker).keys()]);
   return [...new Set(stored)].filter((name) => isSecuritySetting(name) && brokerConfigDefinition(name)?.dynamic === false);
 }
 
-/** Apache Kafka checks stored passwords only with SCRAM, so SCRAM replaces PLAIN. Returns nothing if the users have only tokens. */
+/**
+ * Returns the SASL mechanisms to enable in Apache Kafka. SCRAM replaces PLAIN, because Apache Kafka checks stored passwords only with
+ * SCRAM. The result is empty if users log in only with tokens.
+ */
 function mechanismsForKafka(list: string): string[] {
   const enabled = list.split(',').map((name) => name.trim());
   const kept = scramMechanisms.filter((name) => enabled.includes(name));

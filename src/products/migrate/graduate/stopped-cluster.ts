@@ -52,7 +52,7 @@ export async function withStoppedCluster<Result>(
   const directories = withoutFormerBrokers(options, first.image, voterIds);
   const quorum = await StoppedQuorum.open({ platform, directories, configFor: (topic) => configs.logConfig(first.image, topic) });
   try {
-    // Load the metadata again, because the first image may come from the log of a former broker.
+    // Load the metadata again, because the first image may come from the metadata log of a broker that is no longer in the cluster.
     await quorum.deliver(loader);
     const { image } = loader;
     return await change({ quorum, image, disk, network, note, brokers: stoppedBrokers(image, quorum, platform) });
@@ -61,7 +61,7 @@ export async function withStoppedCluster<Result>(
   }
 }
 
-/** Leaves out the directories of retired brokers, also if a new broker has the same id. */
+/** Leaves out the data directories of retired brokers, even if a new broker has reused the id of a retired broker. */
 function withoutFormerBrokers(
   { platform: { disk }, directories, note }: StoppedClusterOptions,
   image: MetadataImage,

@@ -47,15 +47,18 @@ export function findTieredPartitions(cluster: StoppedCluster): TieredPartition[]
 }
 
 /**
- * Deletes the local records below the log start offset in the metadata. A download also leaves such records, if the log starts within a
- * batch.
+ * Deletes the local records that are below the log start offset stored in the cluster metadata. A download from the bucket can also leave
+ * such records, if the log start offset is in the middle of a batch.
  */
 export async function applyTieredStarts(cluster: StoppedCluster): Promise<void> {
   for (const { startOffset, logs } of listTieredLogs(cluster))
     for (const { log } of logs) await log.incrementLogStartOffset(minOffset(startOffset, log.highWatermark));
 }
 
-/** The records that turn tiering off. Apache Kafka does not start with a tiered topic and no plugin. */
+/**
+ * Returns the metadata records that turn tiered storage off. Apache Kafka does not start if a topic is tiered and no tiered storage plugin
+ * is configured.
+ */
 export function endTiering(image: MetadataImage): MetadataRecord[] {
   const removals = listTieredTopics(image).map(
     (resourceName): MetadataRecord => ({

@@ -71,7 +71,10 @@ export async function prepareForKafka(
   return { brokers: planned, release };
 }
 
-/** Converts the user's security settings, and lists those that are removed. @throws UserError if Apache Kafka would need one that is lost */
+/**
+ * Converts the user's security settings for Apache Kafka, and lists the settings that are removed. @throws UserError if Apache Kafka needs
+ * a setting that cannot be passed on
+ */
 function convertSecurity({ disk, note }: StoppedCluster, broker: StoppedBroker): ReadonlyMap<string, string> {
   const own = readOwnSecuritySettings(disk, broker);
   const { settings, removed } = securityForKafka(own, clientEndpoints(broker));
@@ -91,8 +94,8 @@ function convertSecurity({ disk, note }: StoppedCluster, broker: StoppedBroker):
 }
 
 /**
- * Creates the records that Apache Kafka needs: cancels goals, ends tiering, removes unknown configs, and enables share groups and streams groups in clusters that have
- * no feature levels for them.
+ * Creates the metadata records that Apache Kafka needs. The records cancel goals, turn off tiered storage and remove unknown configs. They
+ * also enable share groups and streams groups, if the cluster has no feature levels for these group types.
  */
 function recordsForKafka({ image, note }: StoppedCluster, level: number): MetadataRecord[] {
   const goals = cancelGoals(image, 'Apache Kafka');
@@ -102,7 +105,8 @@ function recordsForKafka({ image, note }: StoppedCluster, level: number): Metada
   for (const resource of ['broker', 'topic', 'group'] as const)
     for (const resourceName of image.configs.names(resource))
       for (const name of image.configs.of(resource, resourceName).keys()) {
-        // The lists of retired brokers and of declared users stay for `adopt`. Apache Kafka accepts unknown configs of brokers.
+        // Keep the configs that list retired brokers and declared users, because a later `adopt` needs them. Apache Kafka accepts unknown
+        // broker configs.
         if (isControllerConfig(name) || isInitConfig(name) || !isMissingInKafka(resource, name, level)) continue;
         note(`Removed the setting ${name} from ${resource} ${resourceName || 'defaults'}, because Apache Kafka does not have it.`);
         if (name === managedByRegistry)

@@ -15,7 +15,7 @@ interface ImportControl {
   /** Checked before each change. */
   isStopped(): boolean;
   onProgress(done: number): void;
-  /** Called if a scope could not be taken out of the mode IMPORT. */
+  /** Called if a subject, a context or the whole registry could not be switched back from IMPORT mode. */
   onModeNotRestored(scope: Scope, error: RegistryError): void;
 }
 
@@ -25,7 +25,8 @@ export function countChanges({ missing, deletions, configs }: ImportPlan): numbe
 }
 
 /**
- * Writes a plan to the target, and restores the modes whatever happens. A rejected schema does not keep the others from being copied.
+ * Writes the changes of an import plan to the target registry. Restores the registry's modes afterwards, even after a failure. If one
+ * schema is rejected, the other schemas are still copied.
  * @throws RegistryError if the target is unavailable, or denies access
  */
 export async function applyImport(target: SchemaRegistry, plan: ImportPlan, control: ImportControl): Promise<ImportResult> {
@@ -50,7 +51,7 @@ export async function applyImport(target: SchemaRegistry, plan: ImportPlan, cont
       if (control.isStopped()) break;
       // Remember the scope before sending the request, because a request without a response may still have taken effect.
       entered.push(scope);
-      // Without force, a registry would reject the mode or forget its soft-deleted versions.
+      // Use `force`, because a registry would otherwise reject IMPORT mode, or drop its soft-deleted versions.
       await target.setMode(scope, 'IMPORT', { force: true }).catch((error: unknown) => {
         if (error instanceof RegistryError && error.status < 500) entered.pop();
         throw error;
@@ -66,7 +67,7 @@ export async function applyImport(target: SchemaRegistry, plan: ImportPlan, cont
       });
     for (const version of plan.deletions.filter((each) => !failed.has(versionKey(each))))
       await change(versionKey(version), 'deleted', () => target.deleteVersion(version.subject, version.version));
-    // Configs come last, because an alias or default metadata would change the schemas.
+    // Copy the configs last, because an alias or default metadata in a config would affect the schemas that are imported afterwards.
     for (const [scope, config] of plan.configs)
       await change(`the config of ${scope ?? 'the registry'}`, 'configs', () => target.updateConfig(scope, config));
   } finally {

@@ -21,10 +21,10 @@ import {
 import { Semaphore, type Task, wait } from '#util';
 
 const maxParallelRequests = 8;
-/** Its config and mode are the defaults of all contexts. */
+/** The special context whose config and mode are the defaults of all other contexts. */
 const globalContext = ':.__GLOBAL:';
 
-/** A subject, a context such as `:.staging:`, or undefined for the registry. */
+/** What a config or mode applies to: a subject, a context such as `:.staging:`, or the whole registry (undefined). */
 export type Scope = string | undefined;
 
 interface Settings {
@@ -48,18 +48,24 @@ export interface ImportPlan {
   readonly configs: ReadonlyMap<Scope, RegistryConfig>;
   /** The modes of the source that the target lacks. */
   readonly modes: ReadonlyMap<Scope, Mode>;
-  /** The scopes that need the mode IMPORT for the changes, each with the mode to restore. Undefined restores an inherited mode. */
+  /**
+   * The scopes that must be in IMPORT mode during the import, each with the mode to restore afterwards. Undefined means that the scope
+   * inherits its mode again.
+   */
   readonly importScopes: ReadonlyMap<Scope, Mode | undefined>;
   /** Scopes that are in the mode IMPORT already, for example because an earlier run was killed. They are among the `importScopes`. */
   readonly leftInImport: readonly Scope[];
-  /** A sentence for each version that cannot keep its id or its number. */
+  /** One message for each schema version that cannot keep its schema id or its version number in the target registry. */
   readonly conflicts: readonly string[];
 }
 
 /** Called after each request for the settings of a scope. */
 type OnProgress = (done: number, total: number) => void;
 
-/** Reads everything that Confluent's API can list. That excludes the settings of subjects without versions, unless they are aliases. */
+/**
+ * Reads everything from a registry that Confluent's API can list. The API cannot list the settings of a subject without versions, unless
+ * the subject is an alias.
+ */
 export async function readContent(registry: SchemaRegistry, onProgress?: OnProgress): Promise<RegistryContent> {
   const versions = await listAllVersions(registry, { deleted: true });
   const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
@@ -90,7 +96,10 @@ async function readSettings(registry: SchemaRegistry, scopes: readonly Scope[], 
   }
 }
 
-/** Returns undefined for 404 and the given statuses. For example, older registries reject the names of contexts. */
+/**
+ * Returns the result of a request, or undefined if the request fails with 404 or one of the given statuses. For example, older registries
+ * reject the names of contexts.
+ */
 function ifSupported<T>(request: Promise<T>, statuses = [422]): Promise<T | undefined> {
   return ifFound(request).catch((error) =>
     error instanceof RegistryError && statuses.includes(error.status) ? undefined : Promise.reject(error),
@@ -101,7 +110,7 @@ function contextScopeOf(subject: string): Scope {
   return qualifySubject(splitSubject(subject).context, '') || undefined;
 }
 
-/** Each context has its own ids. */
+/** Returns a key that consists of the context and the schema id, because each context has its own ids. */
 function idKey({ subject, id }: SubjectVersion): string {
   return `${splitSubject(subject).context} ${id}`;
 }
@@ -129,7 +138,8 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
       conflicts.push(
         `${key} has id ${version.id} in the source. Here, this id belongs to another schema: ${versionKey(own ?? sameId[0]!)}.`,
       );
-    // Skip a soft-deleted version if the subject has the same schema again, because a registry removes such a version.
+    // Skip a soft-deleted version if another version of the subject has the same schema, because a registry removes the soft-deleted
+    // version in that case.
     else if (own !== undefined || !version.deleted || !sameId.some(({ subject }) => subject === version.subject)) {
       if (own === undefined) missing.push(version);
       if (version.deleted && !own?.deleted) deletions.push(version);
@@ -142,13 +152,14 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
     const differs = ([name, value]: [string, unknown]) =>
       value !== undefined && !isDeepStrictEqual(own.config?.[name as keyof RegistryConfig], value);
     if (config !== undefined && Object.entries(config).some(differs)) configs.set(scope, config);
-    // Do not copy the global mode, because the source is often read-only just for the move. Ignore READWRITE as a default, because some
-    // registries report it for each subject.
+    // Do not copy the global mode, because the source is often read-only just for the migration. Treat READWRITE like a missing mode in the
+    // target, because some registries report READWRITE for every subject.
     const isCopied = scope !== undefined && scope !== globalContext && mode !== undefined && mode !== 'IMPORT';
     if (isCopied && mode !== (own.mode ?? 'READWRITE')) modes.set(scope, mode);
   }
   const leftInImport = [...settings].filter(([, { mode }]) => mode === 'IMPORT').map(([scope]) => scope);
-  // Put the context into the mode IMPORT, which keeps its clients from taking the ids. A subject that has its own mode needs IMPORT too.
+  // Put the context into IMPORT mode, so that clients of the target cannot take the schema ids in the meantime. A subject that has its own
+  // mode needs IMPORT mode too.
   const changed = [...missing, ...deletions].flatMap(({ subject }) =>
     settings.get(subject)!.mode === undefined ? [contextScopeOf(subject)] : [contextScopeOf(subject), subject],
   );
@@ -188,7 +199,10 @@ async function hasSameContent(target: SchemaRegistry, own: SubjectVersion, other
   return texts !== undefined && texts[0] === texts[1];
 }
 
-/** Puts each version after those that it references, and after the earlier versions of its subject. @param versions sorted */
+/**
+ * Orders the versions so that each comes after the versions that it references, and after the earlier versions of its subject. @param
+ * versions must be sorted
+ */
 function inReferenceOrder(versions: readonly SubjectVersion[]): SubjectVersion[] {
   const indexes = new Map(versions.map((version, index) => [versionKey(version), index]));
   const visited = new Set<number>();

@@ -46,7 +46,7 @@ async function copy(source: SchemaRegistry, target: SchemaRegistry, stopAfter = 
   return { plan, ...result };
 }
 
-test('an import copies everything, and a second one writes only what is new', async () => {
+test('an import copies the whole registry, and a second import writes only what is new', async () => {
   const [source, target] = [await createSource(), createTestRegistry()];
 
   expect(await copy(source, target)).toMatchObject({ copied: 8, deleted: 3, configs: 3, modes: 1, rejected: [] });
@@ -60,7 +60,7 @@ test('an import copies everything, and a second one writes only what is new', as
   expect(await readContent(target)).toEqual(await readContent(source));
 });
 
-test('an import that is stopped at any point restores the modes, and the next one completes it', async () => {
+test("an import that is stopped at any point restores the registry's modes, and the next import copies the rest", async () => {
   const source = await createSource();
   const expected = await readContent(source);
   const changes = countChanges(await planImport(expected, createTestRegistry()));
@@ -76,7 +76,7 @@ test('an import that is stopped at any point restores the modes, and the next on
   }
 });
 
-test('the target keeps its global mode even after a failure, unless it is the mode IMPORT left by a killed run', async () => {
+test("an import restores the target's global mode even after a failure, but resets an IMPORT mode left by a killed run", async () => {
   const [source, target] = [await createSource(), createTestRegistry()];
   await target.setMode(undefined, 'READONLY');
   vi.spyOn(target, 'deleteVersion').mockRejectedValueOnce(new RegistryError('STORE_ERROR', 'down'));
@@ -103,7 +103,7 @@ test('status 400 is ignored when listing aliases, but not when reading a config,
   await expect(readContent(source)).rejects.toBe(badRequest);
 });
 
-test('ids and versions that the target uses for other schemas are conflicts', async () => {
+test('schema ids and version numbers that the target registry uses for other schemas are reported as conflicts', async () => {
   const target = createTestRegistry();
   await target.register('m', record('Own'));
   await target.register('own', record('Second'));
@@ -116,7 +116,7 @@ test('ids and versions that the target uses for other schemas are conflicts', as
   ]);
 });
 
-test('a rejected schema and its referrers are reported, and a differently formatted schema is no conflict in a second run', async () => {
+test('an import reports a rejected schema and those that reference it, and a rerun accepts different formatting', async () => {
   const target = createTestRegistry();
   const content = await readContent(await createSource());
   const versions = content.versions.map((each) => ({ ...each, schema: each.subject === 'z' ? '{' : ` ${each.schema}` }));

@@ -20,20 +20,20 @@ const kindsForAll = ['restart', 'redelivery', 'session-expiry', 'failed-write', 
 const survivesAll = (...more: readonly string[]) => ({ passed: true, kinds: expect.arrayContaining([...kindsForAll, ...more]) });
 
 describe.each(relays)('a relay with $client', (relay) => {
-  test('loses a record if it ignores a failed write', async () => {
+  test('the relay loses a record if it ignores a failed write', async () => {
     const report = await reportOn(relay, ['faulty']);
 
     expect(report).toMatchObject({ passed: false, faults: ['failed-write:invoices#1'] });
     expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/);
   });
 
-  test('passes if it commits after its writes', async () => {
+  test('the relay passes the exploration if it commits its offsets after its writes', async () => {
     expect(await reportOn(relay, ['corrected'])).toMatchObject(survivesAll('duplicate'));
   });
 });
 
 describe.runIf(goRelay !== undefined)('a relay that retries its writes until they succeed', () => {
-  test('loses a record only in a crash if it commits first', async () => {
+  test('if the relay commits its offsets before its writes, only a crash makes it lose a record', async () => {
     const report = await reportOn(goRelay!, ['commits-first']);
 
     expect(report).toMatchObject({ passed: false, faults: ['crash:invoices#1'] });
@@ -41,7 +41,7 @@ describe.runIf(goRelay !== undefined)('a relay that retries its writes until the
     expect(report.message).not.toContain('The same bug shows with');
   });
 
-  test('passes if it commits last', async () => {
+  test('the relay passes the exploration if it commits its offsets last', async () => {
     expect(await reportOn(goRelay!, ['commits-last'])).toMatchObject(survivesAll('duplicate'));
   });
 });

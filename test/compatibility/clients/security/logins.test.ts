@@ -61,7 +61,7 @@ describe('client logins from other languages', { timeout: 120_000 }, () => {
       expect(await runLogin(program, withCertificates, ['produce orders', `consume orders ${group}`])).toEqual(['ok', 'ok']);
     });
 
-    test('reports a missing ACL of the topic and of the group', async () => {
+    test('the client reports an error if it lacks the ACL for the topic or for the group', async () => {
       const [produced, consumed, joined] = await runLogin(program, withPasswords, [
         'produce salaries',
         `consume salaries ${group}-denied`,

@@ -7,7 +7,7 @@ import { RevocationCluster } from './revocation-cluster.ts';
 
 const handlers = await listHandlers();
 
-test('every route and Kafka API of clients is tested with revoked access, or declared to have no records', () => {
+test('every HTTP route and client Kafka API is either tested with revoked access, or listed as needing no such test', () => {
   // The controller serves no records to clients.
   const apis = handlers.filter(({ access, location }) => access !== 'broker' && location !== 'controller').map(({ api }) => api.name);
   const existing = [...routes.map(({ id, tag, method, path }) => (tag === undefined ? `${method} ${path}` : id)), ...apis];

@@ -24,7 +24,7 @@ function roleJson(id: string, expiresAtMs = hourMs): string {
   return JSON.stringify({ AccessKeyId: id, SecretAccessKey: 'secret', Token: 'token', Expiration: new Date(expiresAtMs).toISOString() });
 }
 
-test('the variables override the shared files, and may end with a line break', async () => {
+test('environment variables override the shared AWS files, and their values may end with a line break', async () => {
   const HOME = homeWith({ '.aws/credentials': '[default]\naws_access_key_id = file\naws_secret_access_key = file' });
 
   const found = await credentialsIn({
@@ -37,7 +37,7 @@ test('the variables override the shared files, and may end with a line break', a
   expect(found).toMatchObject({ accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' });
 });
 
-test('AWS_PROFILE selects the keys, the region and the endpoint in the shared files', async () => {
+test('AWS_PROFILE selects the keys, the region and the endpoint in the shared AWS files', async () => {
   const HOME = homeWith({
     '.aws/credentials':
       '[default]\r\naws_access_key_id=other\r\n[work]\r\naws_access_key_id = id\r\naws_secret_access_key = a#b= ; old\r\n',
@@ -65,7 +65,7 @@ test.each([
   });
 });
 
-test('a web identity is exchanged for credentials, each time with the current token', async () => {
+test('a web identity token is exchanged for credentials, and each exchange uses the current token', async () => {
   const { url, requests } = await fakeEndpoint((response) =>
     response.end(`<Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
       <SessionToken>token</SessionToken><Expiration>1970-01-01T01:00:00Z</Expiration></Credentials>`),
@@ -111,7 +111,7 @@ test("a container's credentials are refreshed before they expire, and stay in us
   expect(requests).toHaveLength(3);
 });
 
-test("an instance's role is read with IMDSv2, and a later outage of that service fails as unavailable, not as refused", async () => {
+test("EC2 role credentials are read with IMDSv2, and a later IMDS outage gives the error 'unavailable', not 'refused'", async () => {
   const { url, server } = await fakeEndpoint((response, { method, url: { pathname }, headers }) => {
     if (method === 'PUT' && pathname === '/latest/api/token' && headers['x-aws-ec2-metadata-token-ttl-seconds']) response.end('session');
     else if (headers['x-aws-ec2-metadata-token'] !== 'session') response.writeHead(401).end();

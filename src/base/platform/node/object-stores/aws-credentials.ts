@@ -12,10 +12,10 @@ import { textOf } from './xml.ts';
 
 /** AWS offers new credentials of a role at least five minutes before the old ones expire. */
 const refreshBeforeExpiryMs = 300_000;
-/** How often files are read again, and a failed refresh is repeated. */
+/** Interval at which credential files are read again, and at which a failed refresh is retried. */
 const refreshIntervalMs = 30_000;
 const requestTimeoutMs = 10_000;
-/** Outside of EC2, the metadata service never responds. */
+/** Timeout for the EC2 instance metadata service. It is short, because the service never responds outside EC2. */
 const instanceTimeoutMs = 1500;
 const unsupportedSettings = ['role_arn', 'credential_process', 'sso_session', 'sso_start_url'];
 
@@ -23,15 +23,15 @@ export interface Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken: string | undefined;
-  /** Wall-clock time; undefined if unknown. */
+  /** Wall-clock time at which the credentials expire; undefined if unknown. */
   readonly expiresAtMs: number | undefined;
   /** The source of the credentials, for messages. */
   readonly source: string;
 }
 
 /**
- * Finds credentials where AWS's tools do: in variables, the shared files, a web identity, the container's role or the instance's role.
- * It refreshes them in the background before they expire.
+ * Finds credentials in the same places as AWS's tools: environment variables, the shared files, a web identity, the container's role or the
+ * instance's role. Refreshes the credentials in the background before they expire.
  */
 export class AwsCredentials {
   readonly #environment: Environment;
@@ -57,7 +57,7 @@ export class AwsCredentials {
     return current;
   }
 
-  /** Call it if the store has rejected the credentials. The next request then loads them again. */
+  /** Discards the cached credentials, so that the next request loads them again. Call this if the object store has rejected them. */
   forget(): void {
     this.#current = undefined;
   }
@@ -150,7 +150,7 @@ export class AwsCredentials {
   }
 }
 
-/** Reads a token for each use, because Kubernetes replaces the file. */
+/** Reads a token from its file. The token is not cached, because Kubernetes replaces the file. */
 async function readToken(path: string): Promise<string> {
   try {
     return (await fs.promises.readFile(path, 'utf8')).trim();
@@ -162,7 +162,8 @@ async function readToken(path: string): Promise<string> {
 async function request(source: string, url: string, options: Omit<TextRequest, 'timeoutMs'> & { timeoutMs?: number }): Promise<string> {
   const what = `could not get the credentials of ${source}`;
   const target = URL.parse(url);
-  // Validate first, because the errors of fetch would reveal a password in the URL, or the value of an invalid header.
+  // Validate the URL and headers before calling fetch. The error messages of fetch would reveal a password in the URL, or the value of an
+  // invalid header.
   if (target === null || target.username || target.password || !Object.values(options.headers).every(isPrintable))
     throw new ObjectStoreError('refused', `${what}: its URL or its token is invalid`);
   const { status, text } = await fetchText(target, { timeoutMs: requestTimeoutMs, redirect: 'manual', ...options }).catch(

@@ -4,7 +4,7 @@ import { ObjectStoreError } from '../../object-store.ts';
 import { errorCode } from '../disk-error.ts';
 import type { Environment } from './options.ts';
 
-/** Settings by name. A nested one has a name such as `s3.endpoint_url`. */
+/** The settings of an AWS profile, by name. A nested setting has a name such as `s3.endpoint_url`. */
 export type Profile = ReadonlyMap<string, string>;
 
 /**
@@ -37,7 +37,7 @@ async function readSections(environment: Environment, variable: string, fileName
 function parseSections(text: string): Map<string, Profile> {
   const sections = new Map<string, Map<string, string>>();
   let section: Map<string, string> | undefined;
-  /** A setting without a value, such as `s3 =`. The indented lines after it are its parts. */
+  /** The last setting without a value, such as `s3 =`. The indented lines after it are its nested settings. */
   let parent: string | undefined;
   for (const line of text.split('\n')) {
     const content = line.replace(/(^|\s)[#;].*/, '').trim();

@@ -29,7 +29,7 @@ test('a directory that does not exist is refused, and is not created by default'
   expect(fs.existsSync(root)).toBe(false);
 });
 
-test('an unmounted disk is unavailable, also after a restart, and nothing is written to its mount point', async () => {
+test('an unmounted disk is reported as unavailable, even after a restart, and nothing is written to its mount point', async () => {
   const root = join(temporaryDirectory(), 'nas');
   const store = storeIn(root);
   await store.put('a/1', content);
@@ -49,7 +49,7 @@ test.each([
   ['EROFS', 'refused'],
   ['ENOSPC', 'full'],
   ['EIO', 'unavailable'],
-])('a write that fails with %s is %s, and leaves no file', async (code, failure) => {
+])('a write that fails with %s is reported as %s, and leaves no file', async (code, failure) => {
   const root = temporaryDirectory();
   vi.spyOn(fs.promises, 'rename').mockRejectedValue(systemError(code));
 
@@ -58,7 +58,7 @@ test.each([
   expect([...fs.readdirSync(join(root, '.incomplete')), ...fs.readdirSync(join(root, 'a'))]).toEqual([]);
 });
 
-test('a write syncs the file before the object appears, and its folder afterwards', async () => {
+test('a write syncs the file before the object becomes visible, and syncs the folder afterwards', async () => {
   const root = temporaryDirectory();
   const store = storeIn(root);
   await store.put('a/0', content);
@@ -114,7 +114,7 @@ test('temporary files are never listed, and old ones are deleted', async () => {
   expect(fs.readdirSync(folder)).toEqual(['new']);
 });
 
-test('a hanging disk gets at most two threads, even after its requests have timed out', async () => {
+test('a hung disk occupies at most two threads, even after its requests have timed out', async () => {
   const clock = new NodeClock();
   const store = storeIn(temporaryDirectory(), { create: true }, clock);
   await store.put('a/1', content);

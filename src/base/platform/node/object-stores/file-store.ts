@@ -26,10 +26,9 @@ const temporaryFolder = '.incomplete';
 const lacksHardLinks = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EISDIR'];
 
 /**
- * A directory as an object store, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time.
- *
- * An unmounted disk looks like an empty directory. So the root has a marker file, and nothing counts as missing unless the marker exists.
- * Names that start with a dot are not objects.
+ * An object store in a directory, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time.
+ * An unmounted disk looks like an empty directory, so the root directory contains a marker file. An object is reported as missing only if
+ * the marker file exists. Names that start with a dot are not objects.
  */
 export class FileObjectStore implements ObjectStore {
   readonly location: string;
@@ -37,7 +36,10 @@ export class FileObjectStore implements ObjectStore {
   readonly #clock: Clock;
   readonly #mayCreate: boolean;
   readonly #requests = new Requests();
-  /** False until the marker file has been seen, because a directory that was downloaded from S3 has no marker. */
+  /**
+   * Whether a missing marker file means that the disk is unmounted. False until the marker file has been seen, because a directory that was
+   * downloaded from S3 has no marker.
+   */
   #needsMarker: boolean;
   #hasCheckedRoot = false;
   #cleanUpAt = Number.NEGATIVE_INFINITY;
@@ -70,7 +72,10 @@ export class FileObjectStore implements ObjectStore {
     });
   }
 
-  /** Always true. A file is written in the same way as the logs themselves, and reading it back would only check the page cache. */
+  /**
+   * Always returns true. Objects are written to disk in the same way as the partition logs. Reading an object back to verify it would only
+   * check the page cache.
+   */
   async rejectsDamagedUploads(): Promise<boolean> {
     return true;
   }
@@ -114,7 +119,10 @@ export class FileObjectStore implements ObjectStore {
     this.#requests.close();
   }
 
-  /** A system call cannot be cancelled. After a timeout, it keeps its permit until it returns. */
+  /**
+   * Runs a request with a timeout. A system call cannot be cancelled, so a request that has timed out keeps its semaphore permit until the
+   * call returns.
+   */
   async #request<Result>(action: string, name: string, bytes: number, work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     const what = `could not ${action} ${this.location}/${name}`;
     const timeout = { clock: this.#clock, afterMs: timeoutMs + bytes / 1024 };
@@ -161,7 +169,7 @@ export class FileObjectStore implements ObjectStore {
     this.#hasCheckedRoot = true;
   }
 
-  /** @returns undefined if the file of `operation` does not exist, although the root does */
+  /** @returns the result of `operation`; undefined if its file is missing although the store's root directory exists */
   async #ifExists<Result>(operation: Promise<Result>): Promise<Result | undefined> {
     const result = await operation.catch(ignoreMissing);
     if (result === undefined) await this.#checkRoot();
@@ -172,7 +180,10 @@ export class FileObjectStore implements ObjectStore {
     if ((await this.#ifExists(fs.promises.stat(dirname(path)))) === undefined) await createDirectories(dirname(path));
   }
 
-  /** @returns false if the object exists */
+  /**
+   * Publishes a temporary file as the object, unless the object already exists.
+   * @returns false if the object already exists
+   */
   async #publishIfAbsent(temporary: string, name: string): Promise<boolean> {
     const path = join(this.#root, name);
     try {
@@ -182,9 +193,9 @@ export class FileObjectStore implements ObjectStore {
       if (errorCode(error) === 'EEXIST') return false;
       if (!lacksHardLinks.includes(errorCode(error) ?? '')) throw error;
     }
-    // A rename would replace the object of a concurrent writer. So first delete the temporary files of the other writers: each of them has
-    // then either published its object, or never will. Two writers can both fail this way. But unlike a lock file, this needs no timeout
-    // for a writer that has crashed.
+    // A rename could overwrite an object that a concurrent writer has just published. To prevent this, first delete the temporary files of
+    // the other writers. After that, each other writer either has already published its object or can no longer do so. Two concurrent
+    // writers can both fail this way. But unlike a lock file, this method needs no timeout for a writer that has crashed.
     const folder = dirname(temporary);
     const prefix = temporaryPrefixOf(name);
     for (const other of await fs.promises.readdir(folder))
@@ -211,7 +222,7 @@ export class FileObjectStore implements ObjectStore {
     return names;
   }
 
-  /** Leaves out the objects that were deleted in the meantime. */
+  /** Reads the sizes of objects. Omits objects that were deleted in the meantime. */
   async #measure(names: readonly string[]): Promise<StoredObject[]> {
     const objects: StoredObject[] = [];
     for (const name of names) {
@@ -237,7 +248,7 @@ export class FileObjectStore implements ObjectStore {
   }
 }
 
-/** The temporary files of one object start with the same text. */
+/** Returns the name prefix that all temporary files of an object share. */
 function temporaryPrefixOf(name: string): string {
   return `${createHash('sha256').update(name).digest('hex').slice(0, 32)}-`;
 }
@@ -246,7 +257,7 @@ async function writeDurably(path: string, parts: readonly Uint8Array[], bytes: n
   const file = await fs.promises.open(path, 'wx', fileMode);
   try {
     const { bytesWritten } = await file.writev(parts);
-    // A full disk ends a write early. Only the next write reports the reason.
+    // If the disk is full, a write is cut short without an error. Write the rest, because only that next write reports the error.
     if (bytesWritten < bytes) await file.writeFile(Buffer.concat(parts).subarray(bytesWritten));
     await file.sync();
   } finally {

@@ -2,9 +2,9 @@ import http from 'node:http';
 import type { ByteRange } from '../../object-store.ts';
 import { errorCode } from '../disk-error.ts';
 
-/** S3 closes an idle connection after about 20 s. */
+/** How long an idle connection is kept open. S3 closes an idle connection after about 20 s. */
 const keepAliveMs = 15_000;
-/** Limits each write, because TLS encrypts a write on the event loop, and into a copy. */
+/** Maximum size of one socket write. TLS encrypts each write on the event loop, and needs memory for an encrypted copy. */
 const maxWriteBytes = 1024 * 1024;
 const maxErrorBytes = 64 * 1024;
 const maxBodyBytes = 2 ** 31;
@@ -21,19 +21,25 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
-  /** After a success, only the requested range. After an error, only the start. */
+  /** The response body. For a successful range request, only the requested range. For an error response, only the start of the body. */
   readonly body: Buffer;
   /** The request was sent again on another connection. The server may have executed it twice. */
   readonly wasRepeated: boolean;
 }
 
-/** Kept-alive connections to one server. Unlike `fetch`, it sends bodies without a copy, and copies a response only once. */
+/**
+ * A pool of keep-alive connections to one HTTP server. Unlike `fetch`, it sends request bodies without copying them, and copies a response
+ * only once.
+ */
 export class HttpConnections {
   readonly #protocol: Pick<typeof http, 'request' | 'Agent'>;
   readonly #agent: http.Agent;
   readonly #idleTimeoutMs: number;
 
-  /** @param idleTimeoutMs a request fails if no byte moves for this time. A large object can take longer */
+  /**
+   * @param idleTimeoutMs a request fails if no bytes are sent or received for this time. The whole transfer of a large object may take
+   * longer
+   */
   constructor(url: string, idleTimeoutMs: number) {
     this.#protocol = url.startsWith('https:') ? process.getBuiltinModule('node:https') : http;
     this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: keepAliveMs });
@@ -42,7 +48,8 @@ export class HttpConnections {
 
   /** @throws Error if there is no complete response */
   async send(request: HttpRequest): Promise<HttpResponse> {
-    // Each attempt without a response uses up one old connection, so this loop ends.
+    // Retry if the server had already closed the keep-alive connection. The loop ends, because each such attempt removes one stale
+    // connection from the pool.
     for (let wasRepeated = false; ; wasRepeated = true) {
       const response = await this.#attempt(request);
       if (response !== undefined) return { ...response, wasRepeated };
@@ -59,7 +66,7 @@ export class HttpConnections {
     const allHeaders = {
       ...headers,
       ...(body && { 'content-length': body.reduce((sum, part) => sum + part.length, 0) }),
-      // HTTP has no empty range.
+      // Request at least one byte, because HTTP cannot express an empty range.
       ...(range && { range: `bytes=${range.position}-${range.position + Math.max(1, range.length) - 1}` }),
     };
     return new Promise((resolve, reject) => {
@@ -70,7 +77,8 @@ export class HttpConnections {
         request.destroy();
       });
       request.on('error', (error) => {
-        // Once the headers have arrived, ignore errors of the request. The response then reports whether it is complete.
+        // Once the response headers have arrived, ignore errors on the request stream. From then on, the response stream reports whether
+        // the response is complete.
         if (hasResponse) return;
         if (request.reusedSocket && ['ECONNRESET', 'EPIPE', 'ECONNABORTED'].includes(errorCode(error) ?? '')) resolve(undefined);
         else reject(error);
@@ -78,7 +86,7 @@ export class HttpConnections {
       request.on('response', (response) => {
         hasResponse = true;
         readBody(response, range).then((content) => {
-          // A server can refuse a request before it has read the body.
+          // Abort the upload if it is unfinished. A server can reject a request before it has read the body.
           if (!request.writableEnded) request.destroy();
           resolve({ status: response.statusCode!, headers: response.headers, body: content });
         }, reject);

@@ -29,10 +29,10 @@ export async function openObjectStore(url: string, environment: Environment, opt
 export function directoryOfObjectStore(url: string): string | undefined {
   if (!/^file:/i.test(url)) return undefined;
   try {
-    // A URL parser would put file:backup into the root directory, and drop the rest of a name after `?` or `#`.
+    // Check the raw text first. A URL parser would turn file:backup into /backup, and would cut off a path at `?` or `#`.
     if (/^file:\/[^?#]+$/i.test(url)) return resolve(fileURLToPath(url));
   } catch {
-    // Node's error contains the URL.
+    // Discard Node's error, because its message contains the URL.
   }
   throw new ObjectStoreError(
     'refused',

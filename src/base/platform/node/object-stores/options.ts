@@ -5,6 +5,6 @@ export interface ObjectStoreOptions {
   readonly create?: boolean | undefined;
   /** The caller has used this directory before. If it is now empty or missing, it counts as an unmounted disk. Overrides `create`. */
   readonly wasUsed?: boolean | undefined;
-  /** Repeats requests after a short outage. For commands; the uploader has its own retries. */
+  /** Whether to retry requests during a short outage. Intended for CLI commands, because the uploader has its own retries. */
   readonly retries?: boolean | undefined;
 }

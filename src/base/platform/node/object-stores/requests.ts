@@ -2,7 +2,10 @@ import type { Clock } from '../../clock.ts';
 import { ObjectStoreError } from '../../object-store.ts';
 import { keepProcessAlive } from '../optimizations/real-timers.ts';
 
-/** The running requests of a store. Their callers stop waiting after a timeout or {@link close}, even if the work cannot be cancelled. */
+/**
+ * Tracks the running requests of an object store. A caller stops waiting for its request after a timeout or a call of {@link close}, even
+ * if the request itself cannot be cancelled.
+ */
 export class Requests {
   readonly #running = new Set<(reason: string) => void>();
   #isClosed = false;

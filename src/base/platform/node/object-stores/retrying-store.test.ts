@@ -21,7 +21,7 @@ function setUp() {
   return { clock, inner, store: new RetryingObjectStore(inner, clock) };
 }
 
-test('a read survives a short outage, but gives up soon if the store has never responded', async () => {
+test('a read survives a short outage, but fails quickly if the store has never responded', async () => {
   const { clock, inner, store } = setUp();
   const get = vi.spyOn(inner, 'get').mockRejectedValue(outage);
 
@@ -46,7 +46,7 @@ test('a listing continues after an outage without repeating an object', async ()
   expect((await Array.fromAsync(store.list('a/', { limit: 3 }))).map(({ name }) => name)).toEqual(['a/1', 'a/2', 'a/3']);
 });
 
-test('a conditional write and a read of a missing object are not repeated', async () => {
+test('neither a conditional write nor a read of a missing object is retried', async () => {
   const { clock, inner, store } = setUp();
   vi.spyOn(inner, 'put').mockRejectedValueOnce(outage);
 

@@ -7,7 +7,10 @@ import { Requests } from './requests.ts';
 const firstContactTimeoutMs = 4000;
 const outageTimeoutMs = 90_000;
 
-/** Lets a long command survive a short outage. It repeats all requests except conditional writes, whose first attempt may have succeeded. */
+/**
+ * Wraps an object store so that a long-running command survives a short outage. Retries all requests except conditional writes, whose first
+ * attempt may have succeeded.
+ */
 export class RetryingObjectStore implements ObjectStore {
   readonly location: string;
   readonly #store: ObjectStore;

@@ -5,7 +5,7 @@ import type { Environment } from './options.ts';
 /** Where the objects of an `s3:` URL are. */
 export interface S3Address {
   readonly bucket: string;
-  /** Empty, or ends with a slash. Not encoded. */
+  /** Key prefix of the objects, not URL-encoded. It is either empty or ends with a slash. */
   readonly prefix: string;
   readonly region: string;
   /** The HTTP URL of the bucket, without a slash at its end. */
@@ -13,11 +13,12 @@ export interface S3Address {
 }
 
 /**
- * Reads `s3://name/prefix?endpoint=URL&region=NAME`. The URL overrides the variables, which override the profile.
+ * Parses `s3://name/prefix?endpoint=URL&region=NAME`. Values in the URL override environment variables, and environment variables override
+ * the AWS profile.
  * @throws ObjectStoreError 'refused', without the URL in its message
  */
 export function parseS3Address(url: string, environment: Environment, profile: Profile): S3Address {
-  // Check the raw text, because a secret can contain slashes, so a URL parser would not always recognize it.
+  // Look for credentials in the raw text. A secret key can contain slashes, so a URL parser would not always recognize it as a password.
   if (url.includes('@')) throw invalid(`the URL must not contain credentials. ${useVariables}. In a prefix, write @ as %40`);
   const [, bucket, path = '', query] = /^s3:\/\/([\w.-]+)(\/[^?]*)?(?:\?(.*))?$/i.exec(url) ?? [];
   if (bucket === undefined)
@@ -43,14 +44,17 @@ export function awsHost(service: string, region: string): string {
   return `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
 }
 
-/** Percent-encodes everything but the characters that a signature leaves unchanged. */
+/** Percent-encodes all characters except those that AWS request signing leaves unencoded. */
 export function encodeStrictly(text: string): string {
   return encodeURIComponent(text).replaceAll(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
 const useVariables = 'Pass credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
 
-/** AWS's wildcard certificate does not cover a name with dots. */
+/**
+ * Returns the URL of a bucket on AWS. A bucket name with dots cannot be part of the host name, because AWS's wildcard certificate would not
+ * cover it.
+ */
 function awsBucketUrl(bucket: string, region: string): string {
   return /^[a-z0-9-]+$/.test(bucket) ? `https://${bucket}.${awsHost('s3', region)}` : `https://${awsHost('s3', region)}/${bucket}`;
 }

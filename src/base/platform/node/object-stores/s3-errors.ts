@@ -49,7 +49,7 @@ export function explainResponse(
     const minutes = Math.round(Math.abs(Date.parse(headers.date ?? '') - nowMs) / 60_000);
     return ['refused', `the clocks of this machine and ${host} differ${minutes ? ` by ${minutes} min` : ''}. Correct the clock`];
   }
-  // A role gets new credentials with the next request.
+  // An expired token is a temporary error for role credentials, because the next request loads new credentials.
   if (code === 'ExpiredToken' && credentials.expiresAtMs !== undefined) return ['unavailable', response];
   if (invalidCredentialsCodes.test(code) || status === 401)
     return ['refused', `${response}. Check the credentials in ${credentials.source}`];
@@ -69,6 +69,6 @@ export function explainError(error: unknown, { bucketUrl }: S3Address): [failure
   if (untrustedCertificateCodes.test(code))
     return ['refused', `the certificate of ${host} is not trusted (${code}). Set NODE_EXTRA_CA_CERTS to a file with its CA`];
   if (code === 'EPROTO') return ['unavailable', `the TLS handshake with ${host} has failed. If it has no TLS, use http:// in the endpoint`];
-  // The error for a host with several addresses has no message.
+  // If a host has several addresses, Node's connection error has no message.
   return ['unavailable', `${host}: ${(error as Error).message || code}`];
 }

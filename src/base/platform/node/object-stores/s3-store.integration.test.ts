@@ -32,7 +32,12 @@ test.each([
   { url: 's3://name', variables: { AWS_ENDPOINT_URL: 'http://c' }, profile: { endpoint_url: 'http://a' }, bucketUrl: 'http://c/name' },
   { url: 's3://name', variables: { AWS_ENDPOINT_URL: 'http://c', AWS_ENDPOINT_URL_S3: 'http://d' }, bucketUrl: 'http://d/name' },
   { url: 's3://name?endpoint=http://e:9000/s3/', variables: { AWS_ENDPOINT_URL_S3: 'http://d' }, bucketUrl: 'http://e:9000/s3/name' },
-])('$url with $variables and the profile $profile is at $bucketUrl', ({ url, variables = {}, profile = {}, ...expected }) => {
+])('the URL $url, with the variables $variables and the profile $profile, resolves to $bucketUrl', ({
+  url,
+  variables = {},
+  profile = {},
+  ...expected
+}) => {
   expect(parseS3Address(url, variables, new Map(Object.entries<string>(profile as Record<string, string>)))).toMatchObject(expected);
 });
 
@@ -53,7 +58,7 @@ test.each([
   expect(`${error.message} ${error.cause}`).not.toContain('hunter');
 });
 
-test('writes have a length and an unsigned body, and share a connection', async () => {
+test('uploads send a Content-Length and an unsigned payload, and reuse one connection', async () => {
   const { store, requests } = await storeAt((response) => response.end());
 
   await store.put('a/1', content, { ifAbsent: true });
@@ -143,7 +148,7 @@ test('close ends a running request, and refuses later ones', async () => {
   await expect(store.get('a/1')).rejects.toMatchObject(closed);
 });
 
-test('a listing follows its pages, also through an empty one, and requests only what its limit needs', async () => {
+test('a listing continues through all pages, even after an empty page, and requests no more than its limit needs', async () => {
   const pages = [listing(['a/', 'a/1', 'a/2'], 'x+/=&amp;'), listing([], 'y'), listing(['a/3', 'a/4'], 'z')];
   const { store, requests } = await storeAt((response) => response.end(pages.shift()));
 
@@ -170,7 +175,7 @@ test.each([
 test.each([
   true,
   false,
-])('an upload has a checksum, and a probe with a wrong checksum shows whether the server checks it (%s)', async (checks) => {
+])('an upload has a checksum, and a test upload with a wrong checksum shows whether the server verifies checksums (%s)', async (checks) => {
   const { store, requests } = await storeAt((response, { headers, body }) =>
     checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
       ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')

@@ -14,7 +14,7 @@ import { elementsOf, textOf } from './xml.ts';
 
 const defaultIdleTimeoutMs = 30_000;
 const maxKeysPerPage = 1000;
-/** MD5 needs about 2 ms for this many bytes. */
+/** Number of bytes to hash per iteration of the event loop. MD5 needs about 2 ms for this many bytes. */
 const hashedBytesPerTurn = 1024 * 1024;
 const methods = { read: 'GET', write: 'PUT', list: 'GET', delete: 'DELETE' } as const;
 
@@ -24,8 +24,9 @@ type S3Request = Partial<Pick<HttpRequest, 'url' | 'headers' | 'body' | 'range'>
 };
 
 /**
- * A prefix of an S3-compatible bucket. Signatures do not cover the bodies (UNSIGNED-PAYLOAD): SHA-256 would cost more CPU time than the rest
- * of an upload. Uploads have a Content-MD5 instead, the only checksum that all providers know. Buckets with Object Lock require it.
+ * An object store under a prefix of an S3-compatible bucket. Request signatures do not cover the body (UNSIGNED-PAYLOAD), because SHA-256
+ * would cost more CPU time than the rest of an upload. Uploads have a Content-MD5 header instead, which is the only checksum that all
+ * providers support. Buckets with Object Lock require this header.
  */
 export class S3ObjectStore implements ObjectStore {
   readonly location: string;

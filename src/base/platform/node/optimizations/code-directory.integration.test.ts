@@ -29,7 +29,7 @@ describe.skipIf(process.platform === 'win32')('the directory for compiled code',
     chmodSync(path, mode);
   }
 
-  test('is private, and its path has no symbolic links', () => {
+  test('the directory for compiled code is private, and its path has no symbolic links', () => {
     symlinkSync(temporary, join(parent, 'link'));
     vi.stubEnv('TMPDIR', join(parent, 'link'));
 
@@ -50,7 +50,7 @@ describe.skipIf(process.platform === 'win32')('the directory for compiled code',
       'another user owns the temporary directory',
       () => (process.getuid!() === 0 ? chownSync(temporary, 1, 1) : vi.spyOn(process, 'getuid').mockReturnValue(process.getuid!() + 1)),
     ],
-  ])('is not used if %s', (_reason, prepare) => {
+  ])('the directory for compiled code is not used if %s', (_reason, prepare) => {
     prepare();
 
     expect(openCodeDirectory('node')).toBeUndefined();

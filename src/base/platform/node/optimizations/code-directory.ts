@@ -39,9 +39,10 @@ export function openCodeDirectory(name: string): string | undefined {
   }
 }
 
-/** Whether no other user can replace an entry of a directory, the directory itself, or one of its parents. */
+/** Whether other users are unable to replace a directory, its entries and its parent directories. */
 function protectsEntries(directory: string, userId: number | undefined): boolean {
-  // Node cannot read the permissions of Windows. A user's profile is private there, but C:\Windows\Temp is shared.
+  // Node cannot read file permissions on Windows, so decide by location. The user's profile directory is private, but C:\Windows\Temp is
+  // shared.
   if (userId === undefined) return directory.startsWith(realpathSync.native(homedir()) + sep);
   const { uid, mode } = lstatSync(directory);
   if (uid !== userId && uid !== 0) return false;
@@ -49,7 +50,10 @@ function protectsEntries(directory: string, userId: number | undefined): boolean
   return dirname(directory) === directory || protectsEntries(dirname(directory), userId);
 }
 
-/** Creates a directory if it is missing. Returns whether only this user can enter it, so that the modes of its files do not matter. */
+/**
+ * Creates a directory if it is missing. Returns true if only this user can enter the directory. The permissions of the files inside then do
+ * not matter.
+ */
 function createPrivateDirectory(path: string, userId: number | undefined): boolean {
   mkdirSync(path, { recursive: true, mode: 0o700 });
   const status = lstatSync(path);

@@ -25,14 +25,14 @@ async function mostGarbageAfter(setup: string): Promise<number> {
   return Number(await run(program));
 }
 
-test.runIf(process.platform === 'linux')('near its limit, a process frees dead buffers long before V8 would', async () => {
+test.runIf(process.platform === 'linux')('a process near its memory limit frees unreachable buffers long before V8 would', async () => {
   const [byDefault, nearLimit] = await Promise.all([mostGarbageAfter(''), mostGarbageAfter('collectNearLimit(72 * 2 ** 20);')]);
 
   expect(byDefault).toBeGreaterThan(25);
   expect(nearLimit).toBeLessThan(20);
 });
 
-test('a background thread fails at its own limit, which is below that of the main thread', async () => {
+test("a background thread fails at its own heap limit, which is lower than the main thread's limit", async () => {
   const program = `
     import { BackgroundThread, isThreadOutOfMemory, limitThreadHeaps } from '${urlOf('../background-thread.ts')}';
     limitThreadHeaps(24 * 2 ** 20);

@@ -5,30 +5,34 @@ import { trimFreeMemory } from './return-free-memory.ts';
 
 const MiB = 1024 * 1024;
 /**
- * Brokers with more memory do not collect early. They have room for all the garbage that V8 keeps, and their collections would take too
- * long.
+ * Brokers whose memory limit is above this value do not force early garbage collections. They have room for all the garbage that V8 keeps,
+ * and their collections would take too long.
  */
 const maxLimitBytes = 512 * MiB;
 /**
- * Free memory below which each kind of collection runs. This reserve is for code, for the kernel, and for the requests that arrive before
- * the next check. A major collection blocks for about 60 ms, so an ordinary load must not trigger one.
+ * A minor or major garbage collection is forced when free memory falls below the respective value. This reserve is for code, for the
+ * kernel, and for the requests that arrive before the next check. A major collection blocks for about 60 ms, so an ordinary load must not
+ * trigger it.
  */
 const reserveBytes = { minor: 72 * MiB, major: 48 * MiB };
-/** Smallest growth since the last collection that is worth another one. */
+/** Another garbage collection is forced only if memory usage has grown by at least this much since the last collection. */
 const minGrowthBytes = 8 * MiB;
-/** The fastest expected memory growth. The further the process is from its limit, the longer the next check can wait. */
+/**
+ * The fastest expected memory growth, in bytes per millisecond. It determines the time until the next memory check, which is longer the
+ * further the process is from its limit.
+ */
 const growthPerMs = MiB / 2;
 const minIntervalMs = 5;
 
 const statusFile = '/proc/self/status';
 
 /**
- * Collects garbage before a small broker reaches its memory limit. V8 knows only the limit of its heap, and lets dead buffers grow by 64
- * MB. One fast client creates that much garbage within 0.1 s. Only works on Linux.
+ * Forces garbage collections before a small broker reaches its memory limit. V8 considers only its heap limit, and lets up to 64 MB of
+ * unreachable buffers accumulate. One fast client creates that much garbage within 0.1 s. Only works on Linux.
  */
 export function collectNearLimit(limitBytes: number): void {
   if (limitBytes > maxLimitBytes || !v8Flags.isActive || !existsSync(statusFile)) return;
-  // Otherwise, V8 would mistake several of these collections in a row for a full heap, and end the process.
+  // Turn off this V8 check. It would mistake several forced collections in a row for a full heap, and end the process.
   setV8Flag('detect-ineffective-gcs-near-heap-limit', false);
   const measure = anonymousMemoryReader();
   /** The lowest memory usage since the last collection of each kind. */
@@ -39,7 +43,7 @@ export function collectNearLimit(limitBytes: number): void {
   };
   const look = () => {
     let usedBytes = measure();
-    // Most dead buffers are young, and collecting young objects takes about a millisecond.
+    // Try a minor collection first. Most unreachable buffers are in the young generation, and collecting it takes about a millisecond.
     for (const kind of ['minor', 'major'] as const) {
       if (headroomOf(kind, usedBytes) > 0) continue;
       collectGarbage(kind);
@@ -51,7 +55,10 @@ export function collectNearLimit(limitBytes: number): void {
   look();
 }
 
-/** Reads the memory that the kernel cannot reclaim. The resident size would also count the code of Node. */
+/**
+ * Returns a function that reads the process's anonymous memory, which the kernel cannot reclaim. The resident set size is not used, because
+ * it also includes Node's code.
+ */
 function anonymousMemoryReader(): () => number {
   const file = openSync(statusFile, 'r');
   const buffer = Buffer.allocUnsafeSlow(4096);

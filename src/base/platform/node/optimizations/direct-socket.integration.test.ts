@@ -16,29 +16,32 @@ async function connectedPair(): Promise<[client: Socket, accepted: Socket]> {
 
 const hasDescriptors = process.platform !== 'win32';
 
-test.runIf(hasDescriptors)('direct reads bypass the stream, keep their bytes, and obey pause, resume and the end', async () => {
-  const [client, accepted] = await connectedPair();
-  const received: Buffer[] = [];
-  const onStreamData = vi.fn();
-  accepted.on('data', onStreamData);
-  readDirectly(accepted, (bytes) => {
-    received.push(bytes);
-    accepted.pause();
-  });
-  const sent = [randomBytes(10), randomBytes(10), randomBytes(300_000)];
+test.runIf(hasDescriptors)(
+  "direct reads bypass Node's stream, never overwrite delivered bytes, and respect pause, resume and end of stream",
+  async () => {
+    const [client, accepted] = await connectedPair();
+    const received: Buffer[] = [];
+    const onStreamData = vi.fn();
+    accepted.on('data', onStreamData);
+    readDirectly(accepted, (bytes) => {
+      received.push(bytes);
+      accepted.pause();
+    });
+    const sent = [randomBytes(10), randomBytes(10), randomBytes(300_000)];
 
-  client.write(sent[0]!);
-  await vi.waitFor(() => expect(received).toHaveLength(1));
-  await new Promise((resolve) => client.write(sent[1]!, resolve));
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  expect(received).toHaveLength(1);
-  const resuming = setInterval(() => accepted.resume(), 1);
-  client.end(sent[2]!);
-  await once(accepted, 'end').finally(() => clearInterval(resuming));
+    client.write(sent[0]!);
+    await vi.waitFor(() => expect(received).toHaveLength(1));
+    await new Promise((resolve) => client.write(sent[1]!, resolve));
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    expect(received).toHaveLength(1);
+    const resuming = setInterval(() => accepted.resume(), 1);
+    client.end(sent[2]!);
+    await once(accepted, 'end').finally(() => clearInterval(resuming));
 
-  expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true);
-  expect(onStreamData).not.toHaveBeenCalled();
-});
+    expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true);
+    expect(onStreamData).not.toHaveBeenCalled();
+  },
+);
 
 test('a socket stops reading if it is paused in the same event in which it switches to direct reads', async () => {
   const [client, accepted] = await connectedPair();
@@ -55,7 +58,7 @@ test('a socket stops reading if it is paused in the same event in which it switc
   expect(receivedBytes).toBeLessThanOrEqual(64 * 1024);
 });
 
-test('direct writes stay in order with those of the stream when the socket is full', async () => {
+test("direct writes stay in order with writes through Node's stream when the send buffer is full", async () => {
   const [client, accepted] = await connectedPair();
   const sent = Array.from({ length: 300 }, () => randomBytes(100_000));
 

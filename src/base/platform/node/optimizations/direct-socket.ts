@@ -4,16 +4,19 @@ import { writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { isNode, type Obstacle, Optimization } from './optimization.ts';
 
-/** The size of Node's own reads. */
+/** Size of one socket read in bytes, the same as Node uses. */
 const readBytes = 64 * 1024;
 /**
- * Small reads share a block, which stays in memory as long as any of these reads is referenced. The blocks of Node's own pool are too large
- * for that.
+ * Size of the memory block that small reads share. A block stays in memory as long as the bytes of any read in it are referenced. Node's
+ * own buffer pool is not used, because its larger blocks would keep too much memory alive.
  */
 const blockBytes = 8 * 1024;
 const maxSharedBytes = blockBytes / 4;
 
-/** The functions below probe each socket, because the private fields exist only on an open one. */
+/**
+ * The switch for direct socket access. It checks only the runtime and the operating system. The functions below check each socket for
+ * Node's private fields, because these fields exist only on an open socket.
+ */
 const directSockets = new Optimization(() => (isNode && process.platform !== 'win32' ? undefined : 'not for this system'));
 
 let readBuffer: Buffer | undefined;
@@ -23,23 +26,23 @@ let usedBytes = 0;
 type PrivateSocket = Socket & Record<symbol, unknown> & { readonly _handle?: { useUserBuffer?(buffer: Buffer): void } };
 
 /**
- * Passes the next bytes to `onData` instead of the event `data`. This is the option `onread` of `net.connect`, which accepted sockets lack.
- * It cannot be undone.
- * @returns false if the socket or the runtime does not support it. The event `data` then continues
+ * Makes the socket pass all further bytes to `onData`, instead of emitting `data` events. This has the effect of the `onread` option of
+ * `net.connect`, which Node does not offer for accepted sockets. The change cannot be undone.
+ * @returns false if the socket or the runtime does not support direct reads. The socket then keeps emitting `data` events
  */
 export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): boolean {
   const fields = socket as PrivateSocket;
   const symbols = Object.getOwnPropertySymbols(socket);
   const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) => symbols.find(({ description }) => description === name));
-  // Do not switch while the stream has buffered bytes, because they would be delivered after later bytes.
+  // Do not switch to direct reads while the stream has buffered bytes. The buffered bytes would be delivered out of order.
   if (plainDescriptorOf(socket) === undefined || socket.readableLength > 0) return false;
   if (buffer === undefined || callback === undefined || fields._handle?.useUserBuffer === undefined) return false;
   const shared = (readBuffer ??= Buffer.allocUnsafeSlow(readBytes));
   fields[buffer] = shared;
   fields[callback] = (length: number) => {
     onData(copyOf(shared, length));
-    // Returning false stops the reading. This is needed because the stream starts to read once more after its last `data` event, even if it
-    // was paused.
+    // Return false for a paused socket, which makes Node stop reading. Pausing alone is not enough: the stream starts to read once more
+    // after its last `data` event.
     return !socket.isPaused();
   };
   fields._handle.useUserBuffer(shared);
@@ -47,8 +50,9 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): b
 }
 
 /**
- * Writes directly to the descriptor of an idle socket. Ignores errors, because the stream then gets the same error and reports it.
- * @returns the bytes that the stream must still send
+ * Writes directly to the file descriptor of an idle socket, bypassing Node's stream. Ignores write errors: the stream gets the same error
+ * when it sends the remaining bytes, and reports it.
+ * @returns the remaining bytes, which the stream must still send
  */
 export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] | undefined {
   const descriptor = socket.writableLength > 0 ? undefined : plainDescriptorOf(socket);
@@ -60,7 +64,10 @@ export function writeDirectly(socket: Socket, bytes: Uint8Array): Uint8Array[] |
   }
 }
 
-/** Returns no descriptor for TLS, because a write to it would bypass the encryption. */
+/**
+ * Returns the file descriptor of a plaintext socket. Returns undefined for a TLS socket, because a write to its descriptor would bypass the
+ * encryption.
+ */
 export function plainDescriptorOf(socket: Socket): number | undefined {
   return socket.connecting || 'encrypted' in socket ? undefined : descriptorOf(socket);
 }
@@ -71,7 +78,9 @@ export function descriptorOf(socket: (Socket | Server) & { readonly _handle?: { 
   return descriptor < 0 ? undefined : descriptor;
 }
 
-/** Returns the reason why this process cannot use sockets directly. Tries it with a connection on the loopback interface. */
+/**
+ * Checks whether this process can use sockets directly, with a test connection on the loopback interface. Returns the reason if it cannot.
+ */
 export async function checkDirectSockets(): Promise<Obstacle | undefined> {
   if (!directSockets.isActive) return directSockets.obstacle;
   const server = createServer((accepted) => accepted.destroy());

@@ -45,7 +45,7 @@ export function lockFile(path: string): FileLock | 'taken' | 'not a lock file' |
   return { release: () => locked.close() };
 }
 
-/** Creates a missing file, without opening an existing one. Throws if the file is not writable. */
+/** Creates the file if it is missing. Never opens an existing file. Throws if the file is not writable. */
 function createFile(path: string): void {
   try {
     fs.closeSync(fs.openSync(path, 'wx', 0o640));
@@ -58,7 +58,8 @@ function createFile(path: string): void {
 /** Returns undefined if Node was built without SQLite. */
 function loadSqlite(): typeof import('node:sqlite') | undefined {
   const { emitWarning } = process;
-  // Before version 24.15, Node warns that SQLite is experimental. Locking a file uses none of the parts that may change.
+  // Suppress the warning that SQLite is experimental, which Node prints before version 24.15. Locking a file uses no part of the SQLite API
+  // that may change.
   process.emitWarning = () => {};
   try {
     return process.getBuiltinModule('node:sqlite');

@@ -3,8 +3,8 @@ import { runInNewContext } from 'node:vm';
 import { isNode, Optimization } from './optimization.ts';
 
 /**
- * The major versions of V8 that are known to have each flag. V8 cannot be asked for its flags, and prints an error for an unknown one. Add a
- * new version when `node --v8-options` lists the flag.
+ * For each V8 flag, the major versions of V8 that are known to have it. V8 has no API that lists its flags, and prints an error for an
+ * unknown flag. Add a new version when its `node --v8-options` lists the flag.
  */
 const versionsByFlag = {
   'heap-growing-percent': [12, 13, 14],
@@ -35,7 +35,10 @@ export function hasSmallHeap(): boolean {
 /** Growth of the old generation between two major collections under a heavy load. */
 export const fastGrowthPercent = 200;
 
-/** Sets a flag of V8 if this runtime has it. Flags apply to all threads, so an embedded cluster must not leave one changed. */
+/**
+ * Sets a V8 flag if this runtime has the flag. A flag applies to all threads of the process, so an embedded cluster must restore any flag
+ * that it changes.
+ */
 export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boolean): void {
   if (!v8Flags.isActive || !versionsByFlag[name].includes(v8Version)) return;
   setFlagsFromString(typeof value === 'number' ? `--${name}=${value}` : `--${value ? '' : 'no-'}${name}`);
@@ -43,9 +46,11 @@ export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boo
 
 /** Tunes the garbage collector for a process that handles many large buffers. */
 export function setHeapFlags(): void {
-  // V8 counts the buffers of requests as growth of the heap, and would collect all garbage after every few megabytes of produced records.
+  // Let the heap grow faster. V8 counts request buffers as heap growth, and would otherwise run a full collection after every few megabytes
+  // of produced records.
   setV8Flag('heap-growing-percent', fastGrowthPercent);
-  // With this flag, V8 frees unused buffers when it collects young objects, which takes a tenth of the time. They use more memory until then.
+  // For a large heap, set a flag that makes V8 free unused buffers in minor collections, which takes a tenth of the time. The cost is that
+  // unused buffers take more memory until they are collected.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
   if (!hasSmallHeap()) return;
@@ -72,11 +77,15 @@ export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
   else collect?.();
 }
 
-/** V8 gives `gc` to the contexts that are created while the flag is on. The function still works afterwards. */
+/**
+ * Gets V8's `gc` function by turning on the flag `expose-gc` for a moment. V8 gives `gc` to each context that is created while the flag is
+ * on. The function still works after the flag is turned off.
+ */
 function borrowCollector(): Collector | undefined {
   setV8Flag('expose-gc', true);
   const collector = findCollector();
-  // Reset the flag only if `gc` was found. If not, the host has set the flag through --expose-gc-as, or another thread has just reset it.
+  // Turn the flag off only if `gc` was found. If `gc` is missing, either the host program has set the flag with --expose-gc-as, or another
+  // thread has just turned the flag off.
   if (collector !== undefined) setV8Flag('expose-gc', false);
   return collector;
 }

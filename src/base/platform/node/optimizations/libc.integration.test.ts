@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
-test('a process that has loaded koffi exits with its code, although an fsync of stderr fails', { timeout: 60_000 }, () => {
+test('a process that has loaded koffi exits with the requested exit code, even if an fsync of stderr fails', { timeout: 60_000 }, () => {
   const program = `
     import { closeSync } from 'node:fs';
     import { requireKoffi } from '${new URL('libc.ts', import.meta.url).href}';

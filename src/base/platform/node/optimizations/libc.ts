@@ -19,7 +19,7 @@ export interface Libc {
   isInPageCache(file: number, position: number, length: number): boolean;
 }
 
-/** Errors with which the operating system refuses `sendfile` for a file system or for this process. Reading the file still works. */
+/** Error codes that mean that `sendfile` is not supported for a file system or for this process. Ordinary reads of the file still work. */
 const unsupported: ReadonlySet<string> = new Set(['EINVAL', 'ENOSYS', 'EOPNOTSUPP', 'EPERM']);
 /** Number of the system call `cachestat`, which is the same on all processors. */
 const cachestatNumber = 451;
@@ -48,7 +48,7 @@ const koffiCalls = new Optimization(() => {
   return undefined;
 });
 
-/** Returns the reason why this process cannot call the C library. */
+/** Checks whether this process can call the C library through koffi. Returns the reason if it cannot. */
 export function checkKoffi(): Obstacle | undefined {
   return koffiCalls.obstacle ?? (loadLibc() === undefined ? 'probe failed' : undefined);
 }
@@ -78,7 +78,7 @@ function bindLibc(): Libc | undefined {
   const pageBytes = library.func('getpagesize', 'int', [])();
   const fileOffset = new BigInt64Array(1);
   const cachedRange = new BigUint64Array(2);
-  /** The first number is the number of cached pages. */
+  /** Receives the result of `cachestat`. Its first element is the number of cached pages. */
   const cacheStatistics = new BigUint64Array(5);
   let hasCachestat = true;
   let isSupported = true;
@@ -100,7 +100,7 @@ function bindLibc(): Libc | undefined {
       const start = position - (position % pageBytes);
       const mappedBytes = position + length - start;
       const pageCount = Math.ceil(mappedBytes / pageBytes);
-      // Linux 6.5 and later can count the cached pages, which takes a fraction of the time.
+      // Prefer `cachestat` (Linux 6.5 and later), which counts the cached pages much faster than the fallback below.
       if (hasCachestat) {
         cachedRange[0] = BigInt(start);
         cachedRange[1] = BigInt(mappedBytes);
@@ -119,8 +119,8 @@ function bindLibc(): Libc | undefined {
 }
 
 /**
- * Loads the native part of koffi for this platform. The main package would run a script when it is installed, about which npm warns.
- * Other platforms either have no `sendfile`, or one with other parameters.
+ * Loads koffi's native binary for this platform directly. The main koffi package is avoided, because it has an install script, which makes
+ * npm print a warning. Returns undefined on unsupported platforms, where `sendfile` is missing or has different parameters.
  */
 export function requireKoffi(): Koffi | undefined {
   if (!koffiCalls.isActive) return undefined;
@@ -128,14 +128,18 @@ export function requireKoffi(): Koffi | undefined {
   if (isMainThread && !isExitGuarded) {
     isExitGuarded = true;
     process.on('exit', (code) => {
-      // Skip koffi's destructors if they would deadlock. They fsync stderr while they hold its lock, and then report a failure on stderr.
+      // If an fsync of stderr fails, exit immediately to skip koffi's destructors, which would deadlock. The destructors fsync stderr while
+      // they hold the lock of stderr, and then try to report the failure on stderr.
       if (failsToSyncStderr()) koffi.load(null).func('_exit', 'void', ['int'])(code);
     });
   }
   return koffi;
 }
 
-/** True if stderr is closed, or is a file on a failed disk. False for pipes and terminals, which just do not support fsync. */
+/**
+ * Whether an fsync of stderr fails: true if stderr is closed, or is a file on a failed disk. False for pipes and terminals, which merely do
+ * not support fsync.
+ */
 function failsToSyncStderr(): boolean {
   try {
     fsyncSync(2);

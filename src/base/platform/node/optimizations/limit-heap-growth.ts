@@ -3,9 +3,12 @@ import { getHeapSpaceStatistics } from 'node:v8';
 import { fastGrowthPercent, setV8Flag, v8Flags } from './heap-flags.ts';
 import { clearTimeout, setTimeout } from './real-timers.ts';
 
-/** Garbage collections are rare if they are this far apart. */
+/** Garbage collections count as rare if at least this many milliseconds pass between them. */
 const defaultRareMs = { major: 10_000, minor: 50 };
-/** This many major collections in quick succession mean a heavy load. V8 runs two in a row when it reduces its memory. */
+/**
+ * Number of major collections in quick succession that indicate a heavy load. Two are not enough, because V8 also runs two in a row when it
+ * shrinks its heap.
+ */
 const frequentMajors = 3;
 /** Growth of the old generation between two rare major collections. */
 const slowGrowthPercent = 25;

@@ -5,14 +5,18 @@ import { requireKoffi } from './libc.ts';
 
 /** Parameters of Linux's `setsockopt`. */
 const [socketLevel, sendBuffer, receiveBuffer] = [1, 7, 8];
-/** In a larger container, Linux keeps tuning the buffers, which is faster over long distances. */
+/**
+ * Socket buffers are limited only in containers with up to this much memory. In a larger container, Linux keeps tuning the buffer sizes
+ * automatically, which is faster over long distances.
+ */
 const maxContainerBytes = 2 ** 30;
-/** Share of the container's memory for one buffer. Linux doubles it. */
+/** Size of one socket buffer, as a fraction of the container's memory. Linux doubles the requested size. */
 const bufferShare = 1 / 1024;
 
 /**
- * Limits the kernel's buffers for the connections of a listener in a small container, because cgroup v2 counts them. Linux would buffer up
- * to 32 MB for each producer that the broker slows down. Does nothing on other systems, or without koffi.
+ * In a small container, limits the kernel's socket buffers for the connections of a listener. cgroup v2 counts these buffers towards the
+ * container's memory limit. Without a limit, Linux would buffer up to 32 MB for each producer that the broker slows down. Does nothing on
+ * other systems, or without koffi.
  */
 export function limitSocketBuffers(server: Server): void {
   const limitBytes = containerMemoryBytes();

@@ -13,15 +13,24 @@ export type Obstacle =
   | 'unlisted V8 version'
   | 'probe failed';
 
-/** Bun and Deno report a version of V8, and imitate some private fields of Node, but not their meaning. */
+/**
+ * Whether the runtime is Node itself. Bun and Deno also report a V8 version. They imitate some private fields of Node, but these fields
+ * behave differently there.
+ */
 export const isNode = process.versions['bun'] === undefined && process.versions['deno'] === undefined;
 
-/** An optimization with a public fallback. It is probed once, on first use. List each one in cli/doctor/optimizations-finding.ts. */
+/**
+ * An optimization that has a fallback based on public APIs. A probe checks once, on first use, whether the optimization works. List each
+ * optimization in cli/doctor/optimizations-finding.ts.
+ */
 export class Optimization {
   readonly #probe: () => Obstacle | undefined;
   #result: { readonly obstacle: Obstacle | undefined } | undefined;
 
-  /** @param probe returns undefined if the optimization works. It does not run if the optimizations are turned off, and may throw */
+  /**
+   * @param probe returns undefined if the optimization works, and otherwise the reason. The probe may throw. It is not called if
+   * optimizations are turned off
+   */
   constructor(probe: () => Obstacle | undefined = () => undefined) {
     this.#probe = probe;
   }

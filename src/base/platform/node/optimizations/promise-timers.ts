@@ -10,8 +10,8 @@ type Callback = (...args: unknown[]) => void;
 type Wait = (delayMs: number, options: { signal: AbortSignal; ref: boolean }) => Promise<void>;
 
 /**
- * Builds the timer functions on `scheduler` of node:timers/promises, because node:test hides the originals. No library fakes the prototype
- * of `scheduler`.
+ * Implements setTimeout and the other timer functions with `scheduler` of node:timers/promises. This is needed because the fake timers of
+ * node:test make the original functions unreachable. No fake-timer library replaces the prototype of `scheduler`.
  * @param now the real monotonic time in milliseconds
  */
 export function createPromiseTimers(now: () => number): Timers {
@@ -43,7 +43,7 @@ interface TimerOptions {
   readonly callback: () => void;
 }
 
-/** The methods of Node's `Timeout` that brokers and their libraries use. */
+/** A timer that implements those methods of Node's `Timeout` that brokers and their libraries use. */
 class PromiseTimer {
   readonly #options: TimerOptions;
   #deadline = 0;

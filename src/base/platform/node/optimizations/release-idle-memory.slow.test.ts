@@ -26,11 +26,11 @@ async function isReleasedWithin(seconds: number, releasing = ''): Promise<boolea
   return JSON.parse(stdout);
 }
 
-test('an idle process returns the memory of its last load', async () => {
+test('an idle process releases the memory that it used during its last period of load', async () => {
   expect(await Promise.all([isReleasedWithin(5), isReleasedWithin(30, 'releaseIdleMemory(300);')])).toEqual([false, true]);
 }, 60_000);
 
-test('after the memory was released, a new load does not collect garbage all the time', async () => {
+test('after idle memory was released, new load does not cause constant garbage collections', async () => {
   const program = `
     import { constants, PerformanceObserver } from 'node:perf_hooks';
     import { releaseIdleMemory } from '${new URL('release-idle-memory.ts', import.meta.url).href}';

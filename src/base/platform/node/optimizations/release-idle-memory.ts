@@ -4,7 +4,7 @@ import { setV8Flag, v8Flags } from './heap-flags.ts';
 import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 5000;
-/** How many intervals a broker must be idle before it releases memory, except for the first time. */
+/** A broker releases memory after it has been idle for this many intervals in a row. The first release needs only one idle interval. */
 const idleIntervals = 12;
 /** A broker that uses less than this share of a CPU core is idle. */
 const idleCpuShare = 0.1;
@@ -12,16 +12,16 @@ const idleCpuShare = 0.1;
 const minGrowthBytes = 16 * 1024 * 1024;
 
 /**
- * Returns unused memory to the operating system while this process is idle. Otherwise, V8 would keep the garbage of the last load or of the
- * start until the next load: 100 MB with 10,000 partitions.
+ * Returns unused memory to the operating system while this process is idle. Otherwise V8 would keep the garbage from start-up or from a
+ * busy period until the broker is busy again. With 10,000 partitions, that garbage is 100 MB.
  *
- * The garbage of the start is released after one idle interval, later garbage after {@link idleIntervals}. Such a garbage collection also
- * discards most of the optimized code, because the code depends on the shapes of objects that no longer exist. A broker whose load pauses
- * for a few seconds would then need 40 % more CPU time.
+ * The first release happens after one idle interval. Later releases wait for {@link idleIntervals} intervals, because a release has a cost:
+ * it discards most of the optimized code, which depends on the shapes of the collected objects. Without the longer wait, a broker whose
+ * load pauses for a few seconds would need 40 % more CPU time.
  *
- * V8 has no function for this that runs in short steps. So this changes two flags, which make V8 collect garbage soon, mostly in other
- * threads, and return free pages. After the next major garbage collection, the flags are reset. Otherwise, a broker under load would collect
- * garbage all the time.
+ * V8 has no function that releases memory in short steps. So this function sets two V8 flags instead. They make V8 collect garbage soon,
+ * mostly in other threads, and return free pages. The flags are reset after the next major garbage collection. Otherwise a busy broker
+ * would collect garbage all the time.
  */
 export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
   if (!v8Flags.isActive) return;

@@ -2,15 +2,21 @@ import { requireKoffi } from './libc.ts';
 import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 10_000;
-/** A process that uses more than this share of a CPU core soon needs its free memory again. */
+/**
+ * The process counts as busy if it uses more than this fraction of a CPU core. A busy process keeps its free memory, because it will soon
+ * need that memory again.
+ */
 const busyCpuShare = 0.3;
-/** Smallest growth of the resident memory that is worth a call. An idle broker then never loads koffi. */
+/**
+ * Free memory is returned only after the resident memory has grown by this many bytes. Thanks to this threshold, an idle broker never loads
+ * koffi.
+ */
 const minGrowthBytes = 8 * 1024 * 1024;
 
 /**
- * Makes glibc return its free pages to the operating system while the load is light. By itself, glibc returns only the end of each thread's
- * arena. So V8's compilers and each worker thread that has ended leave about 10 MB behind. A call takes a few milliseconds. Does nothing
- * with other C libraries, or without koffi.
+ * Makes glibc return its free pages to the operating system while the load is light. By itself, glibc returns only the free pages at the
+ * end of each thread's arena. As a result, V8's compilers and each finished worker thread leave about 10 MB behind. Returning the pages
+ * takes a few milliseconds each time. Does nothing with other C libraries, or without koffi.
  */
 export function returnFreeMemory(intervalMs = defaultIntervalMs): void {
   let cpu = process.cpuUsage();

@@ -5,13 +5,13 @@ import { requireKoffi } from './libc.ts';
 /** Parameters of glibc's `mallopt`. */
 const [trimThreshold, mmapThreshold] = [-1, -3];
 /**
- * Buffers above this size get their own memory mapping. Requests and batches of the default size stay below it, because mapping new pages
- * for each of them would cost CPU time.
+ * Buffers above this size get their own memory mapping. Requests and batches of the default size are smaller on purpose, because mapping
+ * new pages for each of them would cost CPU time.
  */
 const largeBufferBytes = 2 * 1024 * 1024;
 /** A lower threshold for small heaps, where memory matters more than the CPU time for mapping pages. */
 const smallHeapBufferBytes = 128 * 1024;
-/** A process with this much memory keeps the default, which is faster. */
+/** A process with at least this much memory keeps glibc's default handling of large buffers, which is faster. */
 const largeHeapBytes = 2 ** 30;
 
 /**

@@ -27,12 +27,18 @@ import { checkDepth, Mismatch, Reader, wireTypes } from '../payload/wire.ts';
 import { parseFloatingPoint, unescapeBytes } from '../text/literals.ts';
 import { labels, typeCodes, visibilities } from './codes.ts';
 
-/** Whether the text is a descriptor in base64. A .proto file always has a character that base64 lacks. */
+/**
+ * Whether the text is a descriptor in base64. A .proto file never matches, because it always contains a character that is not valid in
+ * base64.
+ */
 export function isDescriptor(text: string): boolean {
   return !/[^\w+/=\r\n-]/.test(text) && /^[A-Za-z\d]/.test(text);
 }
 
-/** Accepts only what the text of a .proto file can express, because the registry stores the text. @throws RegistryError */
+/**
+ * Reads a FileDescriptorProto. Accepts only what a .proto file can express, because the registry stores the schema as .proto text. @throws
+ * RegistryError
+ */
 export function* readDescriptor(file: ProtoFile): Steps<void> {
   file.isDescriptor = true;
   try {
@@ -165,7 +171,7 @@ class DescriptorReader {
       field.oneof = oneofs[oneofIndex] ?? fail(`field ${field.name} is in a oneof that does not exist`);
       field.oneof.fields.push(field);
     }
-    // Skip oneofs without fields, which belong to optional fields of proto3.
+    // Skip oneofs that have no fields. These are the synthetic oneofs of proto3 optional fields.
     for (const oneof of oneofs) if (oneof.fields.length > 0) message.oneofs.push(oneof);
     for (const bytes of fields.list(3)) yield* this.#message(bytes, message, depth + 1);
     for (const bytes of fields.list(4)) yield* this.#enum(bytes, message);
@@ -237,7 +243,7 @@ class DescriptorReader {
   }
 }
 
-/** In a descriptor, the range of an enum includes its end, but the range of a message does not. */
+/** Reads a number range from a descriptor. There, the end of the range is inclusive for an enum, but exclusive for a message. */
 function rangeOf(fields: Fields, type: Message | Enum): NumberRange {
   const isEnum = type instanceof Enum;
   const range = new NumberRange(type.file, 0);

@@ -14,7 +14,11 @@ import {
 import { Writer, wireTypes } from '../payload/wire.ts';
 import { labels, typeCodes, visibilities } from './codes.ts';
 
-/** Options whose definition the schema does not import are left out, because they have no number. @param file a linked file */
+/**
+ * Writes the descriptor of a file. An option is omitted if the schema does not import its definition, because its field number is then
+ * unknown.
+ * @param file a linked file
+ */
 export function writeDescriptor(file: ProtoFile, name: string): Steps<Buffer> {
   return new DescriptorWriter().file(file, name);
 }
@@ -65,7 +69,7 @@ class DescriptorWriter {
 
   *#message(message: Message): Steps<void> {
     const oneofIndexes = new Map<Oneof | Field, number>(message.oneofs.map((oneof, index) => [oneof, index]));
-    // In a descriptor, an optional field of proto3 is the only field of a oneof.
+    // A descriptor represents each proto3 optional field as a synthetic oneof with only that field.
     const optionalFields = message.fields.filter(isProto3Optional);
     for (const field of optionalFields) oneofIndexes.set(field, oneofIndexes.size);
     this.#text(1, message.name);

@@ -1,4 +1,4 @@
-/** The files that schemas import without a reference. */
+/** The built-in .proto files, which a schema can import without declaring a reference. */
 import { toBinary } from '@bufbuild/protobuf';
 import * as wkt from '@bufbuild/protobuf/wkt';
 
@@ -22,7 +22,7 @@ const googleFiles = [
   wkt.file_google_protobuf_wrappers,
 ];
 
-/** A message whose fields have one type, and the numbers from `first` on. */
+/** Builds the field declarations of a message. All fields have the same type, and are numbered from `first`. */
 const fields = (type: string, names: string, first = 1) =>
   names
     .split(' ')

@@ -40,7 +40,7 @@ export interface LinkContext {
   /** The files whose definitions the file may use. */
   readonly visibleFiles: ReadonlySet<ProtoFile>;
   pathOf(file: ProtoFile): string | undefined;
-  /** A message of descriptor.proto, such as FieldOptions. */
+  /** Returns a message type of descriptor.proto, such as FieldOptions. */
   optionsType(name: string): Message;
 }
 
@@ -56,7 +56,7 @@ interface Annotated {
   readonly definition: Definition;
   readonly kind: OptionsKind;
   readonly scope: OptionScope;
-  /** The options that have no value in the descriptor. */
+  /** The options that are kept only as text, and are omitted from the descriptor. */
   readonly asText: Option[];
 }
 
@@ -83,7 +83,7 @@ class Linker {
     this.#checkPackage();
     this.#annotate(file, 'File', undefined);
     yield* this.#declareMembers(file);
-    // The list grows during the loop, so nothing recurses.
+    // Nested messages are appended to this list during the loop, so no recursion is needed.
     for (const message of file.allMessages) yield* this.#declareMembers(message);
     yield* this.#declareServices();
     for (const field of this.#fields) yield this.#resolveField(field);
@@ -101,7 +101,7 @@ class Linker {
     throw invalidSchema(reason, this.#file.source, at);
   }
 
-  /** Reports a mistake that is tolerated in an already registered schema. */
+  /** Reports a mistake that is an error in a new schema, but is tolerated in an already registered schema. */
   readonly #report: Report = (reason, at) => {
     if (this.#context.isStrict) this.#fail(reason, at);
   };
@@ -122,7 +122,7 @@ class Linker {
     this.#annotated.push({ definition, kind, scope: { symbols: this.#context.symbols, file: this.#file, message }, asText: [] });
   }
 
-  /** Adds the length of a full name to the limited total, because a descriptor or a list of names repeats the name. */
+  /** Counts the length of a full name towards the limit on output length, because a descriptor or a list of names repeats the name. */
   #countName({ fullName }: Named, at: number): void {
     if ((this.#namesLength += fullName.length) > protobufLimits.maxOutputLength)
       this.#fail(`the full names of all types have more than ${protobufLimits.maxOutputLength} characters. Shorten them.`, at);
@@ -254,7 +254,7 @@ class Linker {
       values.unknown = undefined;
     }
     for (const option of options) {
-      // Other registries accept options without their import, and schemas rely on that.
+      // Keep an option as text if its definition is not imported. Other registries accept such options, and existing schemas rely on that.
       if (!isKnownOption(option, type, scope) || !this.#tryOption(option, () => addOption(option, values, scope))) asText.push(option);
     }
   }
@@ -271,7 +271,8 @@ class Linker {
   }
 
   /**
-   * The value of an editions feature, or the value that the syntax implies. These features can be set only on their target and on the file.
+   * Returns the value of a Protobuf Editions feature. For proto2 and proto3, returns the value that the syntax implies. These features can
+   * be set only on the target definition itself and on the file.
    */
   #feature(target: Named, name: keyof typeof features): unknown {
     const file = this.#file;
@@ -356,7 +357,7 @@ const features = {
   message_encoding: ['LENGTH_PREFIXED', 'LENGTH_PREFIXED', 'LENGTH_PREFIXED'],
 } as const;
 
-/** Whether `map<key, value>` would define the same message. */
+/** Whether `entry` is exactly the entry message that a `map<key, value>` declaration of `field` would define. */
 function isEntryOf(entry: Message, field: Field): boolean {
   const [key, value] = [entry.fieldsByNumber.get(1), entry.fieldsByNumber.get(2)];
   const isKeyType = key?.scalar?.range !== undefined || key?.scalar?.name === 'string' || key?.scalar?.name === 'bool';

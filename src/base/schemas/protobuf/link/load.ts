@@ -22,7 +22,7 @@ function builtInFile(path: string): ProtoFile | undefined {
   const source = findBuiltInFile(path);
   if (source === undefined) return undefined;
   const file = finishSteps(parse(source));
-  // descriptor.proto defines its own options, so it must be known while it is linked.
+  // Cache the file before linking it, because descriptor.proto itself defines the options that it uses.
   builtInFiles.set(path, file);
   finishSteps(linkWithImports(file, new Map(), false));
   return file;
@@ -55,7 +55,10 @@ export function* loadFile({ schema, references }: SchemaText, isStrict: boolean)
   return { file, symbols: yield* linkWithImports(file, files, isStrict) };
 }
 
-/** Assigns unused references to the imports that have no reference. Confluent accepts a reference whose name is not the import path. */
+/**
+ * Matches imports that have no reference with references that no import uses. Confluent accepts a reference whose name differs from the
+ * import path.
+ */
 function renameUnusedReferences(main: ProtoFile, references: Map<string, ProtoFile>): void {
   const paths = new Set([main, ...references.values()].flatMap(({ imports }) => imports.map(({ path }) => path)));
   const unused = [...references.keys()].filter((name) => !paths.has(name) && !isBuiltInFile(name));
@@ -90,7 +93,10 @@ function* linkWithImports(main: ProtoFile, references: ReadonlyMap<string, Proto
   return symbols;
 }
 
-/** Returns the direct and indirect imports with their paths, each after its own imports. An import that closes a cycle is not followed. */
+/**
+ * Returns the direct and indirect imports with their paths. Each file comes after the files that it imports. An import that would form a
+ * cycle is not followed.
+ */
 function* sortImports(main: ProtoFile, findFile: (path: string) => ProtoFile | undefined): Steps<Map<ProtoFile, string>> {
   const sorted = new Map<ProtoFile, string>();
   const seen = new Set<ProtoFile | undefined>([undefined]);

@@ -1,4 +1,7 @@
-/** Converts options between their text and their values. Normalization goes through the values, so text and descriptor agree. */
+/**
+ * Converts options between text and parsed values. Options are normalized from their parsed values, so a .proto text and its descriptor
+ * give the same result.
+ */
 import { doubleToJson, floatToJson } from '../../json-text/index.ts';
 import { compareText, Field, type Message, type Named, type Option, type OptionValue, type ProtoFile, word } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
@@ -8,7 +11,7 @@ import { Mismatch } from '../payload/wire.ts';
 import { parseFloatingPoint, parseInteger } from '../text/literals.ts';
 import type { Symbols } from './symbols.ts';
 
-/** The place of a definition, in which the names of its options are resolved. */
+/** The scope of a definition. The names in the definition's options are resolved in this scope. */
 export interface OptionScope {
   readonly symbols: Symbols;
   readonly file: ProtoFile;
@@ -99,7 +102,10 @@ export function valueToText(value: Value, field: Field): OptionValue {
   return word(field.enum?.names.get(value) ?? (field.scalar?.name === 'float' ? floatToJson(value) : doubleToJson(value)));
 }
 
-/** Libraries write the entries of a map in any order, and with or without zero values. */
+/**
+ * Converts the values of a field to option text. Map entries are sorted and get explicit zero values, because libraries write entries in
+ * any order, and may omit zeros.
+ */
 function itemsToText(field: Field, values: readonly Value[]): OptionValue[] {
   if (!field.isMap) return values.map((value) => valueToText(value, field));
   const entries = new Map((values as MessageValue[]).map((entry) => [String(entry.get(1)), entry]));
@@ -113,7 +119,7 @@ function itemsToText(field: Field, values: readonly Value[]): OptionValue[] {
     });
 }
 
-/** One option for each value, with the full names of extensions. */
+/** Converts option values to text form, with one option for each value. Extensions appear with their full names. */
 export function optionsToText(values: MessageValue, scope: OptionScope): Option[] {
   return values.presentFields().flatMap(([field, items]) => {
     let name = field.extendee === undefined ? field.name : `(${field.fullName})`;
@@ -123,7 +129,7 @@ export function optionsToText(values: MessageValue, scope: OptionScope): Option[
   });
 }
 
-/** Whether the parser accepts the options of a definition. */
+/** Whether the options of a definition are within the limits of the parser. */
 export function fitsLimits(options: readonly Option[]): boolean {
   const sizeOf = (value: OptionValue, depth: number): number => {
     if (depth > protobufLimits.maxDepth) return Infinity;

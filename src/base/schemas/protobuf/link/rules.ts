@@ -13,13 +13,19 @@ export type OptionOf = (definition: Definition, name: string) => unknown;
 const sortedExtensionRanges = new WeakMap<Message, readonly NumberRange[]>();
 const sorted = (ranges: readonly NumberRange[]) => ranges.toSorted((a, b) => a.from - b.from);
 
-/** @param ranges sorted, without overlaps */
+/**
+ * Whether one of the ranges contains the number.
+ * @param ranges must be sorted, and must not overlap
+ */
 function contains(ranges: readonly NumberRange[], number: number): boolean {
   const range = ranges[firstIndexWhere(ranges.length, (index) => ranges[index]!.to >= number)];
   return range !== undefined && range.from <= number;
 }
 
-/** Checks that the ranges do not overlap, and that no member uses a number in them or a reserved name. */
+/**
+ * Checks that the number ranges of a message or enum do not overlap. Also checks that no member has a number in these ranges, or a reserved
+ * name.
+ */
 function* checkReserved(type: Message | Enum, unsorted: NumberRange[], members: readonly (Field | Enum['values'][0])[], report: Report) {
   if (unsorted.length + type.reservedNames.length === 0) return;
   const ranges = sorted(unsorted);

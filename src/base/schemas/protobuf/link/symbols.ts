@@ -1,7 +1,7 @@
 import { type Extensions, type Field, Message, type Named, type ProtoFile } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
 
-/** A part of the name of a package. Several files share it. */
+/** One component of a dotted package name. Several files can share this object. */
 export class Package {
   readonly parent: Package | undefined;
   readonly members = new Map<string, Named | Package>();
@@ -16,12 +16,12 @@ export class Symbols implements Extensions {
   readonly #root = new Package(undefined);
   readonly #packages = new Map<ProtoFile, Package>();
   /**
-   * Extensions, keyed by the name of the extended message. The name is the key because a reference can replace a built-in file that other
-   * built-in files use.
+   * Extensions, keyed by the name of the extended message. The message object cannot be the key, because a reference can replace a built-in
+   * file that other built-in files still use.
    */
   readonly #extensions = new Map<string, Map<number, Field>>();
 
-  /** Finds or creates the package of a file. It replaces a definition with the same name. */
+  /** Finds or creates the package of a file. A new package replaces any other definition with the same name. */
   packageOf(file: ProtoFile): Package {
     let found = this.#packages.get(file);
     if (found !== undefined) return found;

@@ -9,7 +9,10 @@ const maxOptionalFields = 500;
 const maxFields = 100_000;
 const maxOptionalDepth = 8;
 
-/** Creates a value with each field set, and the first field of each oneof. A recursive field stays empty, unless it is required. @throws Mismatch */
+/**
+ * Creates an example in which all fields are set, except that only the first field of each oneof is set. A recursive field stays empty,
+ * unless it is required. @throws Mismatch
+ */
 export function createExample(root: Message): MessageValue {
   const open: Message[] = [];
   let fieldCount = 0;
@@ -41,7 +44,7 @@ export function createExample(root: Message): MessageValue {
 
   function exampleOf({ name, message, enum: enumType, scalar }: Field): Value | undefined {
     if (message !== undefined) return messageOf(message);
-    // By convention, the value 0 means "unspecified".
+    // Prefer an enum value other than 0, because 0 means "unspecified" by convention.
     if (enumType !== undefined) return (enumType.values.find(({ number }) => number !== 0) ?? enumType.values[0])?.number;
     if (scalar === undefined) return undefined;
     if (scalar.range !== undefined) return typeof scalar.zero === 'bigint' ? 1n : 1;

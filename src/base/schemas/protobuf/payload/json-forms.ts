@@ -1,9 +1,15 @@
-/** The well-known types whose JSON is not an object with their fields: https://protobuf.dev/programming-guides/json/ */
+/**
+ * The JSON forms of well-known types that are not written as an ordinary object of their fields:
+ * https://protobuf.dev/programming-guides/json/
+ */
 import { decimalToJson, integerFromJson, type JsonNode, maxExactDigits, parseTimestamp, timestampToJson } from '../../json-text/index.ts';
 import { type Field, type Message, toCamelCase } from '../definitions.ts';
 import { MessageValue } from './message-value.ts';
 
-/** A JSON form that is a string. A value without such a string, such as a time after the year 9999, becomes an object with its fields. */
+/**
+ * A JSON form that is a string. Some values have no string form, such as a time after the year 9999. They are written as an ordinary object
+ * of their fields.
+ */
 interface TextForm {
   readonly kind: 'text';
   readonly expected: string;
@@ -12,13 +18,16 @@ interface TextForm {
   parse(text: string, type: Message, node: JsonNode): MessageValue | undefined;
 }
 
-/** `wrapper`: the JSON of the only field. `value`: the JSON of the field that is set. `any`: the fields of the packed message, and `@type`. */
+/**
+ * How a well-known type appears in JSON. `wrapper`: as the JSON of its only field. `value`: as the JSON of the field that is set. `any`: as
+ * the fields of the packed message, plus `@type`.
+ */
 export type JsonForm = TextForm | { readonly kind: 'wrapper' | 'value' | 'any' };
 
 const nanosPerSecond = 1_000_000_000n;
 const maxDurationSeconds = 315_576_000_000n;
 const abs = (value: bigint) => (value < 0n ? -value : value);
-/** Fractions have 0, 3, 6 or 9 digits. */
+/** Removes trailing zeros, so that the fraction of a second has 0, 3, 6 or 9 digits. */
 const shortenFraction = (json: string) => json.replace(/(\.0{9}|0{6}|0{3})(?=[Zs]"$)/, '');
 
 const timestamp: TextForm = {
@@ -73,14 +82,17 @@ const fieldMask: TextForm = {
   },
 };
 
-/** The fields are the unscaled value in big-endian two's complement, its number of digits, and the scale. */
+/**
+ * The JSON form of a decimal message. Its three fields are the unscaled value (big-endian two's complement), the number of digits, and the
+ * scale.
+ */
 const decimal: TextForm = {
   kind: 'text',
   expected: 'a decimal such as "12.30"',
   example: '12.30',
   toJson(value) {
     const bytes = value.get(1) as Buffer;
-    // A byte holds less than 2.5 digits.
+    // Skip values that could have more than `maxExactDigits` digits. One byte holds fewer than 2.5 decimal digits.
     if (bytes.length > maxExactDigits / 2.5) return undefined;
     return decimalToJson(BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`)), value.get(3) as number);
   },
@@ -99,8 +111,8 @@ const decimal: TextForm = {
 const wrapped = ['Double', 'Float', 'Int64', 'UInt64', 'Int32', 'UInt32', 'Bool', 'String', 'Bytes'];
 
 /**
- * The JSON forms by message name. Each entry also lists the types of the fields 1, 2 and so on, because a schema can define another message
- * with the same name.
+ * The JSON forms, by message name. Each entry also lists the expected field types, in order of field number. The types must be checked,
+ * because a schema can define a different message with the same name.
  */
 const forms = new Map<string, readonly [string, JsonForm]>([
   ['google.protobuf.Timestamp', ['int64, int32', timestamp]],
@@ -130,5 +142,8 @@ function shapeOf({ number, isRepeated, scalar, message, enum: enumType }: Field,
 
 export const isNullValue = (field: Field): boolean => field.enum?.fullName === 'google.protobuf.NullValue';
 
-/** The JSON key for fields that the schema does not have. Its value contains their bytes, so that they survive the round trip. */
+/**
+ * The JSON key for fields that the schema does not define. The value under this key is the bytes of those fields, so that they survive the
+ * round trip.
+ */
 export const unknownFieldsKey = '@unknown';

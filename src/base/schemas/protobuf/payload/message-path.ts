@@ -1,15 +1,22 @@
-/** The path of the message type at the start of a payload: a count and the indexes, as zigzag varints. A zero means the first message. */
+/**
+ * The message path (Confluent's "message indexes") at the start of a payload, which identifies the message type. It is a count followed by
+ * the indexes, as zigzag varints. A single zero means the first message.
+ */
 import { getOrInsert } from '#util';
 import type { Message, ProtoFile } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
 import { readZigzag } from './scalars.ts';
 import { Mismatch, type Reader, Writer } from './wire.ts';
 
-/** Minimum number of indexes for which a path can be confused with a field. A shorter path starts with a byte that is not a valid tag. */
+/**
+ * A message path can be mistaken for a Protobuf field only if it has at least this many indexes. A shorter path starts with a byte that is
+ * not a valid tag.
+ */
 const shortestAmbiguousPath = 4;
 
 /**
- * Reads the message path, if the payload has one. @kafkajs/confluent-schema-registry omits the path, which then means the first message.
+ * Reads the message path, if the payload has one. A payload without a path has the type of the first message.
+ * @kafkajs/confluent-schema-registry writes such payloads.
  * @throws Mismatch
  */
 export function readMessagePath(reader: Reader, file: ProtoFile): Message {
@@ -29,7 +36,10 @@ export function readMessagePath(reader: Reader, file: ProtoFile): Message {
   return first;
 }
 
-/** Reads one index of the path. Returns -1 if the bytes are not an index, because they may be a field instead. */
+/**
+ * Reads one index of the message path. Returns -1 if the bytes are not an index. That is no error, because the bytes may be a field of a
+ * payload without a path.
+ */
 function readIndex(reader: Reader): number {
   const end = Math.min(reader.at + 3, reader.end);
   for (let at = reader.at; at < end; at++) if (reader.bytes[at]! < 0x80) return readZigzag(reader);
@@ -37,8 +47,8 @@ function readIndex(reader: Reader): number {
 }
 
 /**
- * Finds the message at an index. Most serializers count map entries, as the descriptor does. @confluentinc/schemaregistry does not, so its
- * index can point to a map entry.
+ * Finds the message at an index. Most serializers count map entry messages in the index, as the descriptor does.
+ * @confluentinc/schemaregistry does not count them, so its index can wrongly point to a map entry.
  */
 function messageAt(messages: readonly Message[], index: number): Message | undefined {
   if (!messages[index]?.owner?.isMap) return messages[index];

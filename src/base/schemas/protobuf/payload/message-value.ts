@@ -1,4 +1,4 @@
-/** The in-memory value of a message: the intermediate form between its bytes and its JSON. Options have such values too. */
+/** The in-memory value of a message: the intermediate form between its bytes and its JSON. Parsed options use the same form. */
 import type { Extensions, Field, Message, Oneof } from '../definitions.ts';
 import { int32, type Scalar, type ScalarValue } from './scalars.ts';
 import { checkDepth, type Reader, Writer, wireTypes } from './wire.ts';
@@ -7,7 +7,7 @@ export type Value = ScalarValue | MessageValue;
 
 export class MessageValue {
   readonly type: Message;
-  /** A singular field has one value. */
+  /** The values of each field. The list of a singular field has one element. */
   readonly fields = new Map<Field, Value[]>();
   /** The bytes of fields that the type does not have, with their tags. */
   unknown: Buffer[] | undefined;
@@ -48,7 +48,10 @@ export class MessageValue {
     else values.push(value);
   }
 
-  /** The message to merge into: the existing one of a singular field, or a new one. */
+  /**
+   * Returns the nested message value into which the field's next occurrence is merged. That is the existing value if the field is singular
+   * and already set, and otherwise a new value.
+   */
   child(field: Field): MessageValue {
     const existing = field.isRepeated ? undefined : this.fields.get(field)?.[0];
     if (existing !== undefined) return existing as MessageValue;
@@ -84,7 +87,7 @@ export function findField(type: Message, tag: number, extensions: Extensions): F
   return (field?.scalar ?? field?.message ?? field?.enum) === undefined ? undefined : field;
 }
 
-/** A message costs more time and memory than a number. */
+/** Work that is charged for each message, because a message costs more time and memory than a number. */
 const workPerMessage = 3;
 
 /** Reads fields into `value`, as Protobuf does: the last value wins, and messages are merged. @throws Mismatch */

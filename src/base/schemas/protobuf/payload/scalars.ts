@@ -8,7 +8,7 @@ export interface Scalar {
   /** FieldDescriptorProto.Type */
   readonly code: number;
   readonly wireType: number;
-  /** Types with the same encoding can read each other's data. */
+  /** Name of the wire encoding. Types with the same encoding can read each other's data. */
   readonly encoding: string;
   readonly zero: ScalarValue;
   /** Only for integers. */
@@ -62,7 +62,7 @@ function fixed(
   );
 }
 
-/** Enums have this encoding too. */
+/** The type int32. Enums are encoded in the same way. */
 export const int32 = varint('int32', 5, 0, (reader) => reader.varint() | 0);
 
 export function readZigzag(reader: Reader): number {

@@ -6,9 +6,9 @@ import { MessageValue, readMessage, type Value, zeroOf } from './message-value.t
 import { validateMessage } from './validate.ts';
 import { Mismatch, Reader, type Work } from './wire.ts';
 
-/** The cost of an exception, and of formatting a time or decimal, compared with reading a number. */
+/** Work that is charged for an exception, or for formatting a time or decimal. Reading a number costs one unit. */
 const workOfSlowValue = 20;
-/** For each type: the fields that JSON shows even if the bytes lack them. */
+/** For each message type, the fields that appear in the JSON even if the payload omits them. */
 const fieldsWithoutPresence = new WeakMap<Message, readonly Field[]>();
 
 /** Checks and reads a message. @throws Mismatch */
@@ -19,7 +19,10 @@ export function readValidMessage(reader: Reader, type: Message, extensions: Exte
   return readMessage(reader, new MessageValue(type), extensions, depth);
 }
 
-/** Formats a message as compact JSON. A field without presence always appears, because zero is its value. @throws Mismatch */
+/**
+ * Formats a message as compact JSON. A field without presence is always printed, because it has the value zero if it is absent. @throws
+ * Mismatch
+ */
 export function messageToJson(value: MessageValue, extensions: Extensions, work: Work): string {
   const printer = new JsonPrinter(extensions, work);
   printer.message(value, 0);
@@ -61,7 +64,9 @@ class JsonPrinter {
     checkJsonLength(this.json.length);
   }
 
-  /** The message in an Any, if the schema has its type and the bytes are valid. */
+  /**
+   * Unpacks the message in a google.protobuf.Any. Returns undefined if the schema does not define its type, or if its bytes are invalid.
+   */
   #unpack(any: MessageValue, depth: number): MessageValue | undefined {
     const url = any.get(1) as string;
     const type = this.#extensions.find(url.slice(url.lastIndexOf('/') + 1));

@@ -7,8 +7,9 @@ import { checkDepth, Mismatch, Reader, wireTypes, within } from './wire.ts';
 const wireTypeNames = ['a varint', '8 bytes', 'a string, bytes, message or packed list', 'a group', 'the end of a group', '4 bytes'];
 
 /**
- * Checks a message without building values. Unknown fields pass, because applications forward the fields of newer versions. A known field
- * with another wire type does not pass, although Protobuf's parsers would skip it: the record was written with another schema.
+ * Validates a message without building values. Unknown fields are accepted, because applications forward the fields of newer schema
+ * versions. A known field with the wrong wire type is rejected, because it shows that the record was written with another schema.
+ * Protobuf's own parsers would skip such a field.
  * @throws Mismatch
  */
 export function validateMessage(reader: Reader, type: Message, extensions: Extensions, depth = 0, group = 0): void {
@@ -60,7 +61,7 @@ function validateScalar(reader: Reader, field: Field, scalar: Scalar): void {
     throw new Mismatch('expected a string, but found bytes that are not UTF-8');
 }
 
-/** For short ASCII, a loop is faster than a native call. */
+/** Whether the bytes are valid UTF-8. Short ASCII text is checked in a loop, which is faster than a native call. */
 function isText(bytes: Buffer, start: number, end: number): boolean {
   let at = start;
   if (end - start < 100) while (at < end && bytes[at]! < 0x80) at++;

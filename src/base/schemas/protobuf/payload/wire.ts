@@ -21,7 +21,7 @@ export class Mismatch {
 
 class LimitReached extends Mismatch {}
 
-/** Adds to the path of an exception, if it is a {@link Mismatch}. */
+/** If the exception is a {@link Mismatch}, adds these keys to its field path. */
 export function within(exception: unknown, ...path: (string | number)[]): unknown {
   if (exception instanceof Mismatch) exception.path.unshift(...path);
   return exception;
@@ -36,7 +36,7 @@ export function checkDepth(depth: number): void {
   if (depth > protobufLimits.maxDepth) throw new Mismatch(`messages are nested more than ${protobufLimits.maxDepth} levels deep`);
 }
 
-/** Reports its limit as a {@link Mismatch}, which gets the path of the field. */
+/** A work counter that throws a {@link Mismatch} at its limit, so that the error gets the path of the field. */
 export class Work extends PayloadWork {
   protected override limitError(limit: number): Mismatch {
     return new LimitReached(`too many values; the limit is about ${limit}`);
@@ -44,14 +44,14 @@ export class Work extends PayloadWork {
 }
 
 /**
- * Creates the work limit for a message. For Protobuf, the work is proportional to the bytes, whatever the schema. So the rate per byte is
- * lower, which limits the memory of decoded messages.
+ * Creates the work limit for a message. Protobuf gets less work per byte than the other formats, which limits the memory of decoded
+ * messages. That is enough, because the work for Protobuf is proportional to the payload size with any schema.
  */
 export function workForMessage(bytes: number): Work {
   return new Work(workForPayload(bytes, 8));
 }
 
-/** All methods throw {@link Mismatch}. */
+/** Reads the Protobuf wire format. All methods throw {@link Mismatch} for invalid bytes. */
 export class Reader {
   readonly bytes: Buffer;
   readonly work: Work;
@@ -68,7 +68,7 @@ export class Reader {
     this.end = end;
   }
 
-  /** Returns the lower 32 bits, without a sign. */
+  /** Reads a varint, and returns its lower 32 bits as an unsigned number. */
   varint(): number {
     let low = 0;
     this.high = 0;
@@ -87,7 +87,10 @@ export class Reader {
     return this.high === 0 ? low : (BigInt(this.high >>> 0) << 32n) | low;
   }
 
-  /** Returns 0 at the end of the message. @param group the field number of the current group, or 0 outside a group */
+  /**
+   * Reads the next tag. Returns 0 at the end of the message.
+   * @param group the field number of the current group, or 0 outside a group
+   */
   tag(group = 0): number {
     if (this.at >= this.end) {
       if (group !== 0) throw new Mismatch('the data ends in the middle of a group');
@@ -102,7 +105,7 @@ export class Reader {
     return 0;
   }
 
-  /** Returns the position of the bytes that it skips. */
+  /** Skips `length` bytes, and returns the position of the first skipped byte. */
   advance(length: number): number {
     if (length > this.end - this.at) throw this.#tooShort(length);
     return (this.at += length) - length;
@@ -119,7 +122,7 @@ export class Reader {
     return this.bytes.subarray(this.advance(this.length()), this.at);
   }
 
-  /** Reads a length, and limits the reader to it. Returns the earlier {@link end}, which the caller restores. */
+  /** Reads a length prefix, and limits the reader to that many bytes. Returns the previous {@link end}, which the caller must restore. */
   enter(): number {
     const { end } = this;
     this.end = this.length() + this.at;

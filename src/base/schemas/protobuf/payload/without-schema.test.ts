@@ -15,7 +15,7 @@ test.each([
   ['a nested message', '0a020807', '{"1":{"1":7}}'],
   ['a group', '0b 1007 0c', '{"1":{"2":7}}'],
   ['bytes', '0a02ff00', '{"1":"0xff00"}'],
-])('a message without a schema shows %s', (_, hex, json) => {
+])('decoding a message without a schema shows %s', (_, hex, json) => {
   expect(decode(hex)).toBe(json);
 });
 
@@ -23,6 +23,6 @@ test.each([
   ['a field with the number 0', '0001'],
   ['a length beyond the end', '0a05ff'],
   ['endless groups', '0b'.repeat(100_000)],
-])('a message without a schema is rejected for %s', (_, hex) => {
+])('decoding a message without a schema fails for %s', (_, hex) => {
   expect(() => decode(hex)).toThrow(PayloadError);
 });

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { getOrInsert } from '#util';
 import { Mismatch, Reader, toPayloadError, wireTypes } from './wire.ts';
 
-/** Deeper messages are shown as bytes. Each level reads its bytes again. */
+/** Messages that are nested deeper than this are shown as bytes. The depth is limited because each nesting level reads its bytes again. */
 const maxDepth = 20;
 /** A control character other than a tab or line break. */
 const controlCharacter = /[^\P{Cc}\s]/u;
@@ -48,7 +48,7 @@ function valueToJson(reader: Reader, tag: number, depth: number): string {
 
 function guessContent(reader: Reader, depth: number): string {
   const bytes = reader.lengthAndBytes();
-  // A guess costs more than a typed value.
+  // Charge extra work, because guessing the type of a value costs more than decoding a known type.
   reader.work.spend(10 + (bytes.length >> 6));
   const text = isUtf8(bytes) ? bytes.toString() : undefined;
   if (text !== undefined && !controlCharacter.test(text)) return JSON.stringify(text);
@@ -56,7 +56,7 @@ function guessContent(reader: Reader, depth: number): string {
     if (depth < maxDepth) return messageToJson(new Reader(bytes, reader.work), 0, depth + 1);
   } catch (exception) {
     if (!(exception instanceof Mismatch)) throw exception;
-    // Throws again if the Mismatch was caused by the work limit.
+    // Check the work limit again, so that a Mismatch caused by this limit is not swallowed.
     reader.work.spend(0);
   }
   return `"0x${bytes.toString('hex')}"`;

@@ -23,7 +23,7 @@ const backslash = 0x5c;
 const escapedBytes = new Map([...'abfnrtv\\\'"?'].map((letter, index) => [letter, '\x07\b\f\n\r\t\v\\\'"?'.charCodeAt(index)]));
 const numericEscape = /[0-7]{1,3}|[xX][\da-fA-F]{1,2}|u[\da-fA-F]{4}|U00(?:0[\da-fA-F]|10)[\da-fA-F]{4}/y;
 
-/** Replaces the escapes of C. Returns undefined if one is invalid. */
+/** Replaces C-style escape sequences with their bytes. Returns undefined if an escape sequence is invalid. */
 export function unescapeBytes(source: Buffer): Buffer | undefined {
   if (!source.includes(backslash)) return source;
   const text = source.toString('latin1');

@@ -81,7 +81,11 @@ class Parser {
     tokens.expect(';');
   }
 
-  /** Parses the statements in braces. @param definition receives the options @param statement parses any other statement */
+  /**
+   * Parses the statements in braces.
+   * @param definition the definition to which option statements are added
+   * @param statement a callback that parses each statement that is not an option
+   */
   *#block(definition: Definition | undefined, statement: () => Steps<void> | undefined): Steps<void> {
     const tokens = this.#tokens;
     tokens.expect('{');
@@ -94,7 +98,7 @@ class Parser {
     }
   }
 
-  /** Parses a message, an enum or extensions, if that comes next. */
+  /** Parses a message, an enum or an `extend` block, if the next token starts one of these. */
   #definition(container: Container): Steps<void> | undefined {
     const tokens = this.#tokens;
     const mayHaveVisibility = this.#file.syntax === 'editions' && this.#file.edition !== '2023';
@@ -140,7 +144,7 @@ class Parser {
     return this.#block(oneof, () => this.#field(message, message.fields, { oneof }));
   }
 
-  /** Parses a field. Returns steps to run only if the field is a group. */
+  /** Parses a field. If the field is a group, returns the steps that the caller must run to parse its body. Otherwise returns undefined. */
   #field(container: Container, fields: Field[], place: { oneof?: Oneof; extendeeName?: string }): Steps<void> | undefined {
     const tokens = this.#tokens;
     const { at } = tokens;
@@ -213,7 +217,7 @@ class Parser {
     } while (tokens.accept(','));
     const first = ranges[0]!;
     this.#options.acceptList(first);
-    // Each range gets a copy of the options, so this limit keeps the work linear.
+    // Limit the number of ranges that share options. Each range gets a copy of the options, so the work would otherwise not be linear.
     if (first.options.length > 0 && ranges.length > 10) tokens.fail('more than 10 ranges share options. Split the statement.', first.at);
     tokens.expect(';');
     for (const range of ranges) message.extensionRanges.push(Object.assign(range, { options: first.options }));

@@ -22,7 +22,7 @@ import { protobufLimits } from '../limits.ts';
 import { quote } from './literals.ts';
 
 /**
- * Prints the canonical text of a linked file. Each message keeps its index, because payloads contain it.
+ * Prints the canonical text of a linked file. Messages keep their order, because payloads identify a message by its index.
  * @param normalize sorts imports, options and fields, and qualifies type names
  * @throws RegistryError SCHEMA_TOO_LARGE
  */
@@ -34,7 +34,7 @@ class Printer {
   readonly #file: ProtoFile;
   readonly #normalize: boolean;
   readonly #lines: string[] = [];
-  /** For each container: how many of its messages are printed, including map entries and groups. */
+  /** For each file or message, the number of its directly nested messages that were already printed. Map entries and groups count too. */
   readonly #printedMessages = new Map<Container, number>();
   #length = 0;
   #indent = '';
@@ -52,7 +52,7 @@ class Printer {
     else if (file.syntax !== undefined || this.#normalize) this.#line(`syntax = "${file.syntax ?? 'proto2'}";`);
     if (file.package !== '') this.#line(`package ${file.package};`);
     const imports = this.#sorted(file.imports, (a, b) => compareText(a.path, b.path));
-    // Edition 2024 requires the imports for options to come last.
+    // Edition 2024 requires `import option` statements to come after all other imports.
     const ordered = imports.toSorted((a, b) => Number(a.modifier === 'option') - Number(b.modifier === 'option'));
     yield* this.#section(ordered, ({ path, modifier }) => this.#line(`import ${prefix(modifier)}${quote(path)};`));
     yield* this.#optionStatements(file);
@@ -174,7 +174,7 @@ class Printer {
     yield* this.#field(field, container) ?? [];
   }
 
-  /** Prints a oneof or extensions. */
+  /** Prints a oneof or an `extend` block. */
   *#fieldBlock(head: string, oneof: Definition | undefined, fields: readonly Field[], container: Container): Steps<void> {
     if (fields.some(definesMessage)) yield* this.#nextMessages(container);
     this.#line(head);
@@ -294,7 +294,10 @@ class Printer {
       );
   }
 
-  /** Prints each item on a line of its own. @param brackets the last character closes the list */
+  /**
+   * Prints each item on its own line.
+   * @param brackets the brackets around the list. The last character is the closing bracket
+   */
   #list(brackets: string, items: readonly (readonly [string, OptionValue])[]): void {
     this.#open(brackets.slice(0, -1));
     for (const [index, [head, value]] of items.entries()) {

@@ -83,7 +83,7 @@ export class Tokens {
     return Number(value);
   }
 
-  /** Adjacent strings are one string. */
+  /** Reads a string literal. Adjacent string literals are concatenated. */
   string(what: string): Buffer {
     if (!this.isAtString) this.unexpected(`${what} in quotes`);
     const parts: Buffer[] = [];

@@ -1,4 +1,8 @@
-/** The rejoin request: makes a broker abandon its history at the next start, if its address belongs to another cluster or its log is stale. */
+/**
+ * Stores and follows a rejoin request. The request is a file that tells a broker to abandon its metadata log at the next start, and to join
+ * a given cluster. A broker stores the request if another cluster expects a member at the broker's address, or if the broker's metadata log
+ * is stale.
+ */
 import { type Address, type Disk, formatAddress, type Logger, type Random } from '#platform';
 import { ClusterMismatchError, leaveQuorum, metadataTopicName, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from '#raft';
 import { type LogDirectory, ownFiles, readMetaProperties, writeMetaProperties } from '#storage';
@@ -6,27 +10,34 @@ import { type LogDirectory, ownFiles, readMetaProperties, writeMetaProperties } 
 /** The cluster that a broker must rejoin. This type is stored as JSON. */
 export type RejoinRequest = {
   readonly clusterId: string;
-  /** Brokers of that cluster. The first address is the broker whose status proved the conflict. */
+  /**
+   * The addresses of brokers in the cluster to rejoin. The first address belongs to the peer whose status made this broker store the
+   * request.
+   */
   readonly addresses: readonly Address[];
   /**
-   * The address of this broker, if it ran as a cluster of its own. It may have used the member's port by accident. So the request expires
-   * when the broker moves, or when the requesting cluster is silent.
+   * The address of this broker, set only if the broker was the only voter of a separate cluster. Such a broker may have been started by
+   * accident on the port of another cluster's member. So the rejoin request expires if this broker gets a new address, or if the other
+   * cluster no longer responds.
    */
   readonly alone?: Address & { readonly hasTopics: boolean };
 };
 
-/** The broker must be stopped and started again. It then follows its rejoin request. */
+/** Signals that the broker must restart. At the next start, the broker joins the cluster that its stored rejoin request names. */
 export class RejoinError extends ClusterMismatchError {}
 
 export type DataDirectory = Pick<LogDirectory, 'path' | 'partitions' | 'failedPartitions'>;
 
-/** Whether any partition has had a record. A partition that failed to open counts too. */
+/**
+ * Whether a record was ever written to any partition in this data directory, apart from the metadata log. Also true if a partition failed
+ * to open.
+ */
 export function hasRecords(logDirectory: DataDirectory): boolean {
   const isData = ({ topic }: { topic: string }) => topic !== metadataTopicName;
   return logDirectory.failedPartitions().some(isData) || logDirectory.partitions().some((log) => isData(log) && log.logEndOffset > 0n);
 }
 
-/** Whether following a rejoin request would lose records or topics. */
+/** Whether this broker has records or topics that it would lose by joining the cluster in the rejoin request. */
 export function hasOwnData(logDirectory: DataDirectory, request: RejoinRequest): boolean {
   return request.alone?.hasTopics === true || hasRecords(logDirectory);
 }
@@ -35,7 +46,11 @@ export function saveRejoinRequest(disk: Disk, logDirectory: LogDirectory, reques
   return writeJsonWithChecksum(disk, `${logDirectory.path}/${ownFiles.rejoinRequest}`, request);
 }
 
-/** Creates the error that ends the run: a RejoinError if the broker has no data to lose. @param clusterId the cluster of its data directory */
+/**
+ * Creates the error that stops a broker which must rejoin a cluster. The error is a RejoinError if the broker has no data to lose, and a
+ * plain ClusterMismatchError otherwise.
+ * @param clusterId the cluster id that is stored in the broker's data directory
+ */
 export function rejoinError(logDirectory: DataDirectory, clusterId: string | undefined, request: RejoinRequest): ClusterMismatchError {
   const { path } = logDirectory;
   const peers = request.addresses.map(formatAddress);
@@ -54,8 +69,10 @@ export function rejoinError(logDirectory: DataDirectory, clusterId: string | und
 }
 
 /**
- * Prepares the data directory for the cluster in the stored rejoin request, if there is a request. The broker then joins as if it had a new disk.
- * @returns the request if it may have expired. The broker must then ask its peers before it serves clients
+ * If a rejoin request is stored, prepares the data directory for joining the cluster that the request names. The broker then joins as if it
+ * had a new disk.
+ * @returns the request, if the broker has not followed it because it may have expired. The broker must then check with its peers before it
+ * serves clients
  * @throws ClusterMismatchError if the directory has records
  */
 export async function followRejoinRequest(

@@ -32,7 +32,7 @@ test.each([
     sender: { isBootstrapping: true },
     yields: true,
   },
-])('a broker accepts a rejoin request ($yields) if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
+])('whether a broker accepts a rejoin request is $yields if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
   expect(acceptsRejoinRequest(peerStatus(1, own), peerStatus(2, { sinceMs: 50n, ...sender }), { ...member(1), ...expected })).toBe(yields);
 });
 
@@ -41,7 +41,11 @@ test.each([
   { late: { sinceMs: 150n }, hasTopics: false, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: true, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: false, yields: true },
-])('bootstrap voters step down only for an older cluster that has more to lose: %o', ({ late, hasTopics, yields }) => {
+])('bootstrap voters step down only for an older cluster that has records, or if they have no topics themselves: %o', ({
+  late,
+  hasTopics,
+  yields,
+}) => {
   expect(stepsDownForLateBroker(peerStatus(2, { isBootstrapping: true }), peerStatus(1, late), hasTopics)).toBe(yields);
 });
 
@@ -106,7 +110,7 @@ test.each<[string, Partial<StartFacts>, string]>([
     { rejoinRequest: { ...rejoinRequest, alone: { ...member(7), hasTopics: true } } },
     'go on 0',
   ],
-])('the only voter decides if %s', (_, facts, outcome) => {
+])('the only voter of a cluster makes the expected startup decision if %s', (_, facts, outcome) => {
   expect(outcomeOf([member(1)], facts)).toBe(outcome);
 });
 
@@ -146,7 +150,7 @@ test.each<[string, Peer[], string]>([
   ['an observer is silent', [up(2), up(3), silent(4)], 'go on 3'],
   ['a voter has kept running', [up(2, { isElectionDeferred: false }), silent(3)], 'go on 0'],
   ['a voter has a new disk', [up(2), up(3, { voters: [], isElectionDeferred: false })], 'go on 0'],
-])('one of three voters decides if %s', (_, peers, outcome) => {
+])('a voter in a quorum of three makes the expected startup decision if %s', (_, peers, outcome) => {
   expect(outcomeOf(three, { peers })).toBe(outcome);
 });
 
@@ -154,7 +158,11 @@ test.each([
   { lastEpoch: 6, uptimeMs: 30_000, waits: true },
   { lastEpoch: 5, uptimeMs: 30_000, waits: false },
   { lastEpoch: 6, uptimeMs: 60_000, waits: false },
-])('a cold start keeps waiting only for a voter with a later log, and not forever: %o', ({ lastEpoch, uptimeMs, waits }) => {
+])('after a cold start, a voter extends its wait only for a voter with a more recent log, and for a limited time: %o', ({
+  lastEpoch,
+  uptimeMs,
+  waits,
+}) => {
   expect(extendsWait(peerStatus(1, log), peerStatus(2, { ...log, lastEpoch }), uptimeMs)).toBe(waits);
 });
 
@@ -166,7 +174,7 @@ test.each<[string, Partial<PeerStatus>, Partial<PeerStatus>, boolean, RegExp]>([
   ['its voters were replaced', {}, { clusterId: 'theirs' }, true, /another cluster .* \(2, 3\)/],
   ['its voters have forgotten a committed epoch', {}, { lastEpoch: 3, isElectionDeferred: false }, false, /two histories/],
   ['its voters were restored', {}, { lastEpoch: 4 }, true, /two histories/],
-])('a broker advises a step only with evidence: %s', (_, own, others, lacks, advice) => {
+])('a starting broker gives recovery advice only if the status of its peers shows a conflict: %s', (_, own, others, lacks, advice) => {
   const responders = [2, 3].map((id) => peerStatus(id, { ...log, ...others }));
 
   expect(explainConflict(peerStatus(1, { ...log, ...own }), responders, () => lacks) ?? 'nothing').toMatch(advice);

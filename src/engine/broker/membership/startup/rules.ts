@@ -1,15 +1,24 @@
-/** The decisions of start-up, as functions of facts. See docs/internals/raft.md, "Start-up". */
+/**
+ * The rules that a broker applies at start-up, as pure functions of its own state and of its peers' responses. See docs/internals/raft.md,
+ * "Start-up".
+ */
 
 import { compareLogPositions, type LogPosition } from '#metadata';
 import { type Address, formatAddress, isDnsName, isSameAddress } from '#platform';
 import type { PeerStatus } from '#protocol/extensions/compare-clusters.ts';
 import type { RejoinRequest } from './rejoin-request.ts';
 
-/** How long a restarted voter waits for silent peers. New brokers wait as long before they form a cluster. */
+/** How long a restarted voter waits for peers that do not respond. New brokers wait for the same time before they form a cluster. */
 const silentPeersGraceMs = 10_000;
-/** The wait for peers that are not voters. It is shorter, because `--peers` often still lists retired brokers. */
+/**
+ * How long a restarted voter waits for unresponsive peers that are not voters. This is shorter than the wait for voters, because `--peers`
+ * often still lists retired brokers.
+ */
 const silentObserversGraceMs = 3000;
-/** Limits the wait for a voter that responds, but cannot win its election. */
+/**
+ * A restarted voter lets a voter with a more recent metadata log be elected first. It stops extending that wait after this time, because
+ * the other voter may be unable to win.
+ */
 const laterVoterGraceMs = 60_000;
 
 export function isOnlyVoter({ id, voters }: { readonly id: number; readonly voters: readonly { readonly id: number }[] }): boolean {
@@ -21,10 +30,12 @@ export function isOtherCluster(own: PeerStatus, other: PeerStatus): boolean {
 }
 
 /**
- * Whether a broker leaves its cluster when a member of another cluster asks it to rejoin (C2). Only a broker that is its cluster's only
- * voter leaves, so the request cannot stop a quorum. An older cluster always wins. A younger cluster wins if it has several voters. If
- * the younger cluster is still bootstrapping, it wins only against a broker without records.
- * @param expected the member that the sender expects at this address
+ * Whether this broker (`own`) leaves its cluster when a member of another cluster (`sender`) asks it to join that cluster (C2). The broker
+ * leaves only if its cluster has a single voter. So such a request can never stop a quorum of several voters.
+ *
+ * If the sender's cluster is older, the broker always leaves. If the sender's cluster is younger and still bootstrapping, the broker leaves
+ * only if it has no records. For any other younger cluster, the broker leaves only if that cluster has several voters.
+ * @param expected the member that the sender expects at this broker's address
  */
 export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expected: Address & { readonly id: number }): boolean {
   if (expected.id !== own.id || !isSameAddress(expected, own) || own.voters.length !== 1) return false;
@@ -32,14 +43,20 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * Whether a bootstrap voter steps down, because a broker that was silent during the bootstrap has an older cluster. Otherwise the voter
- * asks the late broker to rejoin. A cluster with topics does not step down for a single broker without records, which has less to lose.
+ * Whether a bootstrap voter abandons its newly formed cluster for the cluster of a late broker. A late broker is a peer that did not
+ * respond during the bootstrap. If the result is false, the voter asks the late broker to join the new cluster instead.
+ *
+ * The voter steps down if the late broker's cluster is older, with one exception. A new cluster that has topics stays if the older cluster
+ * is a single broker without records, because that broker has less to lose.
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
-/** Whether an observer sends its further batches to a voter whose election is deferred. The observer itself cannot be elected. */
+/**
+ * Whether this broker, as an observer, sends a restarted voter the metadata batches that the voter lacks. It does so only while the voter's
+ * election is deferred. An observer may have the latest metadata, but cannot be elected itself.
+ */
 export function sharesLaterMetadata(own: PeerStatus, sender: PeerStatus, expected: { readonly id: number }): boolean {
   return (
     sender.isElectionDeferred && sender.clusterId === own.clusterId && expected.id === -1 && !own.voters.some(({ id }) => id === own.id)
@@ -55,34 +72,45 @@ export interface Peer {
   readonly address: Address;
   /** Undefined until the peer responds. 'unknown' if the peer is Apache Kafka. */
   readonly answer: PeerStatus | 'unknown' | undefined;
-  /** Whether `--peers` lists the address. `former` means that the last run which registered had the address too. */
+  /**
+   * Whether `--peers` lists this address. The value is `former` if `--peers` also listed the address the last time that this broker
+   * registered, and `new` if the address was added since.
+   */
   readonly listed: 'no' | 'new' | 'former';
-  /** Whether the peer's metadata proves that the only voter's log is stale. */
+  /** Whether this peer's metadata proves that the local metadata log is stale. Used only if the local broker is the only voter. */
   readonly provesStale: boolean;
 }
 
-/** The facts that a broker has before it registers. */
+/** The input of the start-up rules: what a broker knows about itself and its peers before it registers with the controller. */
 export interface StartFacts {
   readonly own: Pick<PeerStatus, 'id' | 'host' | 'port' | 'clusterId' | 'voters' | 'isElectionDeferred'> & LogPosition;
-  /** Whether the broker has neither metadata nor records. It then has only a cluster id, learned from a peer. */
+  /** Whether this broker has neither metadata nor records. An empty broker has only a cluster id, which it has learned from a peer. */
   readonly isEmpty: boolean;
   readonly peers: readonly Peer[];
-  /** The time since the start, or since the last response that restarted the wait. */
+  /**
+   * How long this broker has waited for its peers. The count begins at start-up, and some responses reset it, such as a peer's first
+   * response.
+   */
   readonly waitedMs: number;
   /** The other brokers that are registered in the metadata log. */
   readonly brokers: readonly Address[];
   /** The number of retired brokers in the metadata log. */
   readonly retired: number;
-  /** Whether an operator has chosen this log with `quorum recover`. That choice overrides all evidence from peers. */
+  /**
+   * Whether an operator has chosen this broker's metadata log with `quorum recover`. The broker may then lead, whatever its peers report.
+   */
   readonly wasRecovered: boolean;
   readonly rejoinRequest: RejoinRequest | undefined;
 }
 
 export type StartDecision =
   | { readonly action: 'wait'; readonly reason: string }
-  /** `isProvisional`: the log may be stale, so the broker must keep calling its peer while it leads. */
+  /**
+   * The broker may proceed. If `isProvisional` is set, its metadata log may be stale, so it must keep comparing logs with its peer while it
+   * leads.
+   */
   | { readonly action: 'go on'; readonly isProvisional?: boolean }
-  /** The data directory does not belong to the cluster of this peer. */
+  /** The broker must leave, because the peer at `address` belongs to a different cluster than the local data directory. */
   | { readonly action: 'leave'; readonly address: Address; readonly other: PeerStatus };
 
 const goOn = { action: 'go on' } as const;
@@ -96,7 +124,10 @@ export function decideStart(facts: StartFacts): StartDecision {
   return decision.action === 'wait' ? (findOtherCluster(facts) ?? decision) : decision;
 }
 
-/** Follows a stored rejoin request, unless this broker has a new address, or the requesting cluster stays silent. */
+/**
+ * Decides whether a stored rejoin request still applies. The broker leaves its cluster as soon as the cluster named in the request
+ * responds. The request expires if this broker has a new address, or if that cluster does not respond in time.
+ */
 function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts): StartDecision | undefined {
   if (rejoinRequest?.alone === undefined || !isSameAddress(rejoinRequest.alone, own)) return undefined;
   for (const { address, answer: other } of peers)
@@ -106,7 +137,10 @@ function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts)
   return { action: 'wait', reason };
 }
 
-/** Decides whether the only voter may lead. Its log may be a backup from before other voters joined. */
+/**
+ * Decides whether a broker that is the only voter in its own metadata log may become leader. That log may be stale: it could come from a
+ * backup that was taken before other voters joined.
+ */
 function decideAlone(facts: StartFacts): StartDecision {
   const { own, brokers, waitedMs } = facts;
   if (facts.wasRecovered) return goOn;
@@ -120,7 +154,8 @@ function decideAlone(facts: StartFacts): StartDecision {
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // A cluster of two brokers has only one voter, so its other broker cannot have elected a leader.
+  // Detect a cluster of two brokers, where the wait for the peer can be limited. Such a cluster has only one voter, which is this broker.
+  // So the peer cannot have elected another leader.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
@@ -130,7 +165,10 @@ function decideAlone(facts: StartFacts): StartDecision {
   return { action: 'wait', reason };
 }
 
-/** Decides whether one of several voters may start elections. After a restore from backups, stale voters must not outvote the latest log. */
+/**
+ * Decides whether a restarted voter may start elections, in a cluster with several voters. The voter first waits for its peers. Otherwise
+ * voters that were restored from backups could elect a stale leader, although another voter has a more recent log.
+ */
 function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
   if (waitedMs >= silentPeersGraceMs || peers.some(({ answer }) => answer === 'unknown')) return goOn;
   const answers = peers.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
@@ -141,14 +179,18 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
     reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
   });
   if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
-  // Do not wait if another voter has kept running, or has finished its own wait. So a failover is never delayed.
+  // Do not wait if another voter may already start elections, because it never restarted or has finished waiting. So this wait never delays
+  // a failover.
   if (voters.some(({ isElectionDeferred }) => !isElectionDeferred)) return goOn;
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
   return lacksVoter || lacksPeer ? waitFor('the others') : goOn;
 }
 
-/** Whether a response restarts the wait of a cold start. On a busy machine, the voter with the latest log needs time for its election. */
+/**
+ * Whether a peer's response makes this restarted voter defer its own election for longer. True if the peer is a voter with a more recent
+ * log, and this broker started only recently. The peer should be elected first, which takes time on a busy machine.
+ */
 export function extendsWait(own: PeerStatus, other: PeerStatus, uptimeMs: number): boolean {
   return uptimeMs < laterVoterGraceMs && isFellowVoter(own, other) && compareLogPositions(other, own) > 0;
 }
@@ -157,18 +199,22 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
   return clusterId === own.clusterId && voters.some((voter) => voter.id === id);
 }
 
-/** Decides to leave if all addresses in `--peers` belong to another cluster. */
+/**
+ * Returns the decision `leave` if every broker in `--peers` belongs to a different cluster than this broker. Otherwise returns undefined.
+ */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // Ignore the response from a voter's DNS name, because a stale DNS entry may lead to another cluster.
+  // If a voter's address is a DNS name, do not leave because of a response from that address. A stale DNS entry may point to a broker of
+  // another cluster.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * Decides whether an empty broker leaves a cluster whose voters were replaced. A new broker joins the cluster of the first peer that
- * responds, and that peer may be a leftover. The new cluster must have several voters, because a single voter may still step down.
+ * Decides whether a broker without data leaves a dead cluster, whose voters now run in a new cluster. A new broker can end up in a dead
+ * cluster, because it adopts the cluster id of the first peer that responds. The broker switches only if the new cluster has several
+ * voters, because a cluster with one voter may still step down.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -180,22 +226,29 @@ function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartD
   return peer && { action: 'leave', address: peer.address, other: peer.answer as PeerStatus };
 }
 
-/** Returns the ids of this cluster's voters that now run in other clusters. Undefined if the remaining voters are a majority. */
+/**
+ * Returns the ids of this cluster's voters that now run in other clusters. Returns undefined if a majority of the voters has not moved to
+ * another cluster.
+ */
 function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, others: readonly PeerStatus[]): number[] | undefined {
   const foreign = others.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId);
   const ids = own.voters.map(({ id }) => id).filter((id) => foreign.some((other) => other.id === id));
   return ids.length > 0 && 2 * ids.length >= own.voters.length ? ids : undefined;
 }
 
-/** Whether a peer belongs to another cluster for good. A bootstrapping peer does not: it will step down, or ask this broker to rejoin. */
+/**
+ * Whether a peer belongs permanently to another cluster. False while the peer's cluster is still bootstrapping, because the peer will then
+ * either abandon that cluster or ask this broker to join it.
+ */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isBootstrapping;
 }
 
 /**
- * Explains why a broker can get no controller until an operator acts, and what to do. Undefined without evidence of that.
- * @param others the brokers that respond
- * @param lacks whether the log of this broker lacks records up to this end
+ * Returns a message for the operator if this broker cannot get a controller without manual action. The message gives the cause and the fix.
+ * Returns undefined if the peers' responses show no such problem.
+ * @param others the statuses of the peers that respond
+ * @param lacks tells whether this broker's metadata log lacks records up to the given epoch and end offset
  */
 export function explainConflict(
   own: StartFacts['own'] & Pick<PeerStatus, 'committed'>,
@@ -210,7 +263,8 @@ export function explainConflict(
   if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
-  // Look for a fork. Without a fork, a majority has each committed epoch, and each log has all records committed before its last epoch.
+  // Check whether the metadata log has forked into two histories. Without a fork, a majority of the voters has reached every epoch that
+  // this broker knows to be committed. Also, without a fork, this broker's log has all records that were committed before its last epoch.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
   const leadsAlone = (voter: PeerStatus) => !voter.isElectionDeferred && isOnlyVoter(voter);
   const fork = older.find(

@@ -58,7 +58,7 @@ function provisionalLeader() {
   return broker;
 }
 
-test('a restarted voter defers its election until the other voters respond, and stops calling them as a member', () => {
+test('a restarted voter defers its election until the other voters respond, and stops polling them once it is a member', () => {
   const { machine, facts, step, answer } = restart([1, 2, 3], [2, 3]);
 
   answer(2);
@@ -71,7 +71,7 @@ test('a restarted voter defers its election until the other voters respond, and 
   expect(machine.state.name).toBe('member');
 });
 
-test('a provisional leader becomes a member when its peer has no later metadata (C7)', () => {
+test('a provisional leader becomes a normal cluster member if its peer has no newer metadata (C7)', () => {
   const { machine, answer } = provisionalLeader();
 
   answer(2);
@@ -79,7 +79,7 @@ test('a provisional leader becomes a member when its peer has no later metadata 
   expect(machine.state.name).toBe('member');
 });
 
-test('a provisional leader stops when its peer has later metadata (C7)', () => {
+test('a provisional leader stops if its peer has newer metadata (C7)', () => {
   const { machine, answer } = provisionalLeader();
 
   const effects = answer(2, { committed: { epoch: 6, endOffset: 60n } });
@@ -91,7 +91,10 @@ test('a provisional leader stops when its peer has later metadata (C7)', () => {
 test.each([
   { records: [], rejoins: true },
   { records: topicRecords('orders', createUuid(9), [1]), rejoins: false },
-])('a single broker that accepts a rejoin request rejoins by itself only without topics: $rejoins (C2)', ({ records, rejoins }) => {
+])('a single broker that accepts a rejoin request rejoins automatically only if it has no topics: $rejoins (C2)', ({
+  records,
+  rejoins,
+}) => {
   const { machine, raft, step, own, statusOf } = restart([1], []);
   raft.candidacy = 'unrestricted';
   const request = { type: 'request', own: own(), sender: statusOf(2, { clusterId: 'theirs', sinceMs: 1n }), expected: member(1) } as const;
@@ -105,7 +108,7 @@ test.each([
   expect([...step(request), ...step({ type: 'tick' })]).toEqual([]);
 });
 
-test('a bootstrap voter steps down when a late broker has an older cluster with records (C2)', () => {
+test('a bootstrap voter steps down when a broker that starts later belongs to an older cluster with records (C2)', () => {
   const { machine, raft, facts, answer } = restart([1, 2], [2, 3]);
   Object.assign(raft, { candidacy: 'unrestricted', isBootstrapping: true });
   facts.isRegistered = true;

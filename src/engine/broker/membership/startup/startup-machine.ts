@@ -20,10 +20,13 @@ import {
 import type { Call, Member, PeerResponse, StartupEffect, StartupEvent, StartupState } from './states.ts';
 
 const tickMs = 1000;
-/** A cluster has no controller while its elections are deferred, so its voters call more often. */
+/**
+ * The shorter tick interval of a voter whose election is deferred. The voter polls its peers more often, because the cluster has no
+ * controller during that wait.
+ */
 const deferredTickMs = 100;
 
-/** A read-only view of the broker. It reads only memory. */
+/** A read-only view of the local broker, for the start-up state machine. None of its members does I/O. */
 export interface LocalBroker {
   readonly raft: Pick<
     Raft,
@@ -34,33 +37,58 @@ export interface LocalBroker {
   readonly logDirectory: DataDirectory;
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
-  /** The request that has ended the last run, if it may have expired since. */
+  /**
+   * The rejoin request that stopped this broker's previous run. Set only if the broker has not followed the request, because it may have
+   * expired.
+   */
   readonly rejoinRequest: RejoinRequest | undefined;
   image(): MetadataImage;
-  /** Whether the broker has registered in this run. A node that is only a controller must have caught up instead. */
+  /**
+   * Whether the broker has registered with the controller since this process started. On a controller-only node: whether the node has
+   * caught up with the metadata log.
+   */
   isRegistered(): boolean;
   hasController(): boolean;
 }
 
 /**
- * The core of start-up: decides which history survives when the brokers of one address list disagree (C1, C2, C7). It runs as long as the
- * broker, because a peer with another history may return at any time. rules.ts has the single decisions.
+ * The start-up state machine, without I/O. Brokers that list each other in `--peers` can have conflicting metadata logs, and this machine
+ * decides which log survives (C1, C2, C7). It keeps running after start-up, because a peer with a conflicting log may return at any time.
+ * The individual rules are in rules.ts.
  */
 export class StartupMachine {
   readonly #broker: LocalBroker;
   readonly #raft: LocalBroker['raft'];
-  /** `--peers`, the other voters at the start, and the brokers of a stored rejoin request. */
+  /**
+   * The addresses that this broker asks for their status: those in `--peers`, those of the other voters at start-up, and those in a stored
+   * rejoin request.
+   */
   readonly #addresses: readonly Address[];
-  /** The only voter has led all epochs up to this one. After a power failure, its log may lack the last epoch. */
+  /**
+   * The Raft leader epoch when this broker started. If this broker is the only voter, it was the leader of all epochs up to this value. The
+   * value is not taken from the log, because a power failure can remove the records of the last epoch.
+   */
   readonly #epochAtStart: number;
-  /** The last status from each of {@link #addresses}. A failed call keeps the entry. */
+  /**
+   * The last status received from each address in {@link #addresses}. The status stays in this map if a later request to that address
+   * fails.
+   */
   readonly #answers = new Map<Address, PeerResponse['status']>();
-  /** The brokers that have responded to the latest call, or have called since, by address. */
+  /**
+   * The status of each broker that is currently reachable, by address. A broker counts as reachable if it answered the latest request to
+   * it, or has sent a request of its own since.
+   */
   readonly #responders = new Map<string, PeerStatus>();
   #state: StartupState = { name: 'joining' };
-  /** `--peers` of the last run in which the broker registered. Only these addresses can belong to retired brokers. */
+  /**
+   * The value of `--peers` the last time that this broker registered. An unresponsive peer may be assumed to be a retired broker only if
+   * its address is in this list.
+   */
   #formerPeers: readonly string[];
-  /** The image of the whole log, which the only voter needs before it may lead. `image` is missing during the replay. */
+  /**
+   * The result of replaying the whole metadata log up to `logEndOffset`. A broker that is the only voter needs this image before it may
+   * lead. `image` is undefined while the replay runs.
+   */
   #replay: { readonly logEndOffset: bigint; readonly image?: MetadataImage } | undefined;
   #startedAt = 0;
   #lastNewAnswerAt = 0;
@@ -78,7 +106,10 @@ export class StartupMachine {
     this.#addresses = [...peers, ...[...voters, ...requesters].filter((one) => !peers.some((peer) => isSameAddress(peer, one)))];
   }
 
-  /** The current state. Until the broker leaves, the state follows Raft and the registration, because a leader can change both. */
+  /**
+   * The current start-up state. Except for `steppingDown` and `stopped`, the state is derived from Raft and from the broker's registration.
+   * The reason is that a Raft leader can change both without an event in this machine.
+   */
   get state(): StartupState {
     const state = this.#state;
     if (state.name === 'steppingDown' || state.name === 'stopped') return state;
@@ -86,7 +117,10 @@ export class StartupMachine {
     return { name: this.#raft.candidacy === 'provisional' ? 'provisional' : this.#progress };
   }
 
-  /** Handles one event. Carry out the effects in order. @param now monotonic time in milliseconds */
+  /**
+   * Handles one event, and returns the effects. The caller must execute the effects in order.
+   * @param now monotonic time in milliseconds
+   */
   step(event: StartupEvent, now: number): StartupEffect[] {
     this.#now = now;
     this.#effects = [];
@@ -107,7 +141,10 @@ export class StartupMachine {
     return conflict ?? (state.name === 'electionDeferred' ? state.reason : undefined);
   }
 
-  /** @param sinceMs wall-clock time of the first record in the metadata log */
+  /**
+   * Returns the status that this broker reports to its peers.
+   * @param sinceMs wall-clock time of the first record in the metadata log
+   */
   describeSelf(sinceMs: bigint): PeerStatus {
     const hasTopics = this.#isOnlyVoter && hasUserTopics(this.#latestImage);
     return { ...this.#describeLog(), sinceMs, hasRecords: hasRecords(this.#broker.logDirectory) || hasTopics };
@@ -130,7 +167,8 @@ export class StartupMachine {
     const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
     if (isOtherCluster(own, sender)) {
       if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
-      // The sender may be the broker that the bootstrap voters have waited for. Only a call to its address in `--peers` proves that.
+      // The sender has an older cluster, and may be a peer that did not respond during the bootstrap. Its request does not prove that it is
+      // such a peer. So ask the addresses in `--peers` for their status now.
       else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
     } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
     else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
@@ -175,12 +213,16 @@ export class StartupMachine {
 
   // Transitions
 
-  /** electionDeferred → joining or provisional; electionDeferred or joining → steppingDown or stopped. */
+  /**
+   * Applies the start-up rules to a broker that has not registered yet. From `electionDeferred`, the broker can move to `joining` or
+   * `provisional`. From `electionDeferred` or `joining`, it can also move to `steppingDown` or `stopped`.
+   */
   #decide(): void {
     if (this.#is('steppingDown', 'stopped')) return;
     const isDeferred = this.#is('electionDeferred');
     if (this.#progress !== 'joining') {
-      // The registration proves that a controller exists. The only voter still waits, until that controller sends the later voter set.
+      // This broker has registered, so a controller exists, and elections need not be deferred any longer. The exception is a broker whose
+      // log still names it as the only voter. That broker waits until the controller has sent it the newer voter set.
       if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
       return;
     }
@@ -203,7 +245,10 @@ export class StartupMachine {
     this.#effects.push({ type: 'allowElection', isProvisional });
   }
 
-  /** provisional → member or stopped: the status of the second broker shows whether the leader's log is stale. */
+  /**
+   * On a provisional leader, uses the peer's status to check whether the local metadata log is stale. The state changes from `provisional`
+   * to `stopped` if the log is stale, and to `member` otherwise.
+   */
   #confirmWith(peer: PeerResponse['status']): void {
     if (!this.#is('provisional') || !this.#raft.hasCaughtUp) return;
     if (peer !== 'unknown' && (peer.id === this.#raft.nodeId || !this.#isMember(peer))) return;
@@ -212,7 +257,8 @@ export class StartupMachine {
   }
 
   #leave(address: Address, peer: PeerStatus): void {
-    // An empty broker has only heard the id of a cluster, and the bootstrap voters of that cluster may have stepped down since.
+    // Join the peer's cluster if a stored rejoin request names that cluster, or if this broker is empty. An empty broker has only learned
+    // its cluster id from a peer, and the voters of that cluster may have abandoned it since.
     if (this.#broker.rejoinRequest?.clusterId === peer.clusterId || this.#isEmpty) this.#stepDown(peer);
     else
       this.#fail(
@@ -223,7 +269,7 @@ export class StartupMachine {
       );
   }
 
-  /** Any state → steppingDown or stopped: the history of `peer` wins. */
+  /** Abandons the local metadata log in favour of the log of `peer`. The state changes from any state to `steppingDown` or `stopped`. */
   #stepDown(peer: PeerStatus): void {
     const { clusterId, logEndOffset } = this.#raft;
     if (this.#is('steppingDown', 'stopped')) return;
@@ -238,7 +284,8 @@ export class StartupMachine {
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
-    // Store nothing for an only voter that has not served yet, because its next start asks its peers again.
+    // Do not store the rejoin request if this broker is the only voter, has data of its own, and has not served clients in this run. At its
+    // next start, such a broker checks with its peers again anyway.
     const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
     this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
   }
@@ -262,7 +309,10 @@ export class StartupMachine {
     this.#effects.push({ type: 'savePeers', addresses });
   }
 
-  /** Returns the image of the whole log, or undefined until its replay has ended. */
+  /**
+   * Returns the image of the whole metadata log. Starts a replay of the log if necessary, and returns undefined until that replay has
+   * finished.
+   */
   #replayLog(): MetadataImage | undefined {
     const { logEndOffset } = this.#raft;
     if (this.#replay === undefined || (this.#replay.image !== undefined && this.#replay.logEndOffset !== logEndOffset)) {
@@ -290,7 +340,10 @@ export class StartupMachine {
     return names.includes(this.#state.name);
   }
 
-  /** The state of this broker once Raft lets it lead without restriction. */
+  /**
+   * The start-up state according to the broker's registration and the bootstrap. It ignores whether Raft is still in the state
+   * `electionDeferred` or `provisional`.
+   */
   get #progress(): 'joining' | 'bootstrapping' | 'member' {
     if (!this.#broker.isRegistered()) return 'joining';
     return this.#raft.isBootstrapping ? 'bootstrapping' : 'member';
@@ -312,7 +365,10 @@ export class StartupMachine {
     return this.#raft.recordedVoters.some(({ awaited }) => awaited);
   }
 
-  /** The fenced brokers. Without a controller, no broker gets fenced, so all brokers and voters count. */
+  /**
+   * Returns the other cluster members that may be missing. Normally these are the fenced brokers. Without a controller, nothing fences a
+   * broker, so the method then returns all other brokers and voters.
+   */
   #findMissingMembers(): Member[] {
     const [image, hasController, raft] = [this.#broker.image(), this.#broker.hasController(), this.#raft];
     if (isRetired(image, raft.nodeId, raft.directoryId)) return [];
@@ -325,28 +381,34 @@ export class StartupMachine {
   }
 
   /**
-   * The addresses in `--peers` that may lead to a member. Never call its address in the metadata: the cluster may have moved to other ports,
-   * and another cluster may run on the old ports.
+   * Returns the addresses in `--peers` at which a member may be reachable. Never contact the member at an address that is only in the
+   * metadata log. This cluster may have moved to other ports, and another cluster may now use the old ports.
    */
   #findPeersOf(member: Member): readonly Address[] {
     const same = this.#broker.peers.filter((address) => isSameAddress(address, member));
     return same.length > 0 ? same : this.#broker.peers;
   }
 
-  /** Whether a peer has committed metadata that this log lacks, or records of an epoch that this voter has not led. */
+  /**
+   * Whether a peer's status proves that the local metadata log is stale. It does if the peer has committed metadata that the local log
+   * lacks. It also does if the peer has records from an epoch in which this voter was not the leader.
+   */
   #provesStale(peer: PeerStatus): boolean {
     const raft = this.#raft;
     const hasOtherEpoch = this.#is('electionDeferred', 'provisional') && peer.lastEpoch > this.#epochAtStart && raft.lacks(logEndOf(peer));
     return this.#isMember(peer) && (hasOtherEpoch || raft.lacks(peer.committed));
   }
 
-  /** Whether this broker leads as the only voter, although another member has later metadata. */
+  /** Whether this broker is the only voter and the current leader, but `peer` has more recent metadata. */
   #leadsStaleLog(peer: PeerStatus): boolean {
     const { leader, nodeId, hasCaughtUp } = this.#raft;
     return this.#isOnlyVoter && leader.leaderId === nodeId && hasCaughtUp && !this.#wasRecovered && this.#provesStale(peer);
   }
 
-  /** Whether a peer's log counts as evidence. Ignore retired brokers: two of them can elect a leader from an outdated voter set. */
+  /**
+   * Whether a peer is a current member of this cluster, so that its metadata log can be trusted. Retired brokers do not count, because two
+   * retired brokers can elect a leader using an outdated voter set.
+   */
   #isMember({ id, directoryId, clusterId }: PeerStatus): boolean {
     return clusterId === this.#raft.clusterId && !isRetired(this.#latestImage, id, directoryId);
   }

@@ -20,11 +20,14 @@ export interface StartupOptions extends Pick<LocalBroker, 'peers' | 'image' | 'i
   onConflict(error: Error): void;
 }
 
-/** The shell of {@link StartupMachine}: passes timers and CompareClusters to it as events, and carries out its effects. */
+/**
+ * Does the I/O for {@link StartupMachine}. Passes timer ticks and CompareClusters requests and responses to the machine as events, and
+ * executes the effects that the machine returns.
+ */
 export class Startup {
   readonly #options: StartupOptions;
   readonly #machine: StartupMachine;
-  /** The calls in flight. An equal call is dropped meanwhile. */
+  /** The keys of the CompareClusters requests in flight. A new request with the same key is not sent. */
   readonly #calls = new Set<string>();
   readonly #warnings: LogLimiter;
   readonly #peersFile: string;
@@ -81,7 +84,8 @@ export class Startup {
         return this.#call(effect.call);
       case 'replayLog': {
         const loader = new MetadataLoader({ clock, log });
-        // The replay fails if a leader has truncated the log meanwhile. The applied image is then the latest one.
+        // The replay fails if a Raft leader truncates the metadata log meanwhile. In that case, use the broker's current image, which is
+        // then the most recent image.
         const replayed = raft.replay(loader).then(() => loader.image, image);
         return void replayed.then((image) => this.#dispatch({ type: 'replayed', logEndOffset: effect.logEndOffset, image }));
       }
@@ -139,7 +143,10 @@ function readFailure(error: unknown): PeerResponse | undefined {
   throw error;
 }
 
-/** Returns no addresses if the file is unreadable. The file is only a hint: without it, the only voter waits for more peers. */
+/**
+ * Reads the saved `--peers` addresses of an earlier run. Returns an empty list if the file is unreadable. That is safe: without the saved
+ * addresses, a broker that is the only voter just waits for more of its peers.
+ */
 function readPeers(disk: Disk, path: string): readonly string[] {
   try {
     return (readJsonWithChecksum(disk, path)?.['addresses'] as string[] | undefined) ?? [];

@@ -7,17 +7,31 @@ import type { RejoinRequest } from './rejoin-request.ts';
 export type StartupState =
   /** A restarted voter compares its log with those of its peers. It votes, but starts no election. */
   | { readonly name: 'electionDeferred'; readonly reason?: string }
-  /** The only voter of two brokers leads, although its silent peer may have later metadata. It hides its epoch from such a peer. */
+  /**
+   * This broker is the only voter in a cluster of two brokers, and leads although its peer has not responded. The peer may have more recent
+   * metadata. If so, this broker hides its leader epoch from the peer, so that the peer does not follow a stale leader.
+   */
   | { readonly name: 'provisional' }
-  /** The broker takes part in Raft, but has not registered yet. It leaves if its peers belong to another cluster. */
+  /**
+   * The broker takes part in Raft, but has not registered with the controller yet. The broker stops if its peers turn out to belong to
+   * another cluster.
+   */
   | { readonly name: 'joining' }
-  /** A registered bootstrap voter keeps calling the addresses that were silent when the cluster was formed. They may have an older cluster. */
+  /**
+   * This broker helped to form the cluster, and has registered. It keeps polling the peers that did not respond when the cluster was
+   * formed, because those peers may belong to an older cluster.
+   */
   | { readonly name: 'bootstrapping' }
-  /** The broker is registered. It calls only the addresses of missing members. */
+  /**
+   * The broker has registered with the controller. It now sends CompareClusters only to look for missing members, such as fenced brokers.
+   */
   | { readonly name: 'member' }
-  /** The only voter leaves for the cluster of `peer`. It first replays its log up to `logEndOffset`, to learn whether it has topics. */
+  /**
+   * This broker is the only voter of its cluster, and is about to leave for the cluster of `peer`. It first replays its metadata log up to
+   * `logEndOffset`, to find out whether it has topics to lose.
+   */
   | { readonly name: 'steppingDown'; readonly peer: PeerStatus; readonly logEndOffset: bigint }
-  /** The broker decides nothing more. No transition leaves this state. */
+  /** The final state. The state machine makes no more decisions. */
   | { readonly name: 'stopped' };
 
 export type Member = Address & { readonly id: number };
@@ -28,32 +42,38 @@ export interface PeerResponse {
   readonly laterMetadata?: Buffer;
 }
 
-/** One CompareClusters request. With `expected`, it asks the receiver to rejoin the cluster as that member. */
+/**
+ * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster as the member
+ * `expected`.
+ */
 export interface Call {
   readonly address: Address;
   readonly expected?: Member;
 }
 
-/** `own` is the status that this broker has sent, or will respond with. */
+/** An input of the start-up state machine. `own` is this broker's own status, as sent in its CompareClusters request or response. */
 export type StartupEvent =
   | { readonly type: 'start' | 'tick' | 'stop' }
   | { readonly type: 'request'; readonly own: PeerStatus; readonly sender: PeerStatus; readonly expected: Member }
-  /** `response` is undefined if the call has failed. */
+  /** The outcome of a CompareClusters request that this broker has sent. `response` is undefined if the request failed. */
   | { readonly type: 'response'; readonly own: PeerStatus; readonly call: Call; readonly response: PeerResponse | undefined }
   | { readonly type: 'replayed'; readonly logEndOffset: bigint; readonly image: MetadataImage };
 
 export type StartupEffect =
   | { readonly type: 'scheduleTick'; readonly delayMs: number }
   | { readonly type: 'call'; readonly call: Call; readonly skipsBackoff?: boolean }
-  /** Builds the image of the whole log, including uncommitted records. The event `replayed` follows. */
+  /** Replays the whole metadata log into an image, including uncommitted records. The result arrives as the event `replayed`. */
   | { readonly type: 'replayLog'; readonly logEndOffset: bigint }
   | { readonly type: 'savePeers'; readonly addresses: readonly string[] }
   | { readonly type: 'noteReplica'; readonly replica: PeerStatus }
-  /** Appends an observer's batches to a log that still ends where `own` says. */
+  /**
+   * Appends metadata batches from an observer to the local metadata log. Does nothing if the end of the local log has changed since the
+   * status `own` was taken.
+   */
   | { readonly type: 'adopt'; readonly own: PeerStatus; readonly batches: Buffer }
   | { readonly type: 'allowElection'; readonly isProvisional: boolean }
   | { readonly type: 'confirmLeadership' | 'removeRejoinRequest' }
-  /** Ends the run of the broker, after `rejoinRequest` is on disk. */
+  /** Stops the broker with `error`. If `rejoinRequest` is set, it is written to disk first. */
   | { readonly type: 'fail'; readonly error: Error; readonly rejoinRequest?: RejoinRequest | undefined }
   | { readonly type: 'log'; readonly fields: object; readonly message: string }
   /** Warnings with the same key are logged once a minute. */

@@ -19,8 +19,8 @@ import { stable } from './states/stable.ts';
 import { checkGeneration } from './sync-group.ts';
 
 /**
- * Size limit for decoding a group's subscriptions and assignments. A group's record has at most 1 MiB by default, and contains the
- * subscriptions for only one of the usual two protocols.
+ * Size limit for decoding a group's subscriptions and assignments. By default, the stored record of a group has at most 1 MiB. The limit is
+ * twice that size, because members usually have subscriptions for two protocols, and the record contains only one protocol.
  */
 const maxDecodedBytes = 2 * 1024 * 1024;
 
@@ -134,7 +134,10 @@ export class ClassicGroup implements Group, RebalancingGroup {
     return this.pendingMemberIds.size === 0 && this.joinedMemberCount === this.members.size;
   }
 
-  /** The members that have not rejoined, or the leader that has not sent the assignment. @param now wall-clock time */
+  /**
+   * Returns the members for which the rebalance waits: the members that have not rejoined, or the group leader if it has not sent the
+   * assignment. @param now wall-clock time
+   */
   awaitedMembers(now: number): AwaitedMember[] {
     if (this.#state === stable) return [];
     const times = { waitedMs: now - this.#stateTimestamp, timeoutMs: this.rebalanceTimeoutMs };

@@ -355,7 +355,7 @@ describe('static members (KIP-345)', () => {
     expect(groups.get((core) => core.describeGroup('readers')).members).toHaveLength(2);
   });
 
-  test('a rebalance timeout of 0 does not keep the coordinator busy while a static member is offline', () => {
+  test('a rebalance timeout of 0 does not cause a busy loop in the coordinator while a static member is offline', () => {
     const groups = new TestCoordinator();
     const { memberId } = groups.join({ groupInstanceId: 'one', rebalanceTimeoutMs: 0 }).response!;
     groups.sync({ memberId, groupInstanceId: 'one', generationId: 1 });
@@ -438,7 +438,7 @@ test('during a rebalance, a member cannot rejoin with a protocol that another me
   expect(second.error?.errorName).toBe('INCONSISTENT_GROUP_PROTOCOL');
 });
 
-test('a classic group accepts an assignment protocol again after the last member that does not support it has left', () => {
+test('a classic group accepts an assignment protocol again after all members without support for it have left', () => {
   const groups = new TestCoordinator();
   const protocols = (...names: string[]) => ({ protocols: names.map((name) => ({ name, metadata: Buffer.alloc(0) })) });
   const both = groups.join({ apiVersion: 3, ...protocols('range', 'sticky', 'range') }).response!.memberId;

@@ -8,7 +8,7 @@ import { joinErrorResponse } from './responses.ts';
 import { cancelSessionTimeout, restartSessionTimeout } from './sessions.ts';
 import type { RebalancingGroup } from './state.ts';
 
-/** Maximum number of characters of the client id or instance id in a member id. */
+/** Maximum number of characters of the client id or instance id that are copied into a member id. */
 const maxNameInMemberId = 10_000;
 
 const noAssignment = Buffer.alloc(0);
@@ -71,8 +71,8 @@ function joinNewMember(group: RebalancingGroup, join: JoinRequest, builder: Deci
 }
 
 /**
- * Creates a member id that starts with the client id or instance id, as in Kafka. A long name is cut, because a member id above 32,767
- * bytes could not be stored, and no further member could join the group.
+ * Creates a member id that starts with the client id or instance id, as in Kafka. A long client id or instance id is truncated. A member id
+ * above 32,767 bytes could not be stored, and would prevent any further member from joining the group.
  */
 function createMemberId(name: string, builder: DecisionBuilder): string {
   return `${name.slice(0, maxNameInMemberId).toWellFormed()}-${builder.services.generateMemberId()}`;

@@ -11,7 +11,7 @@ export interface Caller {
 
 /** A caller that can subscribe to a regular expression. */
 export interface Subscriber extends Caller {
-  /** Whether the caller may describe a topic. A regular expression matches only these topics. */
+  /** Whether the caller is authorized to describe a topic. A subscribed regular expression matches only topics for which this is true. */
   mayDescribe(topic: string): boolean;
 }
 

@@ -6,7 +6,7 @@ import { completeRebalanceIfAllJoined } from './rebalance.ts';
 import { cancelSessionTimeout, sessionTimerName } from './sessions.ts';
 import type { RebalancingGroup } from './state.ts';
 
-/** Member ids whose clients have not joined the group yet. Counts their memory. */
+/** The member ids that were given to clients that have not joined the group yet. Also counts the memory that these ids use. */
 export class PendingMembers extends IdSet<string> {
   readonly #size: StateSize;
 

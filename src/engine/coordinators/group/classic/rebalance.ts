@@ -6,7 +6,10 @@ import { cancelSessionTimeout, removeAndRebalance, removeMember, restartSessionT
 import type { RebalancingGroup } from './state.ts';
 
 const emptyBuffer = Buffer.alloc(0);
-/** Shortest time between two attempts to start a generation. Otherwise, a client could keep the coordinator busy with a timeout of 0. */
+/**
+ * Shortest time between two attempts to start a generation. Without this minimum, a client with a rebalance timeout of 0 could cause a busy
+ * loop in the coordinator.
+ */
 const minRetryMs = 100;
 
 /** Name of the timer that limits how long the current rebalance of a group may take. */

@@ -42,7 +42,10 @@ export interface ClassicState {
   memberAdded(group: RebalancingGroup, builder: DecisionBuilder): void;
 }
 
-/** The view of a classic group that its states and the rebalance steps use. See ClassicGroup for the properties and methods. */
+/**
+ * The interface of a classic group, as used by its state handlers and by the rebalance functions. See ClassicGroup for the properties and
+ * methods.
+ */
 export interface RebalancingGroup {
   readonly groupId: string;
   readonly state: ClassicState;

@@ -39,8 +39,8 @@ export function joinWithClassicProtocol(draft: ConsumerGroupDraft, join: JoinReq
     return;
   }
   const { previous, isNew } = findOrCreateMember(draft, join);
-  // The coordinator removed this member, and other members now own its partitions. After UNKNOWN_MEMBER_ID the client gives up its
-  // partitions and rejoins.
+  // Reject a client that reports owned partitions but is no longer a member. The coordinator has removed it, and other members now own
+  // those partitions. After UNKNOWN_MEMBER_ID, the client releases its partitions and rejoins.
   if (isNew && join.memberId !== '' && subscription.ownedPartitions.some(({ partitions }) => partitions.length > 0))
     throw new KafkaError('UNKNOWN_MEMBER_ID', `group ${groupId} has no member ${join.memberId}`);
   const updated: ConsumerMember = {
@@ -135,7 +135,9 @@ export function heartbeatWithClassicProtocol(
   }
 }
 
-/** Encodes an assignment for a classic protocol member, in the ConsumerProtocolAssignment version of its subscription. */
+/**
+ * Encodes an assignment for a classic protocol member. The ConsumerProtocolAssignment gets the same version as the member's subscription.
+ */
 export function encodeClassicAssignment(assignment: Assignment, { metadata }: MemberProtocol, topics: TopicsImage): Buffer {
   const version = decodeSubscription(metadata)?.version ?? 0;
   const assignedPartitions = toTopicPartitions(assignment).flatMap(({ topicId, partitions }) => {

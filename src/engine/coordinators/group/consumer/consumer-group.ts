@@ -37,7 +37,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
   lastRegexEvaluation: { readonly topics: TopicsImage; readonly acls: AclImage; readonly at: number } | undefined;
   /** Member id of the owner of each partition, by topic id. A member owns a partition until it has confirmed the revocation. */
   readonly #owners: Map<string, Map<number, string>>;
-  /** Topics whose partition owners were copied from the original group. Undefined if this group is not a copy. */
+  /**
+   * In a copy of a group, the topics whose partition owners have already been copied from the original group (copy on write). Undefined if
+   * this group is not a copy.
+   */
   readonly #topicsWithCopiedOwners: Set<string> | undefined;
   #emptySince: number;
 
@@ -193,7 +196,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
     if (this.isEmpty) this.#emptySince = now;
   }
 
-  /** Returns the owners of a topic's partitions for modification. In a copy of the group, copies the owners first. */
+  /**
+   * Returns the map of a topic's partition owners, so that the caller can modify it. If this group is a copy, the map is first copied from
+   * the original group (copy on write).
+   */
   #ownersToChange(topicId: string): Map<number, string> | undefined {
     const owners = this.#owners.get(topicId);
     if (owners === undefined || this.#topicsWithCopiedOwners === undefined || this.#topicsWithCopiedOwners.has(topicId)) return owners;

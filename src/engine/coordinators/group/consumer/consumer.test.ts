@@ -613,7 +613,7 @@ describe('conversion between classic group and consumer group', () => {
     expect(groups.join({ groupInstanceId: 'one' }).response?.errorCode).toBe('NONE');
   });
 
-  test('a static member that restarts with the classic protocol loses its regular expression', () => {
+  test('a static member that restarts with the classic protocol loses its regular expression subscription', () => {
     const groups = new TestCoordinator({ topics: createTopics({ orders: 2, bills: 2 }) });
     new TestConsumer(groups, 'a', 'one').heartbeat({ subscribedTopicRegex: 'b.*' });
     new TestConsumer(groups, 'b').heartbeat({ subscribedTopicNames: [] });

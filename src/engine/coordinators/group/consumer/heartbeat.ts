@@ -83,8 +83,8 @@ export function processHeartbeat(
 }
 
 /**
- * Stores a member's changed subscription, and updates the target assignment of the group. Then updates the member's current assignment to
- * match its target assignment, except for partitions that other members have not revoked yet.
+ * Stores a member's changed subscription, and updates the target assignment of the group. Then moves the member's current assignment
+ * towards its target assignment. The member does not get partitions that other members have not revoked yet.
  */
 export function updateMember(
   draft: ConsumerGroupDraft,

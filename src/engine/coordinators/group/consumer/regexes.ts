@@ -12,7 +12,7 @@ import type { ConsumerGroup } from './consumer-group.ts';
  */
 const refreshIntervalMs = 10_000;
 
-/** The properties and methods of ConsumerGroupDraft that the evaluation of regular expressions needs. */
+/** The part of ConsumerGroupDraft that is needed to evaluate regular expressions. */
 interface RegexDraft extends ModernGroupDraft<ConsumerGroup, ConsumerGroupRecord> {
   readonly mayDescribe: ((topic: string) => boolean) | undefined;
   saveRegexEvaluationTime(): void;
@@ -32,14 +32,18 @@ export function reevaluateRegexes(draft: RegexDraft): void {
 
 /**
  * Evaluates a regular expression to which no member has subscribed before, and stores the matching topics.
- * @throws KafkaError INVALID_REGULAR_EXPRESSION; COORDINATOR_LOAD_IN_PROGRESS, so that the member retries, while topics are being searched
+ * @throws KafkaError INVALID_REGULAR_EXPRESSION; COORDINATOR_LOAD_IN_PROGRESS while the search for topics is still running, so that the
+ * member retries
  */
 export function evaluateRegex(draft: RegexDraft, regularExpression: string): void {
   if (!updateMatchingTopics(draft, regularExpression))
     throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', `the coordinator is still searching for topics that match ${regularExpression}`);
 }
 
-/** Stores the topics that match a regular expression and that the member may describe, if they have changed. Returns false if the search is not finished yet. */
+/**
+ * Finds the topics that match a regular expression and that the member may describe. Stores the list if it has changed. Returns false if
+ * the search is not finished yet.
+ */
 function updateMatchingTopics(draft: RegexDraft, regularExpression: string): boolean {
   const { group, builder, groupId, mayDescribe } = draft;
   const matching = builder.services

@@ -2,7 +2,7 @@ import { idKey } from '#util';
 import { MapFork } from '../modern/map-fork.ts';
 import type { ConsumerMember } from './member.ts';
 
-/** The topic names and the regular expression to which at least one member subscribes. */
+/** A subscription (topic names and a regular expression) that at least one member has. */
 export type Subscription = Pick<ConsumerMember, 'subscribedTopicNames' | 'subscribedTopicRegex'>;
 
 interface CountedSubscription {
@@ -10,7 +10,10 @@ interface CountedSubscription {
   readonly members: number;
 }
 
-/** The different subscriptions in a group. Most groups have only one. A heartbeat checks these subscriptions instead of every member. */
+/**
+ * The distinct subscriptions in a group. In most groups, all members have the same subscription. A heartbeat iterates over these
+ * subscriptions instead of over all members.
+ */
 export class Subscriptions {
   readonly #byKey: Map<string, CountedSubscription>;
 

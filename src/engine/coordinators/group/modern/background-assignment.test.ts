@@ -17,7 +17,7 @@ function joinStreamsGroup(): { groups: TestCoordinator; threads: TestStreamThrea
   return { groups, threads };
 }
 
-test('the tasks of a large streams group are assigned over many turns of the event loop', () => {
+test('the assignment of a large streams group is computed over many event loop iterations', () => {
   const { groups, threads } = joinStreamsGroup();
   const waiting = threads.map(({ active, intervalMs }) => [active.length, intervalMs]);
   const recordsOfTurns: number[] = [];
@@ -49,7 +49,7 @@ test('the first member of a large consumer group gets an epoch above 0, because 
   expect(third.response!.assignment!.topicPartitions[0]!.partitions).toHaveLength(partitions);
 });
 
-test('an assignment starts again if a part of it cannot be appended to the log', () => {
+test('the computation of an assignment restarts if some of its records cannot be appended to the log', () => {
   const { groups, threads } = joinStreamsGroup();
   const size = groups.log.length;
   while (groups.log.length === size) groups.runExpiredTimer();
@@ -102,6 +102,8 @@ function simulateLargeGroup(seed: number): void {
   expect(found, `seed ${seed}: not all partitions are assigned`).toEqual(all);
 }
 
-test('all partitions of a large group are assigned once, if members change during the assignment (G1, G2)', { timeout: 60_000 }, () => {
+test('each partition of a large group is assigned exactly once, even if members change during the computation (G1, G2)', {
+  timeout: 60_000,
+}, () => {
   for (let seed = 1; seed <= 10; seed++) simulateLargeGroup(seed);
 });

@@ -4,13 +4,14 @@ import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 
 /**
- * Number of assignment steps in one decision. The coordinator's other requests wait for a whole decision, even if the scheduler pauses it.
- * One step handles about one partition or member. The first steps take about 10 µs each, before the code is optimized.
+ * Number of assignment steps in one decision (one unit of the coordinator's work). Other requests to this coordinator wait until the
+ * decision is complete, even if it yields to the event loop. One step handles about one partition or member. The first steps take about 10
+ * µs each, before the JIT compiler has optimized the code.
  */
 const stepsPerDecision = 250;
 const recordsPerDecision = 25;
 
-/** The operations of a group draft that write a target assignment. */
+/** The methods of a group draft (the pending changes to a group) that are needed to write a target assignment. */
 export interface AssignableDraft {
   readonly builder: DecisionBuilder;
   /** The group as stored in the log. It stays the same object until the group is deleted. */
@@ -22,11 +23,10 @@ export interface AssignableDraft {
 }
 
 /**
- * Computes the target assignment of a large group in many decisions. A single one would block other groups for more than 100 ms. If
- * members join or leave during the computation, the group gets a new assignment afterwards. If the coordinator moves, the next heartbeat
- * starts the computation again.
- *
- * The records of the members are also written in several decisions. Until the last one, the group keeps its old target epoch, so stable
+ * Computes the target assignment of a large group in many small decisions (units of the coordinator's work). Computing it all at once would
+ * block other groups for more than 100 ms. If members join or leave during the computation, the group gets a new assignment afterwards. If
+ * the coordinator moves, the next heartbeat starts the computation again.
+ * The records of the members are also written in several decisions. The group keeps its old target epoch until the last decision, so stable
  * members are not affected. Other members may get their new partitions earlier, but never while another member owns them.
  * @param startDraft creates a draft that changes the current group; undefined if the group no longer exists
  */
@@ -50,7 +50,7 @@ export function assignInBackground(
       const { done, value } = steps.next(draft);
       if (!done) timers.set(name, builder.now.monotonic, run(steps, draft));
       else if (value === 'outdated') timers.set(name, builder.now.monotonic, start);
-      // The records of this decision are lost, so start again.
+      // If the append fails, this part of the assignment is lost, so restart the computation.
       builder.onAppendFailure((_error, later) => timers.set(name, later.now.monotonic + backoffMs(backoffs.storage), start));
     };
   if (!timers.has(name)) timers.set(name, first.now.monotonic, start);
@@ -58,7 +58,7 @@ export function assignInBackground(
 
 type Assigning = Generator<void, 'complete' | 'outdated', AssignableDraft>;
 
-/** Each `yield` ends a decision, and returns the draft for the next one. */
+/** Computes and writes the assignment in parts. Each `yield` ends the current part, and receives the group draft for the next part. */
 function* runAssignment(first: AssignableDraft): Assigning {
   let draft = first;
   const epoch = draft.group.groupEpoch;
@@ -72,7 +72,8 @@ function* runAssignment(first: AssignableDraft): Assigning {
   let written = 0;
   for (const [memberId, target] of step.value) {
     if (draft.group.members.has(memberId)) draft.writeTarget(memberId, target);
-    // A static member was replaced by its new incarnation, which does not change the group epoch.
+    // The member is gone although the group epoch is unchanged, so a static member was replaced by its new incarnation. The assignment is
+    // then outdated.
     else if (draft.group.groupEpoch === epoch) return 'outdated';
     if (++written % recordsPerDecision === 0) draft = yield;
   }

@@ -3,7 +3,9 @@ import type { OffsetCommitter } from '../group.ts';
 import type { ModernGroup } from './modern-group.ts';
 import type { ModernMember } from './reconcile.ts';
 
-/** Errors for a wrong member epoch. Members with the classic protocol have a generation instead. */
+/**
+ * Errors for a wrong member epoch. Members with the classic protocol have a generation instead of an epoch, so they get ILLEGAL_GENERATION.
+ */
 type EpochError = 'STALE_MEMBER_EPOCH' | 'ILLEGAL_GENERATION';
 
 /**

@@ -14,12 +14,12 @@ import type { ModernMember } from './reconcile.ts';
  */
 const largeGroupSize = 100;
 /**
- * Maximum number of members and partitions for which a target assignment is computed in one step, not in the background. This takes less
- * than 10 ms.
+ * A target assignment is computed at once if the group has at most this many members and partitions. Such a computation takes less than 10
+ * ms. Larger groups are assigned in the background.
  */
 const maxSizeAtOnce = 1_000;
 
-/** A modern group, with the type of the records that change it. */
+/** A consumer group, share group or streams group, together with the type of the records that change it. */
 export interface ChangeableGroup<Group, Record> extends ModernGroup<ModernMember, Assignment> {
   readonly type: string;
   /** Copies the group in constant time. A request changes only the copy, until the records of the request are appended to the log. */
@@ -73,9 +73,9 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
   }
 
   /**
-   * Computes the target assignment for the current group epoch, unless it was already computed. In a large group, an assignment takes many
-   * milliseconds. It is therefore computed only once per assignment interval, by a later heartbeat, even if many members join. If there are
-   * many members or partitions, it is computed in the background.
+   * Computes the target assignment for the current group epoch, unless it was already computed. In a large group, the computation takes
+   * many milliseconds. A large group therefore gets at most one assignment per assignment interval, even if many members join. A later
+   * heartbeat triggers the postponed computation. If there are many members or partitions, the computation runs in the background.
    */
   updateTargetAssignment(): void {
     const { groupEpoch, targetEpoch, targetTimestamp, members } = this.#group;
@@ -89,8 +89,8 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
       this.writeTargetEpoch(groupEpoch);
       return;
     }
-    // Give a new group an assignment without partitions first. Members get the target epoch as their member epoch, and clients fail if a
-    // joined member gets epoch 0.
+    // Give a new group an empty target assignment first, so that its target epoch is above 0. Members get the target epoch as their member
+    // epoch, and clients fail if a joined member gets epoch 0.
     if (targetEpoch === 0) {
       this.writeTargetEpoch(groupEpoch);
       this.bumpGroupEpoch();
@@ -108,7 +108,7 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
     this.writeRecords(this.targetEpochRecord(epoch, BigInt(this.builder.now.wall)));
   }
 
-  /** Computes the target assignments of all members. The steps use the group as it was at the first step. */
+  /** Computes the target assignments of all members, in steps. All steps use the state that the group had at the first step. */
   abstract computeTargets(): Steps<Iterable<readonly [memberId: string, target: Assignment]>>;
 
   /** Minimum time between two assignments of a large group. */
@@ -121,7 +121,7 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
   /** Number of partitions, or tasks, to assign. */
   protected abstract get partitionCount(): number;
 
-  /** Starts a draft of the same group for a later decision. */
+  /** Creates a new draft of the same group, so that a background assignment can continue later. */
   #restart(builder: DecisionBuilder): this | undefined {
     const current = builder.services.groupOf(this.groupId);
     if (current?.type !== this.original.type || current.isEmpty) return undefined;

@@ -38,13 +38,14 @@ export function checkMemberEpoch(member: ModernMember, epoch: number, mayHaveMis
 }
 
 /**
- * Shortens the heartbeat interval of a member that waits for partitions. Otherwise, those partitions would stay unread for seconds longer.
+ * Returns the heartbeat interval for a member. The interval is shorter while the member waits for partitions. Otherwise, those partitions
+ * would stay unread for several more seconds.
  */
 export function heartbeatIntervalOf(isWaiting: boolean, configuredMs: number): number {
   return isWaiting ? Math.min(waitingIntervalMs, configuredMs) : configuredMs;
 }
 
-/** Builds the fields that the heartbeat responses of all modern groups have. */
+/** Builds the heartbeat response fields that consumer groups, share groups and streams groups have in common. */
 export function heartbeatResponse({ memberId, memberEpoch }: Pick<ModernMember, 'memberId' | 'memberEpoch'>, heartbeatIntervalMs: number) {
   return { throttleTimeMs: 0, errorCode: 'NONE' as const, errorMessage: null, memberId, memberEpoch, heartbeatIntervalMs };
 }

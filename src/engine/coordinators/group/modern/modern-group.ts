@@ -7,7 +7,7 @@ import { bytesOfGroup } from '../state-bytes.ts';
 import { MapFork } from './map-fork.ts';
 import type { ModernMember } from './reconcile.ts';
 
-/** Kinds of records that store one member. */
+/** The record types that store the state of a single member. */
 type MemberRecordKind = Extract<GroupRecord, { readonly key: { readonly memberId: string } }>['kind'];
 
 /**
@@ -18,7 +18,7 @@ type MemberRecordKind = Extract<GroupRecord, { readonly key: { readonly memberId
  */
 export abstract class ModernGroup<Member extends ModernMember, Target> {
   readonly groupId: string;
-  /** Memory of the group without its committed offsets. */
+  /** Memory that the group uses, not counting its committed offsets. */
   readonly stateSize = new StateSize();
   /** Increases when members, subscriptions or subscribed topics change. */
   groupEpoch = 0;
@@ -56,7 +56,7 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
     return this.members.size === 0;
   }
 
-  /** Whether the target assignment for the latest changes is not computed yet. */
+  /** Whether the target assignment still has to be computed for the latest changes. */
   get isAssigning(): boolean {
     return this.groupEpoch > this.targetEpoch;
   }

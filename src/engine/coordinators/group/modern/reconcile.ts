@@ -114,7 +114,7 @@ export function hasAssignmentChanged(a: ReconcilableMember, b: ReconcilableMembe
   );
 }
 
-/** Fields that the members of all modern groups have. */
+/** Fields that the members of consumer groups, share groups and streams groups have in common. */
 export interface ModernMember {
   readonly memberId: string;
   /** The group epoch that the member has reached. */

@@ -48,7 +48,7 @@ export function* assignSharePartitions(
   return assigned;
 }
 
-/** Returns the first item with the lowest number. */
+/** Returns the item for which `numberOf` is lowest. The first item wins a tie. */
 function leastBy<Item>(items: readonly Item[], numberOf: (item: Item) => number): Item {
   return items.reduce((least, item) => (numberOf(item) < numberOf(least) ? item : least));
 }

@@ -16,11 +16,14 @@ export interface InitializedTopic {
 
 /** Subscribed partitions for which the share coordinator has no state yet. */
 export interface UninitializedTopic extends InitializedTopic {
-  /** The partitions that were added while the group already read the topic. They start at offset 0, so no record is skipped. */
+  /**
+   * The partitions that were added to the topic after the group had started to read it. They start at offset 0, so that no record is
+   * skipped.
+   */
   readonly added: ReadonlySet<number>;
 }
 
-/** A topic whose states are being deleted from the share coordinator. */
+/** A topic whose share partition states are being deleted from the share coordinator. */
 export type DeletingTopic = Omit<InitializedTopic, 'partitions'>;
 
 export function createShareMember(memberId: string): ShareMember {
@@ -33,11 +36,13 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
   readonly type = 'share';
   readonly protocolType = 'share';
   initialized: ReadonlyMap<string, InitializedTopic> = new Map();
-  /** Partitions that existed when the group first read their topic, but have no state yet. By topic id. */
+  /**
+   * Partitions that existed when the group first read their topic, but have no state in the share coordinator yet. The key is the topic id.
+   */
   initializing: ReadonlyMap<string, InitializedTopic> = new Map();
   /**
-   * Topics whose states are being deleted, by topic id. No state is created for them until the deletion is complete. Otherwise, a new state
-   * could be mistaken for an old one, or an old one for a new one.
+   * Topics whose share partition states are being deleted, by topic id. No new state is created for these topics until the deletion is
+   * complete. Otherwise, old and new states could be confused.
    */
   deleting: ReadonlyMap<string, DeletingTopic> = new Map();
   /** The latest topics image for which all subscribed partitions were {@link initialized}; undefined if some may not be initialized yet. */
@@ -52,7 +57,7 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
     this.deleting = original.deleting;
   }
 
-  /** Share groups are never deleted because of their age. */
+  /** Always undefined, because share groups never expire. */
   get emptySince(): undefined {
     return undefined;
   }
@@ -69,7 +74,10 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
     throw new KafkaError('GROUP_ID_NOT_FOUND', `group ${this.groupId} is a share group, which has no committed offsets`);
   }
 
-  /** OffsetFetch returns no offsets and no error, as in Kafka: lag monitors fetch the offsets of every listed group. */
+  /**
+   * Accepts every OffsetFetch. As in Kafka, a share group returns no offsets and no error, because lag monitors fetch the offsets of every
+   * listed group.
+   */
   checkFetch(): void {}
 
   tombstones(): GroupRecord[] {

@@ -18,7 +18,7 @@ export interface ShareHeartbeatResult {
   readonly response: ShareGroupHeartbeatResponseInput;
   /** Subscribed partitions whose state must be initialized before they can be assigned; see {@link ShareRequests.addInitialized}. */
   readonly uninitialized: readonly UninitializedTopic[];
-  /** Whether an earlier deletion of states must be completed first; see {@link ShareRequests.listDeleting}. */
+  /** Whether an earlier deletion of the group's share partition states must be completed first; see {@link ShareRequests.listDeleting}. */
   readonly isDeletingStates: boolean;
 }
 
@@ -111,8 +111,8 @@ export class ShareRequests {
   }
 
   /**
-   * Marks the states of topics for deletion. If the coordinator crashes before the states are deleted, the next coordinator knows that they
-   * are outdated.
+   * Marks the share partition states of topics for deletion. If the coordinator crashes before the states are deleted, the mark tells the
+   * next coordinator that the states are outdated.
    * @param topicNames undefined for all topics of the group
    * @returns the names of the topics with a state
    * @throws KafkaError GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP
@@ -132,7 +132,10 @@ export class ShareRequests {
     return builder.decision({ response });
   }
 
-  /** Lists all partitions of the topics whose states are being deleted. A deleted topic has none: the share coordinator deletes its states. */
+  /**
+   * Lists all partitions of the topics whose share partition states are being deleted. Lists no partitions for a deleted topic, because the
+   * share coordinator deletes that topic's states by itself.
+   */
   listDeleting(groupId: string): GroupDecision<readonly InitializedTopic[]> {
     const group = this.#groups.get(groupId);
     const { topics } = this.#groups.services;
@@ -157,7 +160,7 @@ export class ShareRequests {
     return builder.decision({ response: true });
   }
 
-  /** Lists the partitions that the group reads or has read. There are none if the group does not exist, or has another type. */
+  /** Lists the partitions that the group reads or has read. The list is empty if the group does not exist, or is not a share group. */
   listInitialized(groupId: string): GroupDecision<readonly InitializedTopic[]> {
     checkGroupId(groupId);
     const group = this.#groups.get(groupId);

@@ -60,7 +60,7 @@ test('if there are more members than partitions, members share partitions', () =
   expect(counts.sort()).toEqual([2, 3]);
 });
 
-test('the partitions of a member that stops sending heartbeats go to the others', () => {
+test('the partitions of a member that stops sending heartbeats are assigned to the other members', () => {
   const coordinator = new TestCoordinator({ topics: createTopics({ orders: 2 }) });
   startGroup(coordinator, 'a', 'b');
 
@@ -112,7 +112,7 @@ test('OffsetFetch for a share group returns no offsets and no error, and OffsetD
   expect(coordinator.request((core, scope) => core.offsets.delete('workers', [], scope)).error?.errorName).toBe('GROUP_ID_NOT_FOUND');
 });
 
-test('a partition whose first initialization has failed does not count as added, even after a failover', () => {
+test('a partition whose first initialization failed is not treated as newly added to its topic, even after a failover', () => {
   const coordinator = new TestCoordinator({ topics: createTopics({ orders: 2 }) });
   const { uninitialized: attempted } = heartbeat(coordinator, 'a', 0, ['orders']);
   coordinator.get((core, scope) => core.share.addInitialized('workers', [{ ...attempted[0]!, partitions: [0] }], scope, { attempted }));
@@ -150,7 +150,7 @@ test('a consumer cannot join a share group', () => {
   ).toBe('INCONSISTENT_GROUP_PROTOCOL');
 });
 
-test('when the memory for groups is used up, a share group accepts no new member, and its members continue', () => {
+test('when the memory for groups is used up, a share group rejects new members, and its existing members continue', () => {
   const coordinator = new TestCoordinator({ memory: new StateMemory(5_000) });
   startGroup(coordinator, 'a');
 

@@ -22,7 +22,7 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
    */
   reported: { readonly memberId: string; readonly offsets: TaskOffsets | undefined } | undefined;
 
-  /** The group's topology with the current topics. @throws KafkaError STREAMS_INVALID_TOPOLOGY */
+  /** The group's topology, resolved against the topics that currently exist. @throws KafkaError STREAMS_INVALID_TOPOLOGY */
   get topology(): ConfiguredTopology {
     return this.group.configure(this.builder.services.topics);
   }
@@ -38,7 +38,9 @@ export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGro
     this.bumpGroupEpoch();
   }
 
-  /** Keeps the offsets that a heartbeat reports. They are dropped while memory is scarce, because assignments are valid without them. */
+  /**
+   * Keeps the task offsets that a heartbeat reports. Drops the offsets while memory is scarce, because an assignment is valid without them.
+   */
   reportTaskOffsets({ memberId, taskOffsets, taskEndOffsets }: StreamsGroupHeartbeatRequest): void {
     if (taskOffsets === null && taskEndOffsets === null) return;
     const known = this.original.taskOffsets.get(memberId);

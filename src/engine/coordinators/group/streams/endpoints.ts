@@ -7,8 +7,8 @@ import { type TaskIds, toTaskLists } from './tasks.ts';
 type EndpointPartitions = NonNullable<StreamsGroupHeartbeatResponseInput['partitionsByUserEndpoint']>[number];
 
 /**
- * Lists the source topic partitions of each application instance that serves interactive queries (`application.server`). The members of an
- * instance are combined, because clients keep only one entry for each endpoint.
+ * Lists the source topic partitions of each application instance that serves interactive queries (`application.server`). The partitions of
+ * all members of an instance are merged into one list, because clients keep only one entry for each endpoint.
  */
 export function listEndpoints(group: StreamsGroup, topics: TopicsImage): EndpointPartitions[] {
   const byEndpoint = Map.groupBy(
@@ -41,7 +41,7 @@ function sourcePartitions(group: StreamsGroup, topics: TopicsImage, tasks: reado
     const names = [...(subtopology?.sourceTopics ?? []), ...(subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name)];
     for (const name of names) {
       const known = getOrInsert(byTopic, name, () => new Set());
-      // A small source topic may have no partition for this task.
+      // Skip partitions that do not exist, because a source topic may have fewer partitions than its subtopology has tasks.
       for (const partition of partitions) if (topics.byName(name)?.partitions[partition] !== undefined) known.add(partition);
     }
   }

@@ -35,7 +35,10 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   validateTopology(topology!);
 }
 
-/** Lets a static member leave temporarily. It keeps its tasks until its session expires, but not those that it had to revoke. */
+/**
+ * Lets a static member leave temporarily. The member keeps its tasks until its session expires. It immediately loses the tasks that it had
+ * to revoke.
+ */
 export function leaveTemporarily(draft: StreamsGroupDraft, member: StreamsMember): void {
   const epochs = { memberEpoch: staticLeaveEpoch, previousMemberEpoch: staticLeaveEpoch };
   draft.writeRecords(currentAssignmentRecord(draft.groupId, { ...member, ...epochs, pendingRevocation: emptyAssignment, state: 'stable' }));
@@ -72,11 +75,11 @@ export function processHeartbeat(
   const includesTasks =
     request.memberEpoch === 0 ||
     !isSameAssignment(previous.assigned, member.assigned) ||
-    // The member may have missed the response with its new tasks.
+    // Also send the tasks if the member reports different tasks, because it may have missed the response with its new tasks.
     (owned !== undefined && !isSameAssignment(owned, member.assigned));
   const includesEndpoints = request.endpointInformationEpoch !== group.endpointEpoch;
-  // Do not shorten the heartbeat interval while a source topic is missing. Kafka Streams waits only two intervals for it, and then shuts
-  // down.
+  // Do not shorten the heartbeat interval while a source topic is missing. Kafka Streams waits only two intervals for a missing topic, and
+  // then shuts down.
   const isWaiting =
     (group.isAssigning || member.state === 'unreleased') &&
     !status.some(({ statusCode }) => statusCode === statusCodes.missingSourceTopics);
@@ -134,8 +137,8 @@ function replaceStaticMember(draft: StreamsGroupDraft, previous: StreamsMember, 
 }
 
 /**
- * Stores the topology of the first member. All members of a group must have the same topology, so a different one is accepted only after
- * all members have left. A member with an older epoch joins, but gets the status STALE_TOPOLOGY.
+ * Stores the topology that the first member sends. All members of a group must have the same topology, so a different topology is accepted
+ * only after all members have left. A member with an older topology epoch may join, but gets the status STALE_TOPOLOGY.
  * @throws KafkaError INVALID_REQUEST
  */
 function updateTopology(draft: StreamsGroupDraft, { topology }: StreamsGroupHeartbeatRequest): void {
@@ -173,7 +176,7 @@ function updateMetadata(draft: StreamsGroupDraft, request: StreamsGroupHeartbeat
   return true;
 }
 
-/** @throws KafkaError INVALID_REQUEST if the topology does not have one of the tasks */
+/** @throws KafkaError INVALID_REQUEST if any of the tasks is not in the topology */
 function checkTasks({ topology }: StreamsGroupDraft, owned: Assignment): void {
   if (topology.problem !== undefined) return;
   const counts = new Map(topology.taskGroups.map(({ subtopologyId, tasks }) => [subtopologyId, tasks]));

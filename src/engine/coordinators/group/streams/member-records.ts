@@ -32,7 +32,7 @@ export function currentAssignmentRecord(groupId: string, member: StreamsMember):
 
 type StoredTasks = Pick<StreamsGroupCurrentMemberAssignmentValue, 'activeTasks' | 'standbyTasks' | 'warmupTasks'>;
 
-/** Only active tasks need the epoch of their assignment, because only their members commit offsets. */
+/** Adds the assignment epochs to tasks. Only active tasks need these epochs, because members commit offsets only for active tasks. */
 function withEpochs(tasks: Assignment, epochs: AssignmentEpochs): StoredTasks {
   const { activeTasks, standbyTasks, warmupTasks } = toTaskLists(tasks);
   const withoutEpochs = (ids: { subtopologyId: string; partitions: number[] }) => ({ ...ids, assignmentEpochs: null });

@@ -24,13 +24,14 @@ export class StreamsGroup extends ModernGroup<StreamsMember, Assignment> impleme
   readonly type = 'streams';
   readonly protocolType = 'streams';
   topology: Topology | undefined;
-  /** Epoch of the last topology whose topics all existed; -1 if topics are missing. */
+  /** Epoch of the last topology for which all required topics existed; -1 if topics are missing. */
   validatedTopologyEpoch = 0;
   /** The settings for which the target assignment was computed. */
   assignmentConfigs: Readonly<Record<string, string>> = {};
   readonly holders: TaskHolders;
   /**
-   * Changes when the tasks of a member that serves interactive queries change. It is a hash, so that it stays the same after a failover.
+   * Changes whenever a member that serves interactive queries gets different tasks. The value is a hash instead of a counter, so that it
+   * stays the same after a failover.
    */
   endpointEpoch = 0;
   /**

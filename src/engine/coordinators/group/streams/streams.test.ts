@@ -31,7 +31,7 @@ test('the first member gets all tasks immediately', () => {
   expect(describe(groups)).toMatchObject({ groupState: 'Stable', groupEpoch: 2, assignmentEpoch: 2 });
 });
 
-test('a new member gets a task only after the other member has closed it', () => {
+test("a new member gets a task only after the task's previous owner has closed it", () => {
   const groups = start();
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
   a.heartbeat();
@@ -53,7 +53,7 @@ test('a new member gets a task only after the other member has closed it', () =>
   expect(describe(groups).groupState).toBe('Stable');
 });
 
-test('the tasks of a member that leaves or stops sending heartbeats go to the others', () => {
+test('the tasks of a member that leaves or stops sending heartbeats are assigned to the other members', () => {
   const groups = start();
   const members = ['a', 'b', 'c'].map((id) => new TestStreamThread(groups, id));
   const [a, b, c] = members as [TestStreamThread, TestStreamThread, TestStreamThread];
@@ -90,7 +90,7 @@ test('a member that does not close a task within its rebalance timeout is remove
   expect(a.heartbeat()).toBe('UNKNOWN_MEMBER_ID');
 });
 
-test('standby tasks are in another process, and become active when the first process fails', () => {
+test('a standby task runs in a different process than the active task, and becomes active if the active process fails', () => {
   const groups = start(2, { streamsConfig: { standbyReplicas: 1 }, topics: createTopics({ orders: 2, store: 2 }) });
   const topology = { epoch: 0, subtopologies: [createSubtopology('0', { sources: ['orders'], changelogs: ['store'] })] };
   const [a, b] = ['a', 'b'].map((id) => new TestStreamThread(groups, id, { topology })) as [TestStreamThread, TestStreamThread];
@@ -116,7 +116,7 @@ test('a changed number of standby replicas causes a new assignment', () => {
   expect(a.standby).toEqual(b.active);
 });
 
-test('there are no tasks until the internal topics exist', () => {
+test('members get no tasks until the internal topics exist', () => {
   const groups = start();
   const topology = { epoch: 0, subtopologies: [createSubtopology('0', { sources: ['orders'], changelogs: ['store'] })] };
   const member = new TestStreamThread(groups, 'a', { topology });
@@ -130,7 +130,7 @@ test('there are no tasks until the internal topics exist', () => {
   expect([member.active, member.status]).toEqual([tasksOf(4), []]);
 });
 
-test('the first assignment waits for more members if there is a delay', () => {
+test('the first assignment waits for more members if an initial rebalance delay is configured', () => {
   const groups = start(4, { streamsConfig: { initialRebalanceDelayMs: 3000 } });
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
 
@@ -154,7 +154,7 @@ test('the heartbeat interval is not shortened while a source topic is missing, b
   expect(member.intervalMs).toBe(5000);
 });
 
-test('all members learn that one of them wants to stop the application', () => {
+test('when one member requests a shutdown of the application, all members are told', () => {
   const groups = start();
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
   settle(a, b);
@@ -169,7 +169,7 @@ test('all members learn that one of them wants to stop the application', () => {
   expect(a.status).toEqual([]);
 });
 
-test('members need the same topology, and a new one is accepted when all members have left', () => {
+test('all members need the same topology, and a new topology is accepted only after all members have left', () => {
   const groups = start(4, { topics: createTopics({ orders: 4, payments: 2 }) });
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
   const topology = { epoch: 0, subtopologies: [createSubtopology('0', { sources: ['payments'] })] };
@@ -210,7 +210,7 @@ test('a new coordinator restores the group from the log', () => {
   expect(members.map(({ epoch }) => epoch)).toEqual(epochs);
 });
 
-test('members get the partitions of each instance that serves interactive queries', () => {
+test('members are told which partitions each instance serves for interactive queries', () => {
   const groups = start(4);
   const userEndpoint = { host: 'localhost', port: 7070 };
   const threads = ['a', 'b'].map((id) => new TestStreamThread(groups, id, { processId: 'p', userEndpoint }));
@@ -259,7 +259,7 @@ test('a streams group replaces an empty classic group, and keeps its committed o
   expect(groups.committedOffset('orders', 0, { groupId: 'app' }).committedOffset).toBe(7n);
 });
 
-test('a consumer cannot join a streams group with members, but replaces an empty one', () => {
+test('a consumer cannot join a streams group that has members, but its join replaces an empty streams group', () => {
   const groups = start();
   const member = new TestStreamThread(groups, 'a');
   member.heartbeat();
@@ -372,7 +372,7 @@ const onDisk = (...partitions: number[]) => ({
   taskOffsets: partitions.map((partition) => ({ subtopologyId: '0', partition, offset: 9n })),
 });
 
-test('a joining member gets the tasks whose offsets it reports', () => {
+test('a joining member gets the tasks for which it reports task offsets', () => {
   const groups = start();
   const [a, b] = [new TestStreamThread(groups, 'a'), new TestStreamThread(groups, 'b')];
   a.heartbeat();
@@ -383,7 +383,7 @@ test('a joining member gets the tasks whose offsets it reports', () => {
   expect(b.active).toEqual(['0_0', '0_3']);
 });
 
-test('a new group keeps the task offsets from the join of its first member, because clients do not repeat them', () => {
+test('a new group keeps the task offsets that its first member reports on joining, because clients do not send them again', () => {
   const groups = start();
 
   new TestStreamThread(groups, 'a').heartbeat(onDisk(1, 2));

@@ -7,7 +7,7 @@ import type { Line } from './diff-lines.ts';
 
 /** Number of lines that are shown at first. More would delay the page. */
 const shownLines = 2_000;
-/** A longer line has no colors, for the same reason. */
+/** Maximum length of a line with syntax highlighting. Highlighting longer lines would delay the page. */
 const maxColoredLength = 2_000;
 
 const elements = { same: 'code', added: 'ins', removed: 'del', skipped: 'i' } as const;
@@ -15,11 +15,11 @@ const elements = { same: 'code', added: 'ins', removed: 'del', skipped: 'i' } as
 export interface CodeLinesProps {
   readonly label: string;
   readonly lines: readonly Line[];
-  /** Colors the text. Avro schemas and JSON schemas are both JSON. */
+  /** Selects the syntax highlighting. Avro schemas and JSON schemas are both highlighted as JSON. */
   readonly schemaType?: string;
 }
 
-/** A text or a diff. The style sheet adds line numbers and signs, so that a selection does not contain them. */
+/** Shows a text or a diff. The style sheet adds the line numbers and the diff signs, so that they are not copied with selected text. */
 export function CodeLines({ label, lines, schemaType }: CodeLinesProps): JSX.Element {
   const [isWhole, setWhole] = useState(false);
   const isProtobuf = schemaType === 'PROTOBUF';

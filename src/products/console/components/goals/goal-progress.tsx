@@ -8,7 +8,7 @@ import { completedPart, describeWork } from './goal-words.ts';
 import { MoveTable, Obstacles } from './moves.tsx';
 import type { Goals } from './types.ts';
 
-/** The goals of the controller with their progress. Also shows the moves that Kafka's tools have started. */
+/** Shows the goals of the controller with their progress. Also shows partition reassignments that were started with Kafka's tools. */
 export function GoalProgress({ goals, onChanged }: { goals: Goals; onChanged(): void }): JSX.Element | null {
   const mayChange = useMayChange();
   if (goals.done && goals.runningMoves.length === 0) return null;

@@ -18,11 +18,11 @@ test.each([
   { completedBytes: 1, remainingBytes: '3', completedMoves: 1, remainingMoves: 1, expected: 0.25 },
   { completedBytes: 0, remainingBytes: 0, completedMoves: 1, remainingMoves: 1, expected: 0.5 },
   { completedBytes: 0, remainingBytes: 0, completedMoves: 0, remainingMoves: 0, expected: undefined },
-])('progress is measured in bytes, or in moves if no bytes are copied: $expected', ({ expected, ...goals }) => {
+])('progress is measured in bytes, or in replica moves if there are no bytes to copy: $expected', ({ expected, ...goals }) => {
   expect(completedPart(goals)).toBe(expected);
 });
 
-test('the end of a goal is announced once', () => {
+test('the message that a goal has ended appears only for the first response after its end', () => {
   expect(describeEnd({ done: false, retired: [4] }, { done: true, retired: [3, 4] })).toBe('Retired broker 3.');
   expect(describeEnd({ done: false, retired: [4] }, { done: true, retired: [4] })).toBe('The controller has no goals left.');
   expect(describeEnd({ done: true, retired: [4] }, { done: true, retired: [4] })).toBeUndefined();

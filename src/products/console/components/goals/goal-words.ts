@@ -21,7 +21,10 @@ export function completedPart(
   return partOf(Number(goals.completedBytes), Number(goals.remainingBytes)) ?? partOf(goals.completedMoves, goals.remainingMoves);
 }
 
-/** Says what has ended between two responses. A goal also ends when another user cancels it, so the text claims no success. */
+/**
+ * Describes which goals have ended between two responses. The text does not say that a goal has succeeded, because another user may have
+ * cancelled it.
+ */
 export function describeEnd(before: Pick<Goals, 'done' | 'retired'>, after: Pick<Goals, 'done' | 'retired'>): string | undefined {
   const retired = after.retired.filter((id) => !before.retired.includes(id));
   if (retired.length > 0) return `Retired ${formatBrokerIds(retired)}.`;

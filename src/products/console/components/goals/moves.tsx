@@ -8,7 +8,7 @@ type Move = Plan['moves'][number] & { readonly copiedBytes?: number | string };
 
 const maxRows = 100;
 
-/** A list of moves that the user can open. @param count the number of all moves, because `moves` may contain only the first ones */
+/** A collapsible list of replica moves. @param count the total number of moves, because `moves` may contain only the first few */
 export function MoveTable({ label, moves, count }: { label: string; moves: readonly Move[]; count: number }): JSX.Element | null {
   if (moves.length === 0) return null;
   const rows = moves.slice(0, maxRows);

@@ -20,19 +20,19 @@ export interface PlanDialogProps {
   readonly title: string;
   readonly action: string;
   readonly isDangerous?: boolean;
-  /** Identifies the goal. The dialog loads a new plan when it changes. Undefined while the form is incomplete. */
+  /** Identifies the goal. When this value changes, the dialog loads a new plan. Undefined while the form is incomplete. */
   readonly goal: string | undefined;
   /** Sends the goal. `isConfirmed` is true if the user has accepted fewer replicas. */
   send(options: { dryRun: boolean; throttledRate?: number }, isConfirmed: boolean, signal?: AbortSignal): Promise<Plan>;
-  /** The topics that lose replicas through this goal. The user must confirm them. */
+  /** The topics that would have fewer replicas after this goal. The user must confirm the reduction. */
   fewerReplicas?(plan: Plan): Plan['fewerReplicas'];
   onStarted(): void;
   onClose(): void;
-  /** Says what the goal does, and contains its own fields. */
+  /** The text that explains the goal, and the form fields that are specific to the goal. */
   readonly children: ComponentChildren;
 }
 
-/** Shows the plan of a goal as a dry run, and then gives the goal to the controller. */
+/** Shows the plan for a goal, from a dry run. When the user confirms, sends the goal to the controller. */
 export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...dialog }: PlanDialogProps): JSX.Element {
   const [rate, setRate] = useState('');
   /** The goal for which the user has accepted fewer replicas. */
@@ -49,7 +49,8 @@ export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...
   const lowered = (plan && fewerReplicas?.(plan)) ?? [];
   const isConfirmed = lowered.length > 0 && confirmed === goal;
   const submit = async () => {
-    // The cluster may have changed since the plan. The user then needs the new plan, for example to confirm fewer replicas.
+    // Load the plan again if the request fails, because the cluster may have changed since the dry run. The user then needs the new plan,
+    // for example to confirm fewer replicas.
     await send({ dryRun: false, ...throttle }, isConfirmed).catch((thrown: unknown) => {
       reload();
       throw thrown;

@@ -8,8 +8,8 @@ import type { Goals } from './types.ts';
 const intervalMs = 2_000;
 
 /**
- * Watches the controller's goals, and announces when they end. Returns no data in a gateway. Also returns none after an error, because
- * stale progress would mislead.
+ * Polls the controller's goals, and shows a message when they end. Returns no data if the server is a gateway. Also returns no data after
+ * an error, because stale progress would mislead the user.
  */
 export function useGoals(): Loaded<Goals | undefined> {
   const hasGoals = useFeature('goals');

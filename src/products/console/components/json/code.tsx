@@ -9,10 +9,10 @@ const protobufToken =
   /("(?:[^"\\]|\\.)*")|^ *(syntax|package|import|option|message|enum|oneof|repeated|optional|required|reserved)\b|\b(\d+)\b|\b(?:[su]?int\d\d|s?fixed\d\d|double|float|bool|string|bytes)\b/g;
 
 export interface CodeProps {
-  /** Some thousand characters at most. JSON may end anywhere, but must not start within a string. */
+  /** At most a few thousand characters. JSON text may be cut off anywhere at its end, but must not start inside a string. */
   readonly text: string;
   readonly isJson: boolean;
-  /** For one line of a schema. */
+  /** True if the text is one line of a Protobuf schema. */
   readonly isProtobuf?: boolean;
   /** Finds the parts to highlight. Needs the flag `g`. */
   readonly matches?: RegExp | undefined;
@@ -24,7 +24,7 @@ export function Code({ text, isJson, isProtobuf, matches }: CodeProps): JSX.Elem
     matches === undefined ? [] : Array.from(text.matchAll(matches), ({ index, 0: found }) => [index, index + found.length] as const);
   let at = 0;
   let range = 0;
-  /** Takes the text up to a position. A match can span several tokens. */
+  /** Renders the text from the current position up to `end`, with matches highlighted. A match can span several tokens. */
   const take = (end: number): ComponentChildren => {
     const pieces: ComponentChildren[] = [];
     while (at < end) {

@@ -8,7 +8,7 @@ export interface JsonLine {
   readonly parent: JsonLine | undefined;
   /** The name with its quotes, or the index in an array. Undefined for the root and for a closing bracket. */
   readonly name: string | number | undefined;
-  /** The part of the text that follows the name. */
+  /** Where the part of the line after the name starts in the JSON text. */
   readonly start: number;
   readonly end: number;
   readonly hasComma: boolean;

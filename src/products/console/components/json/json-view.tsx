@@ -5,9 +5,9 @@ import { formatCount, formatCountOf } from '../../format.ts';
 import { Code } from './code.tsx';
 import { type JsonLine, linesOf, pathOfLine } from './json-lines.ts';
 
-/** Lines that appear at once. More would block the page. */
+/** Number of lines that are rendered in one step. More lines would block the page. */
 const linesPerStep = 100;
-/** Characters that appear at first: of one JSON value, and of other text. */
+/** Number of characters that are shown before the user clicks "more": `valueLength` for one JSON value, and `textLength` for other text. */
 const valueLength = 500;
 const textLength = 10_000;
 /** Characters that a click on "more" adds. */
@@ -22,7 +22,7 @@ export interface JsonField {
 
 /** What users can do with the fields of a value. */
 export interface FieldActions {
-  /** Paths of the fields that are columns. */
+  /** Paths of the JSON fields that the table shows as columns. */
   readonly columns: readonly string[];
   toggleColumn(path: string): void;
   /** The content that appears below a clicked field. */
@@ -42,7 +42,7 @@ export interface JsonViewProps {
 
 /** Shows a key or value of any size. JSON gets colors and folding, and keeps the digits of its numbers. Other text stays unchanged. */
 export function JsonView({ label, text, matches, isRaw = false, fields }: JsonViewProps): JSX.Element {
-  // The key resets folding and scrolling for another text or search.
+  // `key` changes with the text or the search. A new key resets the folding and the scroll position.
   const { json, key } = useMemo(
     () => ({ json: !isRaw && !hasTooManyValues(text) && isJsonStructure(text) ? readableJson(text) : undefined, key: {} }),
     [text, isRaw, matches],
@@ -75,7 +75,7 @@ function Frame({ label, onEnd, children }: { label: string; onEnd?(): void; chil
 }
 
 function Tree({ label, text, matches, fields }: Omit<JsonViewProps, 'isRaw'>): JSX.Element {
-  /** The positions in `toggled` are the exceptions from `isAll`. */
+  /** `isAll` is true after "Fold all". The objects and arrays that start at the positions in `toggled` have the opposite folding state. */
   const [folding, setFolding] = useState({ isAll: false, toggled: new Set<number>() });
   const [range, setRange] = useState(() => rangeOfFirstMatch(text, matches));
   const [clicked, setClicked] = useState<number>();
@@ -154,7 +154,7 @@ interface LineProps extends Pick<JsonViewProps, 'text' | 'matches' | 'fields'> {
 
 function Line({ text, line, matches, fields, isClicked, onFold, onClick }: LineProps): JSX.Element {
   const { kind, depth, name, start, end, hasComma } = line;
-  // Preact skips an element that is the same as before, so thousands of lines stay fast.
+  // Memoize the element, because Preact does not render an unchanged element again. This keeps a view with thousands of lines fast.
   return useMemo(() => {
     const path = name === undefined ? undefined : formatJsonPath(pathOfLine(line));
     const prefix = typeof name === 'string' ? `${name.length > valueLength ? `${name.slice(0, valueLength)}…"` : name}: ` : '';

@@ -32,7 +32,7 @@ test('rows that are scrolled past quickly are not loaded', async () => {
   expect(requests).toEqual([8_900]);
 });
 
-test('rows appear after the first step, and a refresh repeats only the last step', async () => {
+test('rows appear after the first loading step, and a refresh repeats only the last loading step', async () => {
   const steps: string[] = [];
   const step = (text: string) => async () => {
     steps.push(text);

@@ -24,13 +24,14 @@ export class LazyList<Row> {
   readonly #onChange: () => void;
   readonly #closing = new AbortController();
   readonly #blocks = new Map<number, readonly Row[]>();
-  /** Blocks that need no request when they come into view. */
+  /** The blocks of rows that are up to date, and need no request when they come into view. */
   readonly #current = new Set<number>();
   #view: readonly number[] = [0];
   #rest: ReturnType<typeof setTimeout> | undefined;
 
   /**
-   * @param steps load the same rows, each step with more details than the previous one. A later refresh only repeats the last step
+   * @param steps functions that load the same rows, each with more details than the function before it. A refresh calls only the last
+   * function
    * @param onChange called after each response
    */
   constructor(steps: readonly LoadPart<Row>[], onChange: () => void) {

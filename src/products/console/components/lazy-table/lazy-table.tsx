@@ -9,7 +9,7 @@ import { useRowsInView } from './use-rows-in-view.ts';
 const minFlexibleWidth = 160;
 
 export interface LazyColumn<Row> extends Column<Row> {
-  /** In pixels, or as a share of the table. Columns without it share the rest of the table. */
+  /** Width of the column, in pixels or as a percentage of the table. Columns without a width share the remaining space. */
   readonly width?: number | `${number}%`;
   /** Minimum width of the table in pixels. In a narrower table, the column is hidden. */
   readonly minTableWidth?: number;
@@ -68,8 +68,8 @@ export function LazyTable<Row>(props: LazyTableProps<Row>): JSX.Element {
             const row = rows.at(index);
             const key = row === undefined ? index : keyOf(row);
             return (
-              // While the table follows new rows, key them by position. Changing their text is faster than recreating them many times per
-              // second.
+              // While the table scrolls along with new rows, use the position of a row as its key. Changing the text of the rows is faster
+              // than recreating them many times per second.
               <tr key={isFollowing ? offset : key} class={key === current ? 'current' : ''} aria-rowindex={index + 2}>
                 {columns.map((column) => (
                   <td key={column.title} class={column.isNumber ? 'number' : column.class}>

@@ -5,7 +5,7 @@ import { LazyList, type LoadPart } from './lazy-list.ts';
 export interface LazyRows<Row> {
   /** Length of the list. Undefined until the first response. */
   readonly total: number | undefined;
-  /** Changes when the table shows another list, for example after a search. It then scrolls to the start. */
+  /** Identifies the list. It changes when the table shows another list, for example after a search. The table then scrolls to the top. */
   readonly list: unknown;
   /** Undefined if the row is not loaded yet. */
   at(index: number): Row | undefined;
@@ -20,8 +20,9 @@ export interface LoadedRows<Row> extends LazyRows<Row> {
 }
 
 /**
- * Loads the rows of a long list as they scroll into view. Starts again when one of `inputs` changes, and shows the old rows until then.
- * @param steps load the same rows, each step with more details than the previous one, so that names appear before numbers
+ * Loads the rows of a long list as they scroll into view. When one of `inputs` changes, loads a new list, and shows the old rows until the
+ * new rows arrive.
+ * @param steps functions that load the same rows, each with more details than the function before it, so that names appear before numbers
  * @param options.everyMs loads the rows in view again at this interval, but only while the page is visible
  */
 export function useLazyRows<Row>(

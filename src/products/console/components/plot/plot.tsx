@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
 
 const height = 150;
-/** A new cluster has only one or two values. */
+/** Minimum time range of the chart, because a new cluster has only one or two values. */
 const minSeconds = 60;
 /** Distances between the times on the axis, in seconds. */
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600];
@@ -29,7 +29,7 @@ export interface PlotProps {
   readonly timestamps: readonly number[];
   readonly series: readonly Series[];
   format(value: number): string;
-  /** Decides which values are round: powers of 2 for bytes, and whole numbers for counts. */
+  /** Decides which values count as round numbers on the axis: powers of 2 for bytes, and whole numbers for counts. */
   readonly unit?: keyof typeof valueSteps;
 }
 
@@ -111,7 +111,10 @@ export function Plot({ title, timestamps, series, format, unit }: PlotProps): JS
   );
 }
 
-/** Indexes of the values without a neighbor. No line shows them, so they need a dot. */
+/**
+ * Returns the indexes of isolated values, which have no known value before or after them. No line passes through such a value, so it is
+ * drawn as a dot.
+ */
 function singleValues({ data }: UPlot, series: number): number[] {
   const has = (index: number) => typeof data[series]![index] === 'number';
   return Array.from(data[0], (_, index) => index).filter((index) => has(index) && !has(index - 1) && !has(index + 1));

@@ -45,7 +45,7 @@ export function SettingField(props: SettingFieldProps): JSX.Element {
   );
 }
 
-/** The value as Kafka stores it, and what it means. */
+/** Formats a value as Kafka stores it, together with its meaning. */
 function withMeaning(name: string, value: string | null): string {
   return value === null || value === '' ? 'none' : formatSetting(name, value);
 }

@@ -1,6 +1,6 @@
 import { parseBoolean } from '#text';
 
-/** Values of settings that accept only some words. Settings of brokers have the same names with the prefix `log.`. */
+/** The valid values of topic settings that are enums. The corresponding broker settings have the same names with the prefix `log.`. */
 const choices: Readonly<Record<string, readonly string[]>> = {
   'cleanup.policy': ['delete', 'compact', 'compact,delete'],
   'compression.type': ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
@@ -9,7 +9,10 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   'schema.validation.action': ['reject', 'log'],
 };
 
-/** The values to choose from. Undefined if the setting accepts other values. @param current any valid value of the setting */
+/**
+ * Returns the values to choose from. Undefined if the setting is not limited to a fixed list of values. @param current any valid value of
+ * the setting
+ */
 export function choicesOf(name: string, current: string | null): readonly string[] | undefined {
   if (parseBoolean(current) !== undefined) return ['true', 'false'];
   return choices[name.replace(/^log\./, '')];

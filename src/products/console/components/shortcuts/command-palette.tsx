@@ -24,7 +24,7 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
   const element = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState('');
   const [selected, setSelected] = useState(0);
-  // A layout effect sets the focus before the next key press.
+  // Use a layout effect, so that the dialog has the focus before the next key press.
   useLayoutEffect(() => element.current!.showModal(), []);
   const found = useLoad((signal) => findTargets(text, signal), [text]).data ?? [];
   const all: Target[] = [...pages.map(({ name, title }) => ({ kind: 'Page' as const, name: title, to: pathOf(name) })), ...found];

@@ -44,7 +44,7 @@ function isTextControl(target: EventTarget | null): boolean {
   return target instanceof Element && target.matches('input:not([type="checkbox"], [type="radio"]), textarea, select');
 }
 
-/** Moves the focus to the search field of the page. @returns whether it has one */
+/** Moves the focus to the search field of the page. @returns whether the page has a search field */
 function focusSearch(): boolean {
   const field = document.querySelector<HTMLInputElement>('main input[type="search"]');
   field?.focus();

@@ -9,7 +9,10 @@ const refreshMs = 5_000;
 const namePrefix = 'org.apache.kafka.';
 const values = new Intl.NumberFormat('en', { maximumFractionDigits: 3 });
 
-/** The metrics that a client has sent to a broker. They are loaded when the user opens them. @param connections the client's connections */
+/**
+ * The metrics that a client has sent to a broker. They are loaded only when the console user expands them. @param connections the client's
+ * connections
+ */
 export function ClientMetrics({ connections }: { connections: readonly Connection[] }): JSX.Element | null {
   const [isOpen, setOpen] = useState(false);
   const sender = connections.find(({ metricCount }) => metricCount > 0);

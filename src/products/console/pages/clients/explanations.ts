@@ -167,9 +167,9 @@ const explanations: Readonly<Record<string, Explanation | ((details: ErrorDetail
 
 /** Explains an error of a client. Undefined if the error is routine and needs no attention. */
 export function explainError(error: string, details: ErrorDetails): Explanation | undefined {
-  // Clients first try the newest version of ApiVersions.
+  // UNSUPPORTED_VERSION is normal for ApiVersions, because clients first try their newest version of that request.
   if (routineErrors.has(error) || (error === 'UNSUPPORTED_VERSION' && details.api === 'ApiVersions')) return undefined;
-  // Many clients look for a topic before they create it.
+  // Ignore the error if the topic exists now, because many clients look for a topic before they create it.
   if (details.topicExists && details.api === 'Metadata') return undefined;
   const explanation = Object.hasOwn(explanations, error) ? explanations[error] : undefined;
   if (explanation !== undefined) return typeof explanation === 'function' ? explanation(details) : explanation;

@@ -76,7 +76,7 @@ test.each([
   expect(findProblems({ clients: [connection({ errors: [errorAt(now, error, api)] })], refused: [] })).toEqual([]);
 });
 
-test('a client that asks for metadata again and again probably cannot reach the advertised addresses', () => {
+test('a client that only repeats Metadata requests is reported as probably unable to reach the advertised addresses', () => {
   const lost = connection({ requests: [{ api: 'Metadata', version: 6, count: 13 }] });
   const idle = connection({ requests: [{ api: 'Metadata', version: 6, count: 3 }], connectedAt: now - 15 * 60_000 });
   const producing = connection({ address: '10.0.0.7:51001' });

@@ -10,7 +10,7 @@ export interface Problem extends Explanation {
   /** Milliseconds since 1970. */
   readonly lastAt: number;
   readonly count: number;
-  /** A connection of each client with the problem. Empty if the client was refused before it sent a request. */
+  /** One connection for each client that has the problem. Empty if the client was refused before it sent a request. */
   readonly clients: readonly Connection[];
   /** Address of the client that had the problem last. */
   readonly address: string;
@@ -20,11 +20,12 @@ export interface Problem extends Explanation {
   readonly message?: string | undefined;
 }
 
-/** APIs that a client uses before it connects to the brokers that Metadata names. */
+/** The APIs that a client uses during bootstrap, before it connects to the brokers in the Metadata response. */
 const apisOfBootstrap: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'Metadata']);
 const minMetadataRequests = 3;
 /**
- * Average interval of Metadata requests below which a client has a problem. Healthy clients refresh their metadata only every few minutes.
+ * A client has a problem if the average interval between its Metadata requests is shorter than this. Healthy clients refresh their metadata
+ * only every few minutes.
  */
 const maxMetadataIntervalMs = 30_000;
 
@@ -101,7 +102,10 @@ function keyOf({ clientId, software, version, user, address }: Connection): stri
   return JSON.stringify([clientId, software, version, user, hostOf(address)]);
 }
 
-/** Whether a client only asks for metadata, again and again. A client with a known problem, such as a missing topic, also does this. */
+/**
+ * Whether a client keeps sending Metadata requests and never gets past bootstrap. False for a client with errors, because an error such as
+ * a missing topic already explains the repeated requests.
+ */
 function isLost(connections: readonly Connection[]): boolean {
   if (countErrors(connections) > 0) return false;
   const requests = connections.flatMap((connection) => connection.requests);

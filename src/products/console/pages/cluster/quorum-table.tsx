@@ -8,7 +8,8 @@ type Member = Cluster['quorum']['voters'][number] & { readonly isVoter: boolean 
 /** The replicas of the metadata log. Voters elect the controller among them. */
 export function QuorumTable({ cluster: { brokers, controller, quorum } }: { cluster: Cluster }): JSX.Element {
   const down = new Set(brokers.filter(({ fenced }) => fenced).map(({ id }) => id));
-  // A broker that has lost its data joins with a new log. The quorum keeps listing the old log for a few minutes.
+  // A broker that has lost its data rejoins the quorum with a new metadata log. For a few minutes, the quorum also still lists the broker's
+  // old log.
   const isOldLog = ({ node, logEndOffset }: Cluster['quorum']['observers'][number]) =>
     quorum.voters.some((voter) => voter.node === node && Number(voter.logEndOffset) > Number(logEndOffset));
   const members = [

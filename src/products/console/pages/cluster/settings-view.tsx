@@ -6,7 +6,7 @@ import { SettingsList } from '../../components/settings/settings-list.tsx';
 import type { Setting } from '../../components/settings/types.ts';
 import { useParameter } from '../../router.tsx';
 
-/** The settings of one broker, or those that apply to all brokers without a value of their own. */
+/** Shows the settings of one broker, or the cluster-wide defaults, which apply to each broker that has no value of its own. */
 export function BrokerSettingsView(): JSX.Element {
   const [broker, setBroker] = useParameter('broker');
   const { data: list } = useLoad((signal) => api.listBrokers({}, { signal }), []);
@@ -45,8 +45,8 @@ async function readBrokerSettings(broker: string, signal: AbortSignal): Promise<
 }
 
 /**
- * Reads the cluster-wide broker settings. Kafka lists only those that were changed, so the rest and their documentation come from a running
- * broker.
+ * Reads the cluster-wide broker settings. Kafka lists only the cluster-wide settings that were changed. The other settings and the
+ * documentation are read from one running broker.
  */
 async function readSharedSettings(signal: AbortSignal): Promise<Setting[]> {
   const [{ config: changed }, { brokers }] = await Promise.all([api.getClusterConfig({}, { signal }), api.listBrokers({}, { signal })]);

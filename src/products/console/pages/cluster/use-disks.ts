@@ -1,7 +1,7 @@
 import { api, useLoad } from '../../api.ts';
 import type { Cluster, LogDir } from './types.ts';
 
-/** Reading the sizes of all replicas is expensive, and they change slowly. */
+/** Refresh interval. It is long, because reading the sizes of all replicas is expensive, and the sizes change slowly. */
 const intervalMs = 30_000;
 const intervalDuringMovesMs = 5_000;
 

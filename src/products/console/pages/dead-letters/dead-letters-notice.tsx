@@ -36,7 +36,10 @@ function useDeadLetterTopic(group: string): string | null | undefined {
   return data?.config.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
 }
 
-/** A dry run of a resend. It has no data in read-only mode, which refuses the request. */
+/**
+ * Loads the result of a dry run of resending the dead letters. Returns no data if the server is read-only, because the server then refuses
+ * the request.
+ */
 function useResendPlan(topic: string | null | undefined) {
   const mayChange = useMayChange();
   const load = async (signal: AbortSignal) =>
@@ -44,7 +47,7 @@ function useResendPlan(topic: string | null | undefined) {
   return useLoad(load, [topic, mayChange], { everyMs: refreshMs });
 }
 
-/** On the page of a topic: its dead letters, if the name is that of a dead-letter topic. */
+/** On the page of a topic: shows its dead letters, if the topic is named like a dead-letter topic. */
 export function TopicDeadLetters({ topic }: { topic: string }): JSX.Element | null {
   return deadLetterName.test(topic) ? <DeadLettersNotice topic={topic} hasLink={false} /> : null;
 }

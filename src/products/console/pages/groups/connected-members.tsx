@@ -4,7 +4,10 @@ import type { Group } from './types.ts';
 
 const maxListed = 10;
 
-/** Says which members prevent a change. The page updates `group`, so the notice disappears when they have left. */
+/**
+ * Lists the group members that prevent a change to the group. The page keeps `group` up to date, so the notice disappears when these
+ * members have left.
+ */
 export function ConnectedMembers({ group: { group, members } }: { group: Group }): JSX.Element | null {
   if (members.length === 0) return null;
   return (

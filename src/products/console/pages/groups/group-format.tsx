@@ -9,7 +9,7 @@ export function StateBadge({ state }: { state: string }): JSX.Element {
   return <span class={`badge ${kinds[state] ?? 'warning'}`}>{state}</span>;
 }
 
-/** The lag is unknown without a committed offset, and while a partition or the coordinator is unavailable. */
+/** Formats the lag. It is unknown if the group has no committed offset, or if a partition or the coordinator is unavailable. */
 export function formatLag(lag: number | string | null | undefined): string {
   return lag === null ? 'unknown' : formatCount(lag);
 }

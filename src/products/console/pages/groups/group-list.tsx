@@ -104,7 +104,7 @@ function GroupName({ group }: Group): JSX.Element {
   );
 }
 
-/** The first topic, and the number of the others. */
+/** Shows the name of the first topic, and how many other topics there are. */
 function Topics({ topics: [first, ...others] = [] }: { topics: Group['topics'] }): JSX.Element | null {
   if (first === undefined) return null;
   return (

@@ -91,7 +91,10 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
   );
 }
 
-/** @param seen the lag that this page has observed. Used in a gateway, which has no history. */
+/**
+ * @param seen the lag values that this page has collected itself. They are used if the server is a gateway, because a gateway keeps no
+ * history.
+ */
 function LagChart({ group: { history = [], lag }, seen }: { group: Group; seen: LagHistory }): JSX.Element | null {
   if (history.length + seen.of('time').length === 0) return null;
   const now = Math.max(Date.now(), (history.at(-1)?.timestamp ?? 0) + 1);

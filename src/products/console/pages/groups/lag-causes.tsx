@@ -10,11 +10,14 @@ type Action = { readonly text: string } & ({ readonly to: string } | { readonly 
 
 export interface LagCausesProps {
   readonly group: Group;
-  /** Starts a change. Undefined if the server accepts none. */
+  /** Starts a change to the group. Undefined if the server accepts no changes. */
   change: ((change: GroupChange) => void) | undefined;
 }
 
-/** Why a group is behind: each cause with its evidence, the next step, and a link or button for that step. */
+/**
+ * Explains why a group is behind. For each cause, shows the observations that indicate it, the recommended next step, and a link or button
+ * for that step.
+ */
 export function LagCauses({ group: { group, causes }, change }: LagCausesProps): JSX.Element | null {
   if (causes.length === 0) return null;
   return (
@@ -65,15 +68,18 @@ const shortTitles: Record<Cause['cause'], string> = {
   'catching-up': 'Catching up',
   'not-subscribed': 'Not subscribed',
 };
-/** Titles for causes that mean something else as notes: the group only tracks resent dead letters, or may have lost only markers. */
+/**
+ * Alternative titles for causes that are only notes and not problems. As a note, `no-members` means that the group only tracks resent dead
+ * letters. `retention` means that the deleted offsets may have held only transaction markers.
+ */
 const shortTitlesOfNotes: Partial<typeof shortTitles> = { 'no-members': 'Dead letters', retention: 'Offsets deleted' };
 
-/** From 0 for a note to 2 for a problem. A group without members is often just unused, so it is in between. */
+/** Returns the urgency of a cause: 0 for a note, and 2 for a problem. A group without members gets 1, because it is often just unused. */
 export function urgencyOf({ level, cause }: Cause): 0 | 1 | 2 {
   return level === 'note' ? 0 : cause === 'no-members' ? 1 : 2;
 }
 
-/** The main cause, for a list of groups. It has a color only if the group is behind. */
+/** A badge with the main cause of a group's lag, for a list of groups. The badge has a color only if the group is behind. */
 export function CauseBadge({ group: { isBehind, causes: [first] = [] } }: { group: ListedGroup }): JSX.Element | null {
   if (first === undefined) return null;
   const kind = ['muted', 'warning', 'bad'][isBehind ? urgencyOf(first) : 0];
@@ -89,7 +95,8 @@ function actionOf(group: string, { cause, nextStep, topic = '', partition, offse
     case 'offline-partition':
       return { text: 'Show the partitions', to: pathOf('topics', topic, 'partitions') };
     case 'retention':
-      // Offer the topic settings only before records are deleted, because a longer retention cannot help afterwards.
+      // Link to the topic settings only while retention has not deleted the records yet. Afterwards, a longer retention cannot help, so
+      // offer an offset reset.
       return nextStep.includes('retention.')
         ? { text: 'Show the settings of the topic', to: pathOf('topics', topic, 'settings') }
         : { text: `Reset the group in ${topic}`, change: { type: 'reset', topic } };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LagHistory } from './lag-history.ts';
 
-test('a long history keeps its range and the newest value, with a limited number of values', () => {
+test('a long lag history has a limited number of values, but still covers the whole period and ends with the newest value', () => {
   const history = new LagHistory();
 
   for (let lag = 0; lag <= 10_000; lag++) history.add(new Map([['orders-0', lag]]));
@@ -14,7 +14,7 @@ test('a long history keeps its range and the newest value, with a limited number
   expect(values.toSorted((a, b) => a - b)).toEqual(values);
 });
 
-test('a partition that appears later has only the values since then', () => {
+test('a partition that appears later has lag values only from its first appearance on', () => {
   const history = new LagHistory();
   history.add(new Map([['orders-0', 5]]));
 

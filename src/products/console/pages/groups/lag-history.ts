@@ -1,14 +1,14 @@
-/** Maximum number of values. Above it, every second value is removed, so that a page can stay open for days. */
+/** Maximum number of values. When there are more, every other value is removed, so that a page can stay open for days. */
 const maxValues = 120;
 
 /** The lag of a group since the page was opened: of the whole group, and of each partition. */
 export class LagHistory {
   readonly #series = new Map<string, number[]>();
   #reads = 0;
-  /** Number of reads between two values. Grows with the time that the history covers. */
+  /** Number of lag readings per stored value. It grows with the time that the history covers. */
   #readsPerValue = 1;
 
-  /** Adds the lags of one read by name. The last value of a series is always the newest one. */
+  /** Adds one reading of the lags, by name. For each name, the last stored value is always the newest reading. */
   add(lags: ReadonlyMap<string, number>): void {
     const isNewValue = this.#reads++ % this.#readsPerValue === 0;
     for (const [name, lag] of lags) {

@@ -11,7 +11,7 @@ import type { Group, GroupChange } from './types.ts';
 
 type Offset = Group['offsets'][number];
 
-/** A topic with the sum of its partitions, or one partition. */
+/** A table row: either a topic with the totals of its partitions, or one partition. */
 interface Row {
   readonly topic: string;
   readonly offset?: Offset;
@@ -22,7 +22,7 @@ interface Row {
 export interface OffsetsViewProps {
   readonly group: Group;
   readonly history: LagHistory;
-  /** Starts a change. Undefined if the server accepts none. */
+  /** Starts a change to the group. Undefined if the server accepts no changes. */
   change: ((change: GroupChange) => void) | undefined;
 }
 
@@ -31,7 +31,7 @@ export function OffsetsView({ group, history, change }: OffsetsViewProps): JSX.E
   const [behind, setBehind] = useParameter('behind');
   const { members, offsets } = group;
   if (offsets.length === 0) return <p class="empty">The group has no committed offsets, and no partitions are assigned to it.</p>;
-  // All members of a share group may read each partition.
+  // In a share group, a partition has no single owner: every member may read it.
   const isShared = group.type === 'share';
   const clients = new Map(members.map(({ member, client }) => [member, client]));
   const rows = toRows(offsets, behind !== '');
@@ -99,7 +99,10 @@ function Place({ topic, offset }: Row): JSX.Element {
   );
 }
 
-/** @param history the lag that this page has observed. Used in a gateway, which lacks the broker's history. */
+/**
+ * @param history the lag values that this page has collected itself. They are used if the server is a gateway, because a gateway keeps no
+ * history.
+ */
 function LagLine({ offset, history }: { offset: Offset; history: LagHistory }): JSX.Element | null {
   if (offset.lag === null) return null;
   const name = `${offset.topic}-${offset.partition}`;

@@ -3,7 +3,7 @@ import { api, useLoad } from '../../api.ts';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { SettingsList } from '../../components/settings/settings-list.tsx';
 
-/** The settings of a group. Each type of group has its own, and classic groups have none. */
+/** The settings of a group. Each type of group has different settings, and classic groups have no settings. */
 export function SettingsView({ group, type }: { group: string; type: string }): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.getGroupConfig({ group }, { signal }), [group]);
   const settings = data?.config.filter(({ name }) => name.startsWith(`${type}.`)) ?? [];

@@ -13,7 +13,7 @@ import { Section } from './section.tsx';
 const title = 'Busiest topics';
 const refreshMs = 5_000;
 const maxRows = 8;
-/** Maximum number of topics to sample. Each costs requests for the offsets of its partitions. */
+/** Maximum number of topics whose rate the page measures. Each topic needs requests for the offsets of its partitions. */
 const maxSampledTopics = 100;
 
 const topicColumn: Column<{ readonly topic: string }> = {
@@ -26,7 +26,7 @@ const topicColumn: Column<{ readonly topic: string }> = {
   ),
 };
 
-/** The topics with the most bytes, from the history of the brokers. */
+/** Shows the topics with the highest traffic in bytes, according to the brokers' metrics history. */
 export function BusiestTopics(): JSX.Element {
   const [period, setPeriod] = useParameter('period');
   const seconds = secondsOf(period, 300);
@@ -56,7 +56,10 @@ export function BusiestTopics(): JSX.Element {
   );
 }
 
-/** Replaces {@link BusiestTopics} in a gateway, and for users without DESCRIBE on the cluster. The page measures how fast offsets grow. */
+/**
+ * Used instead of {@link BusiestTopics} if the server is a gateway, or if the user lacks DESCRIBE on the cluster. The page itself measures
+ * how fast the offsets grow.
+ */
 export function SampledTopics(): JSX.Element {
   const rates = useRef(new Rates()).current;
   const load = async (signal: AbortSignal) => {

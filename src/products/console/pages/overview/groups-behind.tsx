@@ -26,7 +26,7 @@ export function useGroupsByLag(): Groups {
   return useLoad((signal) => api.listGroups({ sort: '-lag', lag: true, limit: maxDiagnosed }, { signal }), [], { everyMs: refreshMs });
 }
 
-/** Groups that are behind, even if their lag or its cause is unknown. */
+/** Lists the groups that are behind. Includes groups for which the size or the cause of the lag is unknown. */
 export function GroupsBehind({ groups: { data, error, reload } }: { groups: Groups }): JSX.Element {
   const behind = (data?.groups ?? []).filter(({ isBehind }) => isBehind);
   // The group with the most lag always gets a row.
@@ -70,7 +70,7 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
   );
 }
 
-/** A stuck group comes before an unused one, even if it has less lag. */
+/** Sorts a stuck group before an unused group, even if the stuck group has less lag. */
 function mostUrgentFirst(a: ListedGroup, b: ListedGroup): number {
   return urgencyOf(b.causes![0]!) - urgencyOf(a.causes![0]!);
 }

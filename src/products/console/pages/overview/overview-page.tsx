@@ -75,7 +75,7 @@ export default function OverviewPage(): JSX.Element {
   );
 }
 
-/** Reads the status that every user may see, even through a gateway. */
+/** Reads the status information that every user may see, and that a gateway also provides. */
 async function readStatus(signal: AbortSignal) {
   const [{ brokers }, topics] = await Promise.all([api.listBrokers({}, { signal }), api.listTopics({ limit: 1 }, { signal })]);
   return { brokers, topics: topics.total };

@@ -10,7 +10,7 @@ import { useParameter } from '../../router.tsx';
 import { formatSchema } from './schema-text.ts';
 import { VersionSelect, type VersionViewProps } from './versions.tsx';
 
-/** The diff between the chosen version and another one, by default the previous one. */
+/** Shows the diff between the chosen version and another version, by default the previous version. */
 export function ChangesView({ version, versions }: VersionViewProps): JSX.Element {
   const [chosen, choose] = useParameter('compare');
   const others = versions.all.filter((each) => each !== version.version);
@@ -39,7 +39,7 @@ export function ChangesView({ version, versions }: VersionViewProps): JSX.Elemen
   );
 }
 
-/** Everything that can differ between two versions. */
+/** Formats everything that can differ between two versions as text for the diff. */
 function textOf({ schema, references, metadata, ruleSet }: SubjectVersion): string {
   return [
     formatSchema(schema),

@@ -41,7 +41,7 @@ export function CompatibilityLevel({ subject, mayChange }: { subject: string | u
 
 interface LevelDialogProps {
   readonly subject: string | undefined;
-  /** Empty if the subject uses the default. */
+  /** The subject's own compatibility level. Empty if the subject uses the default level. */
   readonly own: string;
   onChanged(): void;
   onClose(): void;
@@ -49,7 +49,8 @@ interface LevelDialogProps {
 
 function LevelDialog({ subject, own, onChanged, onClose }: LevelDialogProps): JSX.Element {
   const [level, setLevel] = useState(own);
-  // Load the other config fields, which a reset also removes: the API can only delete the whole config of a subject.
+  // Load the other fields of the subject's config, because a reset of the level also removes them. The API can only delete the whole config
+  // of a subject.
   const { data: config } = useLoad(async (signal) => (subject === undefined ? {} : registry.getConfig(subject, signal)), [subject]);
   const others = Object.keys(config ?? {}).filter((name) => name !== 'compatibilityLevel');
   const losesOthers = level === '' && own !== '' && others.length > 0;

@@ -8,8 +8,8 @@ import { Link, navigate } from '../../router.tsx';
 import { pathOfVersion, VersionLinks } from './version-link.tsx';
 
 /**
- * Opens the version that has a schema. If several subjects have it, lists them.
- * @param id an id or a GUID, as in a record
+ * Opens the subject version whose schema has the given id. If several subjects have this schema, lists them instead.
+ * @param id a schema id or a GUID, as in a record
  * @param preferred the subject to open if it has the schema
  */
 export function SchemaById({ id, preferred }: { id: string; preferred: string }): JSX.Element {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { diffLines } from '../../components/code-lines/diff-lines.ts';
 import { formatSchema } from './schema-text.ts';
 
-test('a schema has one line for each short field, and keeps the digits of its numbers', () => {
+test('a formatted schema has one line for each short field, and its numbers keep all their digits', () => {
   const schema = '{"type":"record","fields":[{"name":"id","type":"long","default":9007199254740993},{"name":"a","type":["null","int"]}]}';
 
   expect(formatSchema(schema)).toBe(`{

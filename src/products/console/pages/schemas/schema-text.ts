@@ -1,6 +1,6 @@
 import { findJsonError, indentJson } from '#text';
 
-/** Maximum length of a line with a whole object or array. */
+/** An object or array is put on a single line only if that line has at most this length. */
 const maxJoinedLength = 100;
 
 /** Indents the compact JSON of a registry. A short object or array, such as a field, stays on one line. Protobuf is already formatted. */

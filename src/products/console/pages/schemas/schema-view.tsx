@@ -10,13 +10,13 @@ import { formatSchema } from './schema-text.ts';
 import { VersionLink, VersionLinks } from './version-link.tsx';
 import { loadReferrers, type VersionViewProps } from './versions.tsx';
 
-/** The text of a version, with the schemas that it references and those that reference it. */
+/** Shows the schema text of a version, the schemas that the version references, and the schemas that reference the version. */
 export function SchemaView({ version }: VersionViewProps): JSX.Element {
   const { subject, references, metadata, ruleSet } = version;
   const text = useMemo(() => formatSchema(version.schema), [version]);
   const lines = useMemo(() => linesOf(text), [text]);
   const { data: referrers, error, reload } = useLoad((signal) => loadReferrers(version, signal), [version]);
-  // A reference without a context is in the context of its referrer.
+  // If a reference names no context, it is in the context of the schema that contains the reference.
   const context = /^:\.[^:]*:/.exec(subject)?.[0] ?? '';
   return (
     <div class="schema-view">

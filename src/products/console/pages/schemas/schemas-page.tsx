@@ -7,7 +7,7 @@ import { SchemaById } from './schema-by-id.tsx';
 import { SubjectList } from './subject-list.tsx';
 import { SubjectPage } from './subject-page.tsx';
 
-/** `/schemas`: the list of subjects. `/schemas/{subject}/...`: one subject. `/schemas?id=7`: the version that has a schema. */
+/** `/schemas`: the list of subjects. `/schemas/{subject}/...`: one subject. `/schemas?id=7`: the version whose schema has this id. */
 export default function SchemasPage({ parts: [subject, view] }: PageProps): JSX.Element {
   const server = useServer();
   const { query } = useLocation();

@@ -112,7 +112,7 @@ function Latest({
       if (!latest.has(subject)) await new Promise((resolve) => setTimeout(resolve, restMs));
       signal.throwIfAborted();
       if (!latest.has(subject)) latest.set(subject, registry.getVersion(subject, 'latest', signal));
-      // Forget a failed request, so that a row that has left the view loads again when it returns.
+      // Remove a failed request from the cache, so that the row is loaded again when it scrolls back into view.
       return latest.get(subject)!.catch((failure: unknown) => {
         latest.delete(subject);
         throw failure;

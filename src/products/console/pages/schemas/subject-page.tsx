@@ -132,7 +132,7 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
   );
 }
 
-/** Writes a record with a version of a subject, by default to the topic that the subject is named after. */
+/** Writes a record that is encoded with the schema of this version. The default topic is the topic that the subject is named after. */
 function SendDialog({ version, onClose }: { version: VersionName; onClose(): void }): JSX.Element {
   const named = topicOfSubject(version.subject);
   const [topic, setTopic] = useState(named?.topic ?? '');

@@ -7,7 +7,7 @@ test.each([
   ['orders-shop.Order', { topic: 'orders', part: 'value', hasRecordName: true }],
   ['shop.Order', undefined],
   [':.staging:orders-value', undefined],
-])('the subject %s is named after %j', (subject, expected) => {
+])('the subject %s is named after the topic %j', (subject, expected) => {
   expect(topicOfSubject(subject)).toEqual(expected);
 });
 
@@ -15,6 +15,6 @@ test.each([
   [{ 'key.payload.validation': 'true' }, 'Off'],
   [{ 'confluent.value.schema.validation': 'TRUE' }, 'Schema id: rejects bad records'],
   [{ 'value.payload.validation': 'true', 'schema.validation.action': 'log' }, 'Schema id and payload: logs bad records'],
-])('with %j, the validation of values is "%s"', (settings, expected) => {
+])('with the topic settings %j, the validation of record values is described as "%s"', (settings, expected) => {
   expect(describeValidation(settings, 'value')).toBe(expected);
 });

@@ -4,11 +4,11 @@ import { parseBoolean } from '#text';
 export interface SubjectTopic {
   readonly topic: string;
   readonly part: 'key' | 'value';
-  /** Whether the subject is `TOPIC-FULLNAME`, which does not say whether it is for keys or values. */
+  /** Whether the subject has the form `TOPIC-FULLNAME`. That form does not say whether the schema is for keys or for values. */
   readonly hasRecordName: boolean;
 }
 
-/** Parses `TOPIC-key`, `TOPIC-value` and `TOPIC-FULLNAME`. The topic may not exist. */
+/** Parses a subject of the form `TOPIC-key`, `TOPIC-value` or `TOPIC-FULLNAME`. Does not check that the topic exists. */
 export function topicOfSubject(subject: string): SubjectTopic | undefined {
   const [, topic, suffix] = /^([\w.-]{1,249})-([^-]+)$/.exec(subject) ?? [];
   if (topic === undefined || topic === '.' || topic === '..') return undefined;

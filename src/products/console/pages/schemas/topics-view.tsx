@@ -18,7 +18,7 @@ interface Use extends SubjectTopic {
   readonly validation: string | undefined;
 }
 
-/** The topics of all subjects that have the schema of a version, with their validation. */
+/** Shows the topics that use the schema of this version through any subject, and how the brokers validate the records of each topic. */
 export function TopicsView({ version }: VersionViewProps): JSX.Element {
   const { data, error, reload } = useLoad((signal) => loadUses(version, signal), [version]);
   return (

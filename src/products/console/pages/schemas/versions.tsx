@@ -20,10 +20,13 @@ export async function loadVersions(subject: string, signal: AbortSignal): Promis
   return { all, active };
 }
 
-/** Maximum number of referrers that the page resolves. Each needs a request. */
+/** Maximum number of referencing schemas that the page looks up. Each lookup needs a request. */
 const maxReferrers = 50;
 
-/** The versions that reference a version. `hidden` counts the schemas that are not listed, for example because the user may not read them. */
+/**
+ * Loads the versions that reference the given version. `hidden` counts the referencing schemas that are not listed, for example because the
+ * user may not read them.
+ */
 export async function loadReferrers(version: VersionName, signal: AbortSignal): Promise<{ versions: VersionName[]; hidden: number }> {
   const ids = await registry.listReferrers(version, signal);
   const resolve = (id: number) => registry.listVersionsOfId(id, version.subject, false, signal).catch(() => []);

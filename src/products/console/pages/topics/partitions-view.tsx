@@ -60,7 +60,7 @@ export function PartitionsView({ topic }: TopicViewProps): JSX.Element {
   );
 }
 
-/** The brokers that store a partition, and those that are not in sync. */
+/** Shows the replicas of a partition, and marks the replicas that are not in sync. */
 function Replicas({ partition: { replicas, isr } }: { partition: Partition }): JSX.Element {
   if (useLacksController()) return <>{replicas.join(', ')}</>;
   const missing = replicas.filter((broker) => !isr.includes(broker));

@@ -8,11 +8,14 @@ import { useGoals } from '../../components/goals/use-goals.ts';
 import { useMayChange } from '../../server.ts';
 import type { TopicViewProps } from './types.ts';
 
-/** The replication factor of a topic. It is not a topic setting in Kafka, so a controller goal changes it. */
+/**
+ * Shows and changes the replication factor of a topic. It is not a topic setting in Kafka, so a change is sent to the controller as a goal.
+ */
 export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Element | null {
   const mayChange = useMayChange();
   const [isOpen, setOpen] = useState(false);
-  // A gateway has no goals, and a user without DESCRIBE on the cluster sees none. Neither can change the factor.
+  // No goals are loaded if the server is a gateway, or if the user lacks DESCRIBE on the cluster. In both cases, the replication factor
+  // cannot be changed.
   const { data: goals, reload } = useGoals();
   const target = goals?.replicationFactors.find((each) => each.topic === topic)?.replicationFactor;
   const { data } = useLoad((signal) => api.getTopic({ topic }, { signal }), [topic, goals]);

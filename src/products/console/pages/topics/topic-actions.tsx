@@ -13,7 +13,7 @@ const DeleteTopic = lazy(() => import('./dialogs/delete-topic.tsx').then((module
 
 type Action = 'add' | 'clone' | 'empty' | 'delete';
 
-/** Buttons that change a topic. Each opens a dialog with the consequences. */
+/** Buttons that change a topic. Each button opens a dialog that explains the consequences of the change. */
 export function TopicActions({ topic, onChanged }: { topic: Topic; onChanged(): void }): JSX.Element {
   const [action, setAction] = useState<Action>();
   const { name } = topic;

@@ -26,7 +26,7 @@ type Query = NonNullable<Parameters<typeof api.listTopics>[0]>;
 const refreshMs = 3_000;
 /** Refresh interval while the list is sorted by size. It is longer, because the brokers must then read the sizes of all topics. */
 const refreshBySizeMs = 15_000;
-/** `GET /v1/history` lists at most this many topics. If it lists fewer, all others are idle. */
+/** `GET /v1/history` lists at most this many topics. If a response lists fewer topics, all unlisted topics are idle. */
 const maxTopicsInHistory = 20;
 
 /** All topics, with their problems, sizes and rates. */
@@ -102,7 +102,7 @@ export function TopicList(): JSX.Element {
   );
 }
 
-/** Records per second from the history of the brokers, until this page has measured them. */
+/** Returns each topic's records per second from the brokers' metrics history. The page shows these rates until it has measured its own. */
 function useRecentRates(): (topic: Topic) => number | undefined {
   const hasHistory = useFeature('activity');
   const { data } = useLoad(async (signal) => (hasHistory ? api.getHistory({ seconds: 10 }, { signal }) : undefined), [hasHistory]);

@@ -33,7 +33,10 @@ const refreshMs = 5_000;
 export function TopicPage({ topic, view }: { topic: string; view: string | undefined }): JSX.Element {
   const current = [...views, history].find(({ name }) => name === view) ?? views[0]!;
   const mayChange = useMayChange();
-  /** Reload counters. Incrementing `facts` reloads the line above the view, and incrementing `view` restarts the view. */
+  /**
+   * Counters that trigger a reload. Incrementing `facts` reloads the topic's summary line above the view, and incrementing `view` restarts
+   * the view.
+   */
   const [versions, setVersions] = useState({ facts: 0, view: 0 });
   const { data, error, reload } = useLoad((signal) => api.getTopic({ topic, totals: true }, { signal }), [topic, versions.facts], {
     everyMs: refreshMs,

@@ -5,10 +5,13 @@ import { registry } from '../../registry.ts';
 import { Link, pathOf } from '../../router.tsx';
 import { useFeature } from '../../server.ts';
 
-/** A registry that does not respond must not keep users from sending records. */
+/** Timeout for registry requests. It is short, so that users can still send records if the registry does not respond. */
 const timeoutMs = 3_000;
 
-/** The parts of a topic's records that have a subject. Undefined until the registry has responded; empty if it has failed. */
+/**
+ * Returns which of a topic's key and value have a subject in the registry. Undefined until the registry has responded; empty if the request
+ * has failed.
+ */
 export function usePartsWithSchema(topic: string): readonly RecordPart[] | undefined {
   const hasRegistry = useFeature('schemas');
   return useLoad(

@@ -29,7 +29,10 @@ const columns: readonly Column<Hanging>[] = [
   },
 ];
 
-/** The transactions that no coordinator will end. Shows nothing if all partitions were checked, and none hangs. */
+/**
+ * Shows the hanging transactions, which no coordinator will ever end. Shows nothing if all partitions were checked and no transaction
+ * hangs.
+ */
 export function HangingTransactions(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.findHangingTransactions({}, { signal }), [], { everyMs: refreshMs });
   const { hanging = [], unchecked = [] } = data ?? {};

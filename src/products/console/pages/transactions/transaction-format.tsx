@@ -5,7 +5,10 @@ import { Link, pathOf } from '../../router.tsx';
 
 export type Transaction = Awaited<ReturnType<typeof api.listTransactions>>['transactions'][number];
 
-/** Most transactions end within a second. Older ones stand out, because consumers notice them. */
+/**
+ * A transaction that is open for longer than this is highlighted, because consumers notice the delay. Most transactions end within a
+ * second.
+ */
 const longOpenMs = 10_000;
 
 export function StateBadge({ state, open, ageMs }: Transaction): JSX.Element {

@@ -13,7 +13,7 @@ import { formatMs, StateBadge, type Transaction } from './transaction-format.tsx
 
 const refreshMs = 5_000;
 
-/** The hanging transactions, then all transactional ids. Those with an open transaction come first. */
+/** Lists the hanging transactions, and below them all transactional ids. Ids with an open transaction come first. */
 export function TransactionList(): JSX.Element {
   const [search, setSearch] = useParameter('search');
   const rows = useLazyRows<Transaction>(

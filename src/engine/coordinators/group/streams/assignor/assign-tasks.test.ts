@@ -88,7 +88,7 @@ test('stateless tasks have no standby replicas', () => {
   expect([...assigned.values()].flatMap((tasks) => toTaskLists(tasks).standbyTasks)).toEqual([]);
 });
 
-test('each task is active once, a process never has a task twice, and repeated assignments change nothing', () => {
+test('each task is active on exactly one member, no process has the same task twice, and reassigning changes nothing', () => {
   const groups = fc.array(fc.record({ tasks: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), { minLength: 1, maxLength: 4 });
   const processes = fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 8 });
   fc.assert(

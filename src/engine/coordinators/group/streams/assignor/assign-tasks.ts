@@ -12,11 +12,14 @@ export interface AssignableMember {
   readonly processId: string;
   /** The previous target assignment. */
   readonly previous: Assignment;
-  /** The state that the member has reported. All threads of its process can use this state. */
+  /**
+   * The offsets up to which the member has local state for each task, as reported by the member. All threads of its process can use this
+   * state.
+   */
   readonly taskOffsets?: TaskOffsets['taskOffsets'] | undefined;
 }
 
-/** The members that had a task in the previous assignment, and the processes with its state. */
+/** For one task: the members that had it in the previous assignment, and the processes that have a copy of its state. */
 interface TaskHistory {
   readonly active: Thread[];
   readonly standby: Thread[];
@@ -28,8 +31,8 @@ interface TaskHistory {
 const maxCopies = 8;
 
 /**
- * Assigns each task to one member, and its standby replicas to others, like Kafka's `sticky` assignor. Active tasks are first distributed
- * over the processes, which own the state, and then over their threads.
+ * Assigns each task to one member, and its standby replicas to other members, like Kafka's `sticky` assignor. Active tasks are first
+ * distributed over the processes, because state belongs to a process. Then each process's tasks are distributed over its threads.
  * @param standbyReplicas number of standby replicas of each stateful task. There are fewer if the group has too few processes.
  */
 export function* assignTasks(
@@ -106,7 +109,7 @@ function groupByProcess(members: readonly AssignableMember[]): {
   return { processes: [...processes.values()], threads };
 }
 
-/** Collects the history of each task, by its name. Ignores tasks that the topology does not have. */
+/** Collects the previous owners and state copies of each task, by task name. Ignores tasks that are not in the topology. */
 function* findHistories(
   tasks: readonly Task[],
   members: readonly AssignableMember[],
@@ -139,7 +142,10 @@ function addCopy({ copies }: TaskHistory, process: Process, offset: bigint): voi
   copies.splice(maxCopies);
 }
 
-/** A standby replica counts as more recent than any reported state, because it follows the changelog. */
+/**
+ * Finds the processes that have the state of a task. A standby replica counts as more recent than any reported state, because it keeps
+ * reading the changelog.
+ */
 function findHoldingProcesses({ active, standby, copies }: TaskHistory): Holders<Process> {
   const processesOf = (list: readonly { readonly process: Process }[]) => [...new Set(list.map(({ process }) => process))];
   const recent = standby.length > 0 ? standby : copies.filter(({ offset }) => offset === copies[0]!.offset);

@@ -7,20 +7,23 @@ export interface Task {
   readonly isStateful: boolean;
 }
 
-/** The owners that can run a task without restoring all of its state. */
+/** The holders of a task: the processes or threads that can run the task without restoring all of its state. */
 export interface Holders<Owner> {
-  /** Owners on which the task is active. */
+  /** The processes or threads on which the task is active. */
   readonly active: readonly Owner[];
-  /** Owners with the most recent copy of the state. */
+  /** The processes or threads with the most recent copy of the task's state. */
   readonly recent: readonly Owner[];
   readonly all: readonly Owner[];
 }
 
-/** Limits for the tasks of one subtopology on one owner, from the strictest to none. */
+/** Limits on how many tasks of one subtopology a process or thread may get: its share rounded down, its share rounded up, or no limit. */
 const spreadLimits = ['rounded down', 'rounded up', 'none'] as const;
 type SpreadLimit = (typeof spreadLimits)[number];
 
-/** Search budget per task. It keeps the search for swaps linear, whatever state the members report. */
+/**
+ * Number of search steps allowed per task. This limit keeps the search for task swaps linear in the number of tasks, whatever state the
+ * members report.
+ */
 const searchStepsPerTask = 50;
 const roundingError = 1e-9;
 
@@ -38,7 +41,8 @@ export function* distribute<Owner>(
 ): Steps<ReadonlyMap<Owner, ReadonlySet<Task>>> {
   if (weights.size === 1) return new Map(weights.keys().map((owner) => [owner, new Set(tasks)]));
   const distribution = new Distribution(tasks, weights, holdersOf);
-  // Tasks with a single holder come first, so that an owner gives up the tasks whose state also exists elsewhere.
+  // Assign first the tasks whose state exists on only one owner. An owner with too many tasks then loses the tasks whose state also exists
+  // elsewhere.
   const { single = [], several = [] } = Object.groupBy(tasks, (task) => (holdersOf(task).all.length > 1 ? 'several' : 'single'));
   let open = [...single, ...several];
   for (const kind of ['active', 'recent'] as const)
@@ -53,7 +57,10 @@ export function* distribute<Owner>(
   return distribution.tasksByOwner;
 }
 
-/** Divides a number of tasks in proportion to weights. The first owners that exceed their rounded-down shares get the remainder. */
+/**
+ * Divides a number of tasks among owners, in proportion to their weights. Each share is rounded down. The leftover tasks go to the first
+ * owners that ask for more than their rounded-down share.
+ */
 class Shares<Owner> {
   readonly #counts = new Map<Owner, number>();
   readonly #shareOf: (owner: Owner) => number;
@@ -65,7 +72,7 @@ class Shares<Owner> {
     this.#remainder = weights.values().reduce((left, weight) => left - Math.floor((tasks * weight) / total), tasks);
   }
 
-  /** The exact share of an owner, minus its tasks. */
+  /** How many more tasks an owner should get: its unrounded share, minus the number of tasks that it has. */
   roomOf(owner: Owner): number {
     return this.#shareOf(owner) - (this.#counts.get(owner) ?? 0);
   }
@@ -82,7 +89,10 @@ class Shares<Owner> {
   }
 }
 
-/** A step in a chain of swaps. If `task` is missing, no task moves: `from` takes over the owner's right to a rounded-up share. */
+/**
+ * A step in a chain of task swaps. If `task` is undefined, no task moves. Instead, the right to round up a share moves from the owner to
+ * `from`.
+ */
 interface Swap<Owner> {
   readonly from?: Owner;
   readonly task?: Task;
@@ -94,7 +104,7 @@ class Distribution<Owner> {
   readonly #holdersOf: (task: Task) => Holders<Owner>;
   readonly #total: Shares<Owner>;
   readonly #sharesOf: (task: Task) => Shares<Owner>;
-  /** Full owners from which no chain of swaps leads to an owner with room. */
+  /** Owners that have their full share of tasks, and cannot make room through any chain of task swaps. */
   readonly #deadEnds = new Set<Owner>();
   #searchSteps: number;
 
@@ -109,7 +119,10 @@ class Distribution<Owner> {
     this.#searchSteps = tasks.length * searchStepsPerTask;
   }
 
-  /** Gives each task to its holder with the most room. @returns the tasks that are left */
+  /**
+   * Gives each task to an owner that already has its state. Prefers the owner that is furthest below its share. @returns the tasks that
+   * could not be assigned
+   */
   *giveToHolders(tasks: readonly Task[], kind: keyof Holders<Owner>, limit: SpreadLimit): Steps<Task[]> {
     const left: Task[] = [];
     for (const task of tasks) {
@@ -122,8 +135,8 @@ class Distribution<Owner> {
   }
 
   /**
-   * Gives a task to one of its holders. A full holder makes room by passing another task to one of that task's holders, and so on. @returns
-   * false if no such chain exists
+   * Gives a task to an owner that already has its state. If that owner is full, it makes room by passing one of its tasks to another owner
+   * with that task's state. This can continue as a chain of swaps. @returns false if no such chain exists
    */
   *swapIn(task: Task): Steps<boolean> {
     const swaps = new Map<Owner, Swap<Owner>>();
@@ -155,7 +168,10 @@ class Distribution<Owner> {
     return false;
   }
 
-  /** Deals tasks of one subtopology in rounds, starting with the owners that have the most room. @returns the tasks that are left */
+  /**
+   * Assigns the tasks of one subtopology round-robin, starting with the owners that are furthest below their share. @returns the tasks that
+   * could not be assigned
+   */
   *deal(tasks: readonly Task[], limit: SpreadLimit): Steps<Task[]> {
     let next = 0;
     for (let takers = this.#owners; takers.length > 0 && next < tasks.length; ) {
@@ -170,7 +186,10 @@ class Distribution<Owner> {
     return tasks.slice(next);
   }
 
-  /** Swaps a task that moves for one that stays, if that spreads the subtopologies better. The number of moved tasks does not grow. */
+  /**
+   * Improves the choice of tasks that move to another owner. A different task moves instead if that spreads the subtopologies more evenly.
+   * The number of moved tasks does not grow.
+   */
   *spreadMoves(): Steps<void> {
     for (const [to, tasks] of this.tasksByOwner)
       for (const task of tasks) {
@@ -183,7 +202,8 @@ class Distribution<Owner> {
   *#improveMove(moved: Task, from: Owner, to: Owner): Steps<void> {
     const needOf = (task: Task) => this.#sharesOf(task).roomOf(to) - this.#sharesOf(task).roomOf(from);
     if (needOf(moved) >= 0) return;
-    // A swap changes both needs by two, so a smaller difference gains nothing.
+    // Swap only if the other task's `needOf` is higher by more than two. A swap changes both values by two, so a smaller difference gains
+    // nothing.
     let best = { task: moved, need: needOf(moved) + 2 + roundingError };
     for (const task of this.tasksByOwner.get(from)!) {
       if (this.#searchSteps-- <= 0) break;

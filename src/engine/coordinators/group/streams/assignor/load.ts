@@ -55,7 +55,10 @@ export class ProcessesByLoad {
   }
 }
 
-/** Limits how many tasks each member may keep. When a member reaches the limit, the remaining tasks are divided among the others. */
+/**
+ * Limits how many tasks each member may keep. When a member reaches the limit, the limit is recomputed from the remaining tasks and
+ * members.
+ */
 export class Quota {
   #tasks: number;
   #threads: number;
@@ -69,7 +72,7 @@ export class Quota {
     return tasks < this.#perThread;
   }
 
-  /** Must be called after each task that a member gets. */
+  /** Counts a task. Call this each time a member gets a task. */
   count({ tasks }: Thread): void {
     if (tasks !== this.#perThread) return;
     this.#tasks -= tasks;

@@ -59,7 +59,7 @@ function skewOf(members: Members, group: readonly number[], topology: readonly T
   return Math.max(...skews);
 }
 
-test('equal processes get equal shares of each subtopology, also if one of them has started first', () => {
+test('processes of equal size get equal shares of each subtopology, even if one process started first', () => {
   fc.assert(
     fc.property(equalGroups, topologies, fc.boolean(), (group, topology, hasFirst) => {
       const first = hasFirst ? rebalance(startProcess(0, group[0]!), topology) : [];
@@ -83,7 +83,7 @@ test('when processes join one by one, each process stays within two tasks of its
   );
 });
 
-test('after a cold start, no task is restored if a balanced assignment without restores exists', () => {
+test('after a cold start, no task has to restore its state if some balanced assignment avoids all restores', () => {
   const disks = fc.tuple(groups, topologies).chain(([group, topology]) => {
     const before = rebalance(startGroup(group), topology);
     const tasks = group.flatMap((_, process) => tasksOf(before, process));
@@ -105,7 +105,7 @@ test('after a cold start, no task is restored if a balanced assignment without r
   );
 });
 
-test('a process that restarts gets only tasks that it has on its disk', () => {
+test('a process that restarts gets only tasks whose state it has on its disk', () => {
   fc.assert(
     fc.property(equalGroups, topologies, (others, topology) => {
       const [process, threads] = [others.length, others[0]!];
@@ -120,7 +120,7 @@ test('a process that restarts gets only tasks that it has on its disk', () => {
   );
 });
 
-test('the process with the most recent state gets the active task, and the next most recent gets the standby', () => {
+test('the process with the most recent state gets the active task, and the second most recent process gets the standby', () => {
   const started = [10n, 20n, 30n].flatMap((offset, process) => startProcess(process, 1, ['0_0', '0_7', 'unknown_0'], offset));
 
   const members = rebalance(started, toTopology([1]), 1);
@@ -128,7 +128,7 @@ test('the process with the most recent state gets the active task, and the next 
   expect([tasksOf(members, 2), tasksOf(members, 1, 'standby')]).toEqual([['0_0'], ['0_0']]);
 });
 
-test('the number of steps is linear, even if the reported state needs long chains of swaps', () => {
+test('the assignor needs a linear number of steps, even if the reported state requires long chains of task swaps', () => {
   const tasks = Array.from({ length: 2_000 }, (_, partition) => `0_${partition}`);
   // Each process shares ten tasks with the next one. The first process also has the second half of all tasks.
   const members = Array.from({ length: 100 }, (_, process) =>

@@ -24,7 +24,7 @@ test('a changelog topic has one partition per task, and a repartition topic has 
   expect(countsOf(subtopologies, { small: 2, large: 6 })).toEqual({ r1: 6, store: 6, r2: 6, last: 6 });
 });
 
-test('the order of the subtopologies does not matter', () => {
+test('the configured topology does not depend on the order of the subtopologies', () => {
   const subtopologies = [
     createSubtopology('2', { sources: ['small'], repartitioned: ['r2'], changelogs: ['last'] }),
     createSubtopology('1', { sources: ['small'], repartitioned: ['r1'], sinks: ['r2'] }),

@@ -66,7 +66,10 @@ function checkSourceTopics(subtopologies: readonly Subtopology[], existing: Coun
   if (missing.length > 0) throw new TopicProblem('missingSourceTopics', `Source topics are missing: ${summarizeTopics(missing)}`);
 }
 
-/** Reports too many tasks as a status, not as an error. A running group can reach the limit when its topics get more partitions. */
+/**
+ * Checks the limit on the number of tasks. Exceeding the limit is reported as a member status instead of an error, because a running group
+ * can reach it when its topics get more partitions.
+ */
 function checkTaskCount(taskGroups: readonly TaskGroup[]): void {
   const count = taskGroups.reduce((sum, { tasks }) => sum + tasks, 0);
   if (count <= maxTasks) return;

@@ -34,8 +34,8 @@ export function countTasks(
 }
 
 /**
- * Decides the partition count of each repartition topic: the count that the application sets, or else that of the largest upstream topic.
- * The search starts at the largest source topics, so it visits each subtopology only once, even if there are cycles.
+ * Decides the partition count of each repartition topic. Uses the count that the application sets, or else the count of the largest
+ * upstream topic. The search starts at the largest source topics, so it visits each subtopology only once, even if there are cycles.
  */
 function countRepartitionTopics(subtopologies: readonly Subtopology[], existing: CountPartitions): Map<string, number> {
   const counts = new Map<string, number>();

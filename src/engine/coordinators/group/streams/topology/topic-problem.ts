@@ -14,7 +14,7 @@ export class TopicProblem extends Error {
 
 const maxListedTopics = 3;
 
-/** Lists the first topics of a possibly long list. */
+/** Formats a list of topic names for a message. Shows only the first names if the list is long. */
 export function summarizeTopics(names: readonly string[]): string {
   return listFirst(names, maxListedTopics);
 }

@@ -10,13 +10,16 @@ export type Subtopology = Topology['subtopologies'][number];
 /** A repartition topic or changelog topic. `partitions` is 0 if the coordinator decides the number. */
 export type InternalTopic = Subtopology['repartitionSourceTopics'][number];
 
-// Apache Kafka has none of these limits. They bound the time and memory for processing a topology.
+// This limit and the following limits bound the time and memory for processing a topology. Apache Kafka has no such limits.
 const maxSubtopologies = 1000;
 /** Maximum number of topics in all subtopologies together. A topic counts each time it is used. */
 const maxTopics = 10_000;
 /** Subtopology ids are limited in length, because the name of each task repeats the id. Kafka Streams uses numbers as ids. */
 const maxSubtopologyIdLength = maxBytesOfKind.topicName;
-/** Maximum number of active tasks. It depends on the partitions of the source topics, so it is checked whenever they change. */
+/**
+ * Maximum number of active tasks. The number of tasks depends on the partition counts of the source topics, so the limit is checked
+ * whenever those counts change.
+ */
 export const maxTasks = 20_000;
 
 /**

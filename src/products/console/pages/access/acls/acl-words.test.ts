@@ -23,7 +23,7 @@ test.each([
   expect(describeAcl({ ...acl, ...given })).toBe(text);
 });
 
-test('operations are listed with their meaning', () => {
+test('the description of an ACL operation says what the operation allows', () => {
   expect(operationsOf('transactionalId')).toMatchObject({
     'two-phase-commit': 'TWO_PHASE_COMMIT: use two-phase commits with transactional id',
   });

@@ -119,7 +119,7 @@ function keyOf({ principal, resourceType, resourceName, patternType, operation, 
   return JSON.stringify([principal, resourceType, resourceName, patternType, operation, permission, host]);
 }
 
-/** The HTTP API selects ACLs only by these types of resources. */
+/** Whether the console can delete an ACL. The HTTP API can select ACLs only for these resource types. */
 function isDeletable({ resourceType }: Acl): boolean {
   return ['topic', 'group', 'transactionalId', 'cluster'].includes(resourceType);
 }

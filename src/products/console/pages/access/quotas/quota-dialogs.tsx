@@ -12,7 +12,7 @@ export interface Quota {
   readonly quotas: Readonly<Record<string, number>>;
 }
 
-/** Which clients a quota applies to, with the types of names that it needs. */
+/** The sets of clients that a quota can apply to. Each set lists the kinds of names that the user must enter. */
 const scopes = {
   user: { text: 'A user', types: ['user'] },
   client: { text: 'A client id', types: ['client-id'] },

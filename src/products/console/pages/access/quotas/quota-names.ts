@@ -26,7 +26,10 @@ export function formatQuota(name: string, value: number): string {
 
 const clientNames = { user: 'user', 'client-id': 'client id', ip: 'IP address' } as const;
 
-/** `User alice, client id reports`, or `Each user` for those without a quota of their own. */
+/**
+ * Describes the clients of a quota, such as `User alice, client id reports`. `Each user` means the default quota, for users without their
+ * own quota.
+ */
 export function describeClients(clients: QuotaClients): string {
   const parts = (Object.keys(clientNames) as (keyof typeof clientNames)[]).flatMap((type) => {
     const name = clients[type];

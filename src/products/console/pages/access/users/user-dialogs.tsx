@@ -6,7 +6,7 @@ import { TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { EncryptionWarning } from '../../../login/encryption-warning.tsx';
 
-/** Adds a user, or changes the password of one. @param user missing for a new user */
+/** Adds a user, or changes the password of an existing user. @param user missing for a new user */
 export function PasswordDialog({ user, onClose }: { user?: string; onClose(): void }): JSX.Element {
   const [name, setName] = useState(user ?? '');
   const [password, setPassword] = useState('');

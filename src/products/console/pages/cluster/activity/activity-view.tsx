@@ -83,7 +83,7 @@ function formatMilliseconds(value: number): string {
   return `${value < 10 ? Number(value.toFixed(1)) : Math.round(value)} ms`;
 }
 
-/** New leaders, lost brokers and rebalances, the newest first. */
+/** A timeline of leader changes, broker failures and rebalances, newest first. */
 function Timeline({ events }: { events: readonly ClusterEvent[] }): JSX.Element {
   return (
     <section class="timeline" aria-label="Timeline">

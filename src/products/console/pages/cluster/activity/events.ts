@@ -14,7 +14,10 @@ let hiddenSince: number | undefined;
 let isRunning = false;
 const listeners = new Set<() => void>();
 
-/** Reads events until the console is closed. Other pages also call this, because brokers keep events only while someone reads them. */
+/**
+ * Reads cluster events until the console is closed. Pages that show no events also call this, because brokers keep events only while a
+ * client reads them.
+ */
 export function recordEvents(): void {
   if (isRunning) return;
   isRunning = true;

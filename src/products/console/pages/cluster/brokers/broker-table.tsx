@@ -22,7 +22,7 @@ interface Row {
 
 export interface BrokerTableProps {
   readonly brokers: readonly Broker[];
-  /** Undefined until it is loaded, and without a controller. */
+  /** Undefined while the cluster is loading, and while it has no controller. */
   readonly cluster: Cluster | undefined;
   /** Empty if brokers cannot be stopped from the page. */
   readonly faults: readonly BrokerFaults[];
@@ -130,7 +130,7 @@ function roleOf(id: number, cluster: Cluster | undefined): string {
   return cluster?.quorum.voters.some(({ node }) => node === id) ? 'Voter' : '';
 }
 
-/** The used part of a broker's disks. It includes the files of other programs. */
+/** Shows how much of a broker's disks is used, including the files of other programs. */
 function DiskUse({ broker, logDirs }: { broker: number; logDirs: readonly LogDir[] | undefined }): JSX.Element {
   const total = sum(logDirs, ({ totalBytes }) => totalBytes);
   const usable = sum(logDirs, ({ usableBytes }) => usableBytes);
@@ -144,7 +144,7 @@ function DiskUse({ broker, logDirs }: { broker: number; logDirs: readonly LogDir
   );
 }
 
-/** Adds up a size of all disks. Undefined if one of them is unknown. */
+/** Adds up one kind of size over all disks. Undefined if the size of any disk is unknown. */
 function sum(logDirs: readonly LogDir[] | undefined, sizeOf: (logDir: LogDir) => number | string | null): number | undefined {
   const sizes = logDirs?.map(sizeOf) ?? [];
   return sizes.length === 0 || sizes.includes(null) ? undefined : sizes.reduce<number>((total, size) => total + Number(size), 0);
@@ -161,7 +161,7 @@ function stateOf({ broker, faults }: Row, isMissing: boolean): { text: string; k
   if (faults?.state === 'paused') return { text: 'Paused', kind: 'bad' };
   if (faults?.isolated) return { text: 'Isolated', kind: 'bad' };
   if (broker === undefined) return { text: 'Unknown', kind: '' };
-  // A broker that has just started is fenced, too, until it has caught up.
+  // Fenced does not always mean down: a broker that has just started is also fenced until it has caught up.
   if (isMissing) return faults === undefined ? { text: 'Down', kind: 'bad' } : { text: 'Starting', kind: 'warning' };
   if (faults !== undefined && faults.delayMs > 0) return { text: `Delayed by ${formatDuration(faults.delayMs / 1000)}`, kind: 'warning' };
   return { text: 'Running', kind: 'good' };

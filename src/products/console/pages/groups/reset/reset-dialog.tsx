@@ -18,7 +18,7 @@ export interface ResetDialogProps {
   onClose(): void;
 }
 
-/** Moves a group to another position. Shows the new offsets and their records before the change. */
+/** Resets the offsets of a group. Before the reset, shows the new offsets and the records at those offsets. */
 export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): JSX.Element {
   const [form, update] = useState<ResetForm>({ topic, partitions: '', to: 'earliest', time: '', count: '', offset: '' });
   const set = (name: keyof ResetForm) => (value: string) => update((previous) => ({ ...previous, [name]: value }));
@@ -36,7 +36,7 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
   // Ignore the plan for the previous form values, which stays in `data` until the next response.
   const plan = request !== undefined && error === undefined && data?.key === key ? data.offsets : undefined;
   const submit = async () => {
-    // Apply the offsets in the preview, because the end of a partition may have moved.
+    // Commit exactly the offsets that the preview has shown, because the end of a partition may have moved since then.
     const offsets = plan!.map((each) => ({ topic: each.topic, partition: each.partition, offset: Number(each.newOffset) }));
     await api.resetGroupOffsets({ group: group.group, offsets });
     notify(`Reset ${formatCountOf(offsets.length, 'offset')} of group ${group.group}.`);

@@ -10,7 +10,7 @@ import { toShownRecord } from '../../topics/records/shown-record.ts';
 
 type PlannedOffset = Awaited<ReturnType<typeof api.resetGroupOffsets>>['offsets'][number];
 
-/** Number of characters of a key or value. */
+/** Maximum number of characters that the preview shows of a key or value. */
 const maxShownText = 200;
 
 /** Preview of an offset reset: the new offset of each partition, with the record that the group would read next. */

@@ -15,7 +15,10 @@ export interface DeleteDialogProps extends VersionViewProps {
   onClose(): void;
 }
 
-/** Number of versions whose referrers are loaded. The registry checks all versions when it deletes them. */
+/**
+ * Maximum number of versions for which the dialog loads the schemas that reference them. The registry itself checks all versions when it
+ * deletes them.
+ */
 const maxCheckedVersions = 20;
 const shownReferrers = 5;
 
@@ -25,7 +28,8 @@ export function DeleteDialog({ version: { subject, version }, versions, onDelete
   const [wantsPermanent, setPermanent] = useState(false);
   const [typed, setTyped] = useState('');
   const isWhole = scope === 'subject';
-  // Keep the initial versions, so that a refresh of the page cannot turn a soft delete into a permanent one.
+  // Keep the list of versions from the time when the dialog opened. Otherwise, a refresh of the list could turn a soft delete into a
+  // permanent delete.
   const [{ active, all }] = useState(versions);
   const affected = isWhole ? active : active.filter((each) => each === version);
   const isSoftDeleted = affected.length === 0;
@@ -37,7 +41,7 @@ export function DeleteDialog({ version: { subject, version }, versions, onDelete
     },
     [scope],
   );
-  /** The scope whose soft delete has succeeded. A retry must not repeat it. */
+  /** Remembers what was already soft-deleted: the version or the whole subject. A retry must not repeat that soft delete. */
   const softDeleted = useRef<string>(undefined);
   const what = isWhole ? subject : `version ${version} of ${subject}`;
   const submit = async () => {

@@ -2,7 +2,10 @@ import type { JSX } from 'preact';
 import { hasStatus, registry, type SchemaContent } from '../../../registry.ts';
 import { findPosition, type Position, parseIncompatibility } from './messages.ts';
 
-/** The result of the registry's check of a schema. With `failed`, the result is unknown, and the registry decides at registration. */
+/**
+ * The result of the registry's check of a schema. `failed` means that the check itself has failed, so the user learns only at registration
+ * whether the schema is accepted.
+ */
 export type Check =
   | { readonly kind: 'new' }
   | { readonly kind: 'compatible'; readonly level: string | undefined }

@@ -26,7 +26,7 @@ export interface Incompatibility {
 
 const format = /^(?:Field (?<field>.+?): )?(?<problem>.+) Fix: (?<fix>.+) \((?<rule>\w+), compared with version (?<version>\d+)\)$/s;
 
-/** Parses an incompatibility message. A message in another registry's format becomes `problem` unchanged. */
+/** Parses an incompatibility message. If the message has the format of another registry, its whole text is returned as `problem`. */
 export function parseIncompatibility(message: string): Incompatibility {
   return { problem: message, ...format.exec(message)?.groups };
 }

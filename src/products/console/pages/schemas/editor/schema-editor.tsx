@@ -14,7 +14,7 @@ import { ReferencesField } from './references-field.tsx';
 import { templates } from './templates.ts';
 
 export interface SchemaEditorProps {
-  /** Without it, the editor asks for the name of the subject. */
+  /** If no subject is given, the editor asks for its name. */
   readonly subject?: string;
   /** The version to start from. */
   readonly base?: SchemaContent | undefined;
@@ -128,7 +128,10 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
   );
 }
 
-/** Guesses the format by the name of a file. Other files are taken as JSON text, which can be Avro or JSON Schema. */
+/**
+ * Guesses the schema type from the name of a file. If the name does not tell, the file is treated as JSON text, which can be Avro or JSON
+ * Schema.
+ */
 function schemaTypeOfFile(name: string, selected: SchemaType): SchemaType {
   if (name.endsWith('.proto')) return 'PROTOBUF';
   if (name.endsWith('.avsc')) return 'AVRO';

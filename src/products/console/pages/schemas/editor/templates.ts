@@ -16,7 +16,7 @@ message Order {
   string item = 1;
   int32 count = 2;
 }`,
-  // The template is a closed object, because only a closed object can get optional properties later.
+  // The template forbids additional properties, because only then is adding an optional property later a compatible change.
   JSON: `{
   "type": "object",
   "properties": {

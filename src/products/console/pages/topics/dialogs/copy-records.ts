@@ -12,7 +12,10 @@ export interface CopyOptions {
   readonly signal: AbortSignal;
 }
 
-/** Copies the records that exist at the start to another topic. After an error, the returned writer can resume. */
+/**
+ * Copies a topic's records to another topic. Includes only the records that exist when the copy starts. After an error, the returned writer
+ * can resume.
+ */
 export function copyRecords(options: CopyOptions): RecordWriter {
   return new RecordWriter(recordsOf(options));
 }

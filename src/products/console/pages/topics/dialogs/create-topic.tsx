@@ -15,13 +15,13 @@ import { copyRecords } from './copy-records.ts';
 import { NewTopicSettings } from './new-topic-settings.tsx';
 
 export interface CreateTopicProps {
-  /** The new topic gets the partitions, replicas and settings of this one. */
+  /** An existing topic from which the new topic gets its partition count, replication factor and settings. */
   readonly original?: Topic;
   onCreated(name: string): void;
   onClose(): void;
 }
 
-/** Fields of the form by the error that belongs to them. All other errors are shown below the form. */
+/** Maps an error to the form field at which it is shown. All other errors are shown below the form. */
 const fieldOfError: Readonly<Record<string, 'name' | 'partitions' | 'replicas'>> = {
   TOPIC_ALREADY_EXISTS: 'name',
   INVALID_TOPIC_EXCEPTION: 'name',
@@ -40,7 +40,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   useEffect(() => {
     if (cloned.data !== undefined) setSettings(cloned.data);
   }, [cloned.data]);
-  // The dry run needs a topic name that does not exist.
+  // Load the defaults with a dry run of a topic creation. The dry run needs a topic name that is not in use.
   const defaults = useLoad((signal) => api.createTopic({ name: `new-topic-${Date.now()}`, dryRun: true }, { signal }), []).data;
   const changes = Object.entries(settings).flatMap(([setting, text]) =>
     text === '' ? [] : [[setting, parseSetting(setting, text.trim()).value]],

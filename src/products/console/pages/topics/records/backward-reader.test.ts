@@ -95,7 +95,7 @@ test('a search with many matches in the last minute shows the newest ones first'
   expect(records.slice(0, 100).map(({ offset }) => offset)).toEqual(Array.from({ length: 100 }, (_, index) => 19_999 - index));
 });
 
-test('matching records that were written at once long ago are found with few requests', async () => {
+test('a search needs only a few requests to find a burst of matching records that was written long ago', async () => {
   const topic = new Topic([Array.from({ length: 5_000 }, (_, index) => now - 7 * 3_600_000 + Math.floor(index / 50))]);
 
   const { records } = await readPage(topic, 'a');

@@ -5,16 +5,16 @@ import type { RecordSource } from './record-source.ts';
 import { inSlices } from './time-slices.ts';
 
 const pageRecords = 100;
-/** Maximum number of matching records in a window. If there are more, the window is read again in smaller parts. */
+/** Maximum number of matching records in one time window of the search. If there are more, the window is read again in smaller parts. */
 const maxWindowRecords = 1_000;
 const firstWindowMs = 60_000;
-/** Maximum length of a window. After that, the rest of the log is read in one pass. */
+/** Maximum length of a time window. If the window grows beyond this length, the rest of the log is read in one pass. */
 const maxWindowMs = 10 * 365 * 86_400_000;
 
 /**
- * Reads the newest matching records first. The API reads only forwards, so this reads time windows, from the newest to the oldest. The
- * windows grow until they contain matching records. Each window ends exactly where the previous one started, so that no record is lost or
- * repeated.
+ * Reads the newest matching records first. The API reads only forwards, so this class reads one time window after another, going back in
+ * time. The windows grow until they contain matching records. Each window ends exactly where the previously read window starts, so that no
+ * record is lost or repeated.
  */
 export class BackwardReader implements RecordSource {
   readonly #api: KafkaHttp;
@@ -23,12 +23,12 @@ export class BackwardReader implements RecordSource {
   readonly #buffer = new RecordBuffer();
   /** Records of the window that is being read, in the order of the log. */
   #window = new RecordBuffer();
-  /** First position of the previous window. */
+  /** The position at which the previously read time window starts. The current window ends there. */
   #until = 'latest';
-  /** Start time of the previous window. Undefined before the first one. */
+  /** Start time of the previously read time window. Undefined until the first window is read. */
   #startedAt: number | undefined;
   #windowMs = firstWindowMs;
-  /** Time of a matching record that is older than the windows so far, if one is known. */
+  /** Timestamp of a known matching record that is older than all time windows read so far. Undefined if no such record is known. */
   #olderMatchAt: number | undefined;
   /** First position of the current window. */
   #windowStart: string | undefined;
@@ -74,7 +74,7 @@ export class BackwardReader implements RecordSource {
     return false;
   }
 
-  /** After a window had too many matches, estimates a smaller window with a few hundred. */
+  /** Called after a time window had too many matching records. Estimates a shorter window that has a few hundred matches. */
   #shrinkWindow(end: number): void {
     const times = this.#window.records.map(({ timestamp }) => Number(timestamp));
     const newest = Math.max(...times);
@@ -90,7 +90,7 @@ export class BackwardReader implements RecordSource {
     else this.#windowMs = Math.ceil((end - this.#olderMatchAt) / 2);
   }
 
-  /** Reads the newest records without a filter. The broker finds their positions. */
+  /** Reads the newest records if the query has no filter. The broker finds their positions. */
   async #readNewest(signal: AbortSignal, onChange: () => void): Promise<boolean> {
     const count = await this.#readWindow({ from: `newest:${pageRecords}` }, signal, onChange);
     const times = this.#window.records.map(({ timestamp }) => Number(timestamp));
@@ -126,7 +126,7 @@ export class BackwardReader implements RecordSource {
     return window.records.length + window.removed;
   }
 
-  /** Adds the window to the list, and continues before it. */
+  /** Adds the records of the current time window to the list. The next window ends where this window starts. */
   #finishWindow(): void {
     for (const record of newestFirst(this.#window.records)) this.#buffer.add(record);
     this.#buffer.removed += this.#window.removed;
@@ -144,7 +144,7 @@ export class BackwardReader implements RecordSource {
   }
 }
 
-/** Sorts records by time. Those with the same time keep their reversed order. */
+/** Sorts records by timestamp, newest first. Records with the same timestamp are in reverse log order. */
 function newestFirst(records: readonly KafkaRecord[]): KafkaRecord[] {
   return records.toReversed().sort((a, b) => Number(b.timestamp) - Number(a.timestamp));
 }

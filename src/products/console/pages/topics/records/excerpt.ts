@@ -4,7 +4,8 @@ import { endOfString } from '#text';
 const maxContext = 16;
 
 /**
- * The part of a text for a cell: its start, or the part around the first match if that would be out of sight. White space is collapsed.
+ * Returns the part of a text that a table cell shows. This is the start of the text, or the part around the first match if the match would
+ * otherwise be cut off. White space is collapsed.
  * @param length the number of characters that fit into the cell
  */
 export function excerptOf(text: string, isJson: boolean, matches: RegExp | undefined, length: number): string {
@@ -13,7 +14,7 @@ export function excerptOf(text: string, isJson: boolean, matches: RegExp | undef
   const isInSight = found === undefined || found.index <= context || found.index + found[0].length < length;
   let from = isInSight ? 0 : found.index - context;
   let prefix = isInSight ? '' : '…';
-  // The colors are only right if the excerpt starts outside of a string, or with its quote.
+  // Start the excerpt outside a JSON string, or at the string's opening quote. Otherwise, the syntax highlighting would be wrong.
   for (let at = isJson ? text.indexOf('"') : -1; at >= 0 && at < from; ) {
     const end = endOfString(text, at);
     if (end > from && from - at <= context) from = at;

@@ -11,7 +11,10 @@ import type { ListProps } from './search-results.tsx';
 import { useUpdates } from './time-slices.ts';
 
 const rateIntervalMs = 1_000;
-/** Delay from which the page shows a notice. A shorter delay is normal, for example because producers send batches. */
+/**
+ * The page shows a notice if records arrive with at least this delay. A shorter delay is normal, for example because producers send
+ * batches.
+ */
 const noticedDelayMs = 3_000;
 
 /** New records as they are written. Pauses when the user scrolls up, opens a record or presses the button. */

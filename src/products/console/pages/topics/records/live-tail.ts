@@ -8,8 +8,9 @@ import { inSlices } from './time-slices.ts';
 const rateMs = 2_000;
 
 /**
- * Reads the new records of a topic and skips none. If the page is slower than the producers, the broker waits, and the page falls behind.
- * The tail disconnects while its tab is hidden and resumes afterwards, because browsers allow only six connections to a broker.
+ * Reads the new records of a topic as they are written, and skips none. If the page is slower than the producers, the broker waits, and the
+ * page falls behind. Disconnects while the browser tab is hidden and resumes afterwards, because browsers allow only six connections to a
+ * broker.
  */
 export class LiveTail {
   readonly buffer = new RecordBuffer();
@@ -17,7 +18,9 @@ export class LiveTail {
   received = 0;
   /** Number of records that the topic has deleted before they could be read. */
   deleted = 0;
-  /** Age of the last record at its arrival, minus the lowest such age of any record. */
+  /**
+   * How far the view lags behind the producers: the age of the last record when it arrived, minus the smallest arrival age of any record.
+   */
   delayMs = 0;
   error: Error | undefined;
   #transactions = new OpenTransactions();
@@ -37,12 +40,12 @@ export class LiveTail {
     this.#onChange = onChange;
   }
 
-  /** True while the view shows earlier records. New ones are added below them until the buffer is full. */
+  /** True while the view stays at earlier records instead of scrolling. New records are added below them until the buffer is full. */
   get isPaused(): boolean {
     return this.buffer.isHeld;
   }
 
-  /** Whether the tail has found the end of the topic. It shows all records that are written from then on. */
+  /** Whether the reader has found the end of the topic. All records that are written from then on are shown. */
   get isConnected(): boolean {
     return this.#cursor !== undefined;
   }
@@ -52,7 +55,7 @@ export class LiveTail {
     return this.received - this.#receivedAtPause;
   }
 
-  /** Connects to the broker, unless the tail is connected already. */
+  /** Connects to the broker, unless already connected. */
   start(): void {
     if (this.#controller !== undefined || document.hidden) return;
     this.#controller = new AbortController();
@@ -79,7 +82,7 @@ export class LiveTail {
     this.#onChange();
   }
 
-  /** Continues with new records, and leaves out those that the page has not received yet. */
+  /** Jumps to the end of the topic. Skips the existing records that the page has not received yet. */
   skipToEnd(): void {
     this.stop();
     this.#cursor = undefined;
@@ -115,7 +118,7 @@ export class LiveTail {
         this.received++;
         this.#measureDelay(Number(record.timestamp));
         this.#onChange();
-        // The remaining records stay in the topic until the view continues.
+        // Stop reading if the view is paused and the buffer is full. The remaining records are read from the topic when the view resumes.
         if (this.isPaused && this.buffer.isFull) break;
       }
     } catch (error) {
@@ -137,8 +140,8 @@ export class LiveTail {
 }
 
 /**
- * Updates the records of a live tail when their transaction ends. The records of a transaction share one `transaction` object, so this
- * class stores no records.
+ * Updates the transaction state of the records in the live view when their transaction ends. The records of a transaction share one
+ * `transaction` object, so this class need not store the records.
  */
 class OpenTransactions {
   readonly #open = new Map<string, NonNullable<KafkaRecord['transaction']>>();

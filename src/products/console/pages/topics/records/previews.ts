@@ -7,10 +7,10 @@ import { sizeOf } from './record-buffer.ts';
 import { readQuery } from './record-query.ts';
 import { toBytes } from './shown-record.ts';
 
-/** Length of the part of a long text that decides whether it is binary data or JSON. */
+/** For a long text, only this many characters are checked to decide whether the text is binary data or JSON. */
 const checkedLength = 2_000;
 const maxSampleBytes = 1024 * 1024;
-/** Number of rows at the end of the live tail that can be in view. */
+/** Maximum number of rows at the end of the live view that can be visible at once. */
 const tailRows = 60;
 
 /** A key or value as the list shows it. */
@@ -22,23 +22,24 @@ export interface Preview {
 
 type PendingPreview = Preview | undefined | Promise<Preview>;
 
-/** Cache of previews, so that each row asks the server only once, although scrolling recreates the rows. */
+/** Cache of previews. Scrolling recreates the rows, and the cache ensures that the server decodes each record only once. */
 const caches = new WeakMap<Decoder, WeakMap<KafkaRecord, PendingPreview>>();
 
-/** Decodes a key or value for the list. Undefined for null, and a promise while the server decodes it. */
+/** Decodes a key or value for the list. Returns undefined if the key or value is null. Returns a promise while the server decodes it. */
 export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview {
   const cache = caches.get(decoder) ?? new WeakMap<KafkaRecord, PendingPreview>();
   caches.set(decoder, cache);
   if (cache.has(record)) return cache.get(record);
   const content = record[decoder.part] as Bytes;
   const header = toBytes(record.headers.findLast(([name]) => name === decoder.headerName)?.[1] ?? null);
-  // A schema needs all bytes.
+  // Do not shorten content that may have a schema, because decoding with a schema needs all bytes.
   const mayHaveSchema = header !== null || decoder.format === 'protobuf';
   const isText = typeof content === 'string' && !content.startsWith('\0') && !mayHaveSchema;
   const bytes = toBytes(isText ? content.slice(0, checkedLength) : content);
   if (bytes === null) return undefined;
   const remember = ({ text }: Decoded) => {
-    // Hexadecimal digits are longer than their text.
+    // Use the whole content only if its start was decoded as plain text. The length shows this, because a hex dump is longer than its
+    // input.
     const whole = isText && text.length === checkedLength && content.length > checkedLength ? content : text;
     const isJson = decoder.format !== 'text' && (whole.length > checkedLength ? /^\s*[{[]/.test(whole) : isJsonStructure(whole));
     const preview = { text: isJson ? readableJson(whole) : whole, isJson };
@@ -51,14 +52,20 @@ export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview
   return cache.get(record);
 }
 
-/** Returns a sample of a list: its first records, or the last records of a live tail. Large records make the sample shorter. */
+/**
+ * Returns a sample of a list: the first records of a search, or the last records of the live view. The sample has fewer records if they are
+ * large.
+ */
 export function sampleOf(records: readonly KafkaRecord[], count: number): KafkaRecord[] {
   const sample = readQuery(currentLocation().query).from === 'live' ? records.slice(-count).reverse() : records.slice(0, count);
   let bytes = 0;
   return sample.filter((record) => (bytes += sizeOf(record)) - sizeOf(record) < maxSampleBytes);
 }
 
-/** Delays the list of a live tail until its last rows are decoded. Otherwise, new rows would replace them before they have any text. */
+/**
+ * Delays each update of the live view until the last rows are decoded. Otherwise, newer rows would replace those rows before they show any
+ * text.
+ */
 export function useDecodedTail(records: readonly KafkaRecord[], decoders: readonly Decoder[]): readonly KafkaRecord[] {
   const [, render] = useState(0);
   const { current: tail } = useRef({ shown: [] as readonly KafkaRecord[], isWaiting: false });

@@ -5,7 +5,7 @@ import { Icon } from '../../../components/icon.tsx';
 import { currentLocation, navigate } from '../../../router.tsx';
 import { hasFilter, type RecordQuery, startOptions, writeQuery } from './record-query.ts';
 
-/** Opens the view with a different query, which its link then contains. */
+/** Opens the records view with a different query, and puts the query into the URL. */
 export function openQuery(query: RecordQuery): void {
   const { path, query: parameters } = currentLocation();
   navigate(path + writeQuery(query, parameters));

@@ -4,7 +4,7 @@ import type { RecordAddress } from './record-address.ts';
 import { readQuery, showsUncommitted } from './record-query.ts';
 import { type ShownRecord, toShownRecord } from './shown-record.ts';
 
-/** Reads a record. @throws KafkaHttpError if there is none at this offset; it explains why */
+/** Reads the record at an offset. @throws KafkaHttpError with the reason, if there is no record at this offset */
 export async function readRecord({ topic, partition, offset }: RecordAddress, signal: AbortSignal): Promise<ShownRecord> {
   const { records } = await api.readRecordsPage({ topic, partition, offset, limit: 1, value: 'text', ...isolationOfList() }, { signal });
   const [record] = records;
@@ -19,8 +19,8 @@ export async function findNext({ topic, partition, offset }: RecordAddress): Pro
 }
 
 /**
- * Finds the previous record of the partition. The API reads only forwards, and transactions and compaction leave gaps between the offsets, so
- * this goes back in growing steps, and then searches between the last two steps.
+ * Finds the previous record of the partition. The API reads only forwards, and transactions and compaction leave gaps between offsets. So
+ * this function goes back in growing steps until it finds a record. It then searches the range between the last two steps.
  */
 export async function findPrevious({ topic, partition, offset }: RecordAddress): Promise<RecordAddress | undefined> {
   const end = BigInt(offset);
@@ -32,7 +32,7 @@ export async function findPrevious({ topic, partition, offset }: RecordAddress):
       isDeleted: gaps?.some(({ reason }) => reason === 'deleted') === true,
     };
   };
-  /** There are no records between this offset and the end. */
+  /** Invariant of the search: there are no records between `high` and `end`. */
   let high = end;
   for (let step = 1n; high > 0n; step *= 2n) {
     const from = end > step ? end - step : 0n;
@@ -57,7 +57,7 @@ function readPage({ topic, partition, offset }: { topic: string; partition: numb
   return api.readRecordsPage({ topic, partition, offset: String(offset), limit: 1, value: 'text', ...isolationOfList() });
 }
 
-/** Returns the isolation level of the record list, so that the panel beside it shows the same records. */
+/** Returns the isolation level of the record list, so that the record panel beside the list can see the same records. */
 function isolationOfList(): { isolation?: 'read_uncommitted' } {
   return showsUncommitted(readQuery(currentLocation().query)) ? { isolation: 'read_uncommitted' } : {};
 }

@@ -6,7 +6,7 @@ export interface RecordAddress {
   readonly offset: number | string;
 }
 
-/** Returns the link to a record. The list beside it keeps its query. */
+/** Returns the link to a record. The link keeps the current query, so the list beside the record does not change. */
 export function pathOfRecord({ topic, partition, offset }: RecordAddress): string {
   return pathOf('topics', topic, 'records', partition, offset) + queryText();
 }
@@ -16,7 +16,7 @@ export function pathOfList(topic: string, query = queryText()): string {
   return pathOf('topics', topic, 'records') + query;
 }
 
-/** Returns the record in the path of a view, such as `/topics/orders/records/0/5`. */
+/** Parses the topic, partition and offset from the path of a view, such as `/topics/orders/records/0/5`. */
 export function parseRecordAddress(path: string): RecordAddress | undefined {
   const [, topic, partition, offset] = /^\/topics\/([^/]+)\/records\/(\d+)\/(\d+)$/.exec(path) ?? [];
   return offset === undefined ? undefined : { topic: decodeURIComponent(topic!), partition: Number(partition), offset };

@@ -2,7 +2,10 @@ import type { KafkaRecord } from '#http/client/index.ts';
 
 /** Estimated memory of a record without its key, value and headers. */
 const recordBytes = 200;
-/** How far a buffer may exceed its limits. Removing many records at once is faster. */
+/**
+ * The factor by which a buffer may exceed its limits before it is trimmed. Removing many records at once is faster than removing them one
+ * by one.
+ */
 const tolerance = 1.1;
 
 export const maxShownRecords = 50_000;

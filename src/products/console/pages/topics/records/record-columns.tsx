@@ -14,7 +14,7 @@ import { type Preview, previewOf, sampleOf } from './previews.ts';
 import { toBytes } from './shown-record.ts';
 import { isMarker, StateBadge } from './transactions/record-state.tsx';
 
-/** Pixels of a character, and of the padding of a cell, as in record-table.css. */
+/** Widths in pixels of one character and of a cell's padding, as in record-table.css. */
 const characterWidth = 7.9;
 const padding = 18;
 /** Number of records whose content sets the width of the columns. */
@@ -37,9 +37,10 @@ interface ColumnOptions {
 }
 
 /**
- * The columns of a list of records, each as wide as its content. The value column gets the remaining width. Empty columns are omitted, and
- * a narrow table also omits the less important ones.
- * @returns also the number of text lines in a row. All rows have the same height, because the table renders only those in view.
+ * Returns the columns of a list of records, each as wide as its content. The value column gets the remaining width. Empty columns are
+ * omitted. A narrow table also omits the less important columns.
+ * @returns the columns, and the number of text lines in a row. All rows need the same height, because the table renders only the rows in
+ * view.
  */
 export function useRecordColumns(options: ColumnOptions): { columns: Column[]; lines: number } {
   const { records, keys, values, width, isWrapped, select, renderOffset } = options;
@@ -48,7 +49,7 @@ export function useRecordColumns(options: ColumnOptions): { columns: Column[]; l
   const { showField } = useContext(RecordList);
   const sample = sampleOf(records, sampleSize);
   const valuePreviews = usePreviews(sample, values);
-  // Columns only grow, so that they do not flicker in a live tail.
+  // Never make a column narrower, so that the columns do not flicker in the live view.
   const longest = useMemo(() => new Map<string, number>(), [keys, values]);
   const lengthOf = (name: string, texts: readonly string[]) =>
     longest.set(name, Math.max(longest.get(name) ?? 0, ...texts.map(({ length }) => length))).get(name)!;
@@ -135,7 +136,7 @@ function useFirst(records: readonly KafkaRecord[], has: (record: KafkaRecord) =>
   return found.current;
 }
 
-/** Returns the previews that are already decoded. The component renders again when the others are ready. */
+/** Returns the previews that are already decoded. The component renders again when the remaining previews are decoded. */
 function usePreviews(records: readonly KafkaRecord[], decoder: Decoder): Preview[] {
   const [, render] = useState(0);
   const previews = records.flatMap((record) => previewOf(record, decoder) ?? []);
@@ -193,7 +194,7 @@ function FieldContent({ record, decoder, matches, path }: CellProps & { path: st
 /** Cache of field texts. Finding a field in a large value takes some milliseconds, and the table renders at each scroll step. */
 const fieldCaches = new WeakMap<Preview, Map<string, { text: string; isJson: boolean }>>();
 
-/** The values at a path, for a cell. Strings have no quotes. */
+/** Returns the values at a JSON path as text for a table cell. Strings are shown without quotes. */
 function fieldOf(preview: Preview, path: string): { text: string; isJson: boolean } {
   const cache = fieldCaches.get(preview) ?? fieldCaches.set(preview, new Map()).get(preview)!;
   if (!cache.has(path)) {

@@ -22,7 +22,7 @@ import { isMarker, StateDetails } from './transactions/record-state.tsx';
 import { RecordActions } from './write/record-actions.tsx';
 import './record-panel.css';
 
-/** Characters of a header that appear at first. */
+/** Number of characters of a header value that are shown before the user expands it. */
 const headerLength = 300;
 
 export interface RecordPanelProps {
@@ -216,7 +216,7 @@ function Headers({ headers }: Pick<ShownRecord, 'headers'>): JSX.Element {
   );
 }
 
-/** Links to all records with the key of a record, in its partition. Keeps the formats of keys and values. */
+/** Links to all records in the partition that have the same key as this record. The link keeps the display formats of keys and values. */
 function HistoryLink({ record: { topic, partition, key, headers } }: { record: ShownRecord }): JSX.Element | null {
   const formats = [...useLocation().query].filter(([name]) => name === 'format' || name === 'keyFormat');
   if (!key?.length) return null;

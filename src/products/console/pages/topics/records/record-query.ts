@@ -2,7 +2,7 @@ import type { api } from '../../../api.ts';
 
 type ApiQuery = Parameters<typeof api.readRecords>[0];
 
-/** The query parameters of the view, which its link contains. Empty if they are not used. */
+/** The query parameters of the records view, as they appear in its URL. An unused parameter is empty. */
 export const emptyQuery = {
   /** Where to start: one of {@link startOptions}. */
   from: 'newest',
@@ -15,10 +15,10 @@ export const emptyQuery = {
   /** The bytes of a key that is binary or has a schema. */
   keyBase64: '',
   text: '',
-  /** Conditions that a record must all meet. */
+  /** A record must meet all of these conditions. */
   where: [] as readonly string[],
   header: '',
-  /** `true` to also show open and aborted records, and markers. */
+  /** `true` to also show the records of open and aborted transactions, and transaction markers. */
   uncommitted: '',
 };
 
@@ -40,7 +40,7 @@ export function readQuery(parameters: URLSearchParams): RecordQuery {
   return Object.fromEntries(entries) as RecordQuery;
 }
 
-/** Returns the query parameters of a link. Keeps others, such as the format of the values. */
+/** Writes a query into the parameters of a URL. Keeps unrelated parameters, such as the format of the values. */
 export function writeQuery(query: RecordQuery, parameters: URLSearchParams): string {
   const result = new URLSearchParams(parameters);
   for (const [name, initial] of Object.entries(emptyQuery)) {
@@ -56,12 +56,12 @@ export function hasFilter({ key, keyBase64, text, where, header }: RecordQuery):
   return key !== '' || keyBase64 !== '' || text !== '' || where.length > 0 || header !== '';
 }
 
-/** Whether the list has open and aborted records. The latest record of a key is always a committed one. */
+/** Whether the list includes the records of open and aborted transactions. The list of the latest record per key never includes them. */
 export function showsUncommitted({ from, uncommitted }: RecordQuery): boolean {
   return uncommitted === 'true' && from !== 'keys';
 }
 
-/** Converts the query, except for its start, to parameters of the HTTP API. */
+/** Converts the query to parameters of the HTTP API, except for the start position. */
 export function toApiFilter(query: RecordQuery): Omit<ApiQuery, 'topic'> {
   const { partition, key, keyBase64, text, where, header } = query;
   return {
@@ -76,7 +76,7 @@ export function toApiFilter(query: RecordQuery): Omit<ApiQuery, 'topic'> {
   };
 }
 
-/** Where a search in the order of the log starts, as parameters of the HTTP API. */
+/** Converts the start position of a forward search to parameters of the HTTP API. */
 export function toApiStart({ from, time, offset }: RecordQuery): Omit<ApiQuery, 'topic'> {
   if (from === 'offset' && offset !== '') return { offset };
   return { from: from === 'time' && time !== '' ? time : 'earliest' };

@@ -12,7 +12,7 @@ import { useRecordColumns } from './record-columns.tsx';
 import { isMarker } from './transactions/record-state.tsx';
 import './record-table.css';
 
-/** Pixels of a line of text, as in record-table.css, and of the space around the text of a row. */
+/** Heights in pixels of one line of text, as in record-table.css, and of the padding of a row. */
 const lineHeight = 18;
 const rowPadding = 12;
 /** Pixels for the border and the scroll bar of the table. */

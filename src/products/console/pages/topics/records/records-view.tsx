@@ -33,10 +33,13 @@ export function RecordsView({ topic }: TopicViewProps): JSX.Element {
   const address = parseRecordAddress(path);
   const isLive = query.from === 'live';
   const isUncommitted = showsUncommitted(query);
-  /** Increases to run the search again. */
+  /** Incrementing this number runs the search again. */
   const [version, setVersion] = useState(0);
   const refresh = () => setVersion((previous) => previous + 1);
-  /** The field whose values are shown. Empty for only the list of fields, and undefined while that list is closed. */
+  /**
+   * The JSON field whose values are shown. An empty string shows only the list of fields. Undefined means that the list of fields is
+   * closed.
+   */
   const [field, showField] = useState<string>();
   const recordList = useMemo(() => ({ records: [], showField }), []);
   useEffect(() => showField(undefined), [queryText]);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KafkaRecord } from '#http/client/index.ts';
 import { toShownRecord } from './shown-record.ts';
 
-test('a record has the bytes that were written, even if they are not UTF-8', () => {
+test('a record from the HTTP API is converted to the bytes that were written, even if they are not UTF-8', () => {
   const json: KafkaRecord = {
     topic: 'orders',
     partition: 1,

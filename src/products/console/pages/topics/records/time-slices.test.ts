@@ -18,7 +18,7 @@ afterEach(() => {
 test.each([
   { frame: 2, expected: 10 },
   { frame: 100, expected: 2 },
-])('a view whose changes take $frame ms to show is updated $expected times in a second', ({ frame, expected }) => {
+])('if rendering a change takes $frame ms, the view is updated $expected times per second', ({ frame, expected }) => {
   frameMs = frame;
   let count = 0;
   const updates = new Updates(() => count++);

@@ -5,7 +5,7 @@ const updateIntervalMs = 100;
 /** How long to wait for the next update, as a multiple of the time that the browser needs to show a change. */
 const pausePerFrame = 5;
 
-/** Yields the same records, and lets the browser handle input regularly. A fast stream would otherwise block the page. */
+/** Yields the records unchanged, but regularly lets the browser handle user input. A fast stream would otherwise block the page. */
 export async function* inSlices<T>(records: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
   const slice = new TimeSlice();
   for await (const record of records) {
@@ -16,8 +16,8 @@ export async function* inSlices<T>(records: AsyncIterable<T>): AsyncGenerator<T,
 }
 
 /**
- * Returns a function that renders the component again, at most every 100 ms. If the browser takes long to show a change, the next one
- * follows later, so that most of the time remains for input and for reading records.
+ * Returns a function that renders the component again, at most every 100 ms. If rendering is slow, updates are less frequent, so that most
+ * of the time remains for user input and for reading records.
  */
 export function useUpdates(): () => void {
   const [, update] = useState(0);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { conditionOf, inAnyElement, patternOf } from './conditions.ts';
 
-test('a condition keeps the type and the digits of its value', () => {
+test('a filter condition keeps the JSON type of its value, and all digits of a number', () => {
   expect(conditionOf(['id'], '=', '9007199254740993')).toBe('$.id=9007199254740993');
   expect(conditionOf(inAnyElement(['a b', 3]), '!=', '"0\\"1"')).toBe(`$['a b'][*]!="0"1"`);
   expect(conditionOf(['a'], '=', '{}')).toBeUndefined();
@@ -17,6 +17,6 @@ test.each([
   expect('{"b": "x(y","c":"say \\"hi\\"","n":1,"list":[1,12],"o":{"n":10}}'.match(patternOf(text, where)!)).toEqual(expected);
 });
 
-test('conditions without a text to find highlight nothing', () => {
+test('nothing is highlighted if no filter condition contains a text to search for', () => {
   expect(patternOf('', ['$.a>5', '$.a!=5', '$.a=', 'nonsense'])).toBeUndefined();
 });

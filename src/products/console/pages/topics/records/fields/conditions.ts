@@ -1,9 +1,9 @@
 import { allElements, findJsonError, formatJsonPath, type JsonStep, parseJsonPath } from '#text';
 
-/** A longer value would not fit into a URL. */
+/** Maximum length of the value in a condition. A longer value would not fit into a URL. */
 const maxOperandLength = 500;
 
-/** Replaces the indexes of a path with `[*]`. A filter for an item of an order should find it at any position. */
+/** Replaces the array indexes of a JSON path with `[*]`, so that a filter matches an element at any position in the array. */
 export function inAnyElement(path: readonly JsonStep[]): JsonStep[] {
   return path.map((step) => (typeof step === 'number' ? allElements : step));
 }
@@ -17,7 +17,7 @@ export function unquote(json: string): string {
 export function conditionOf(path: readonly JsonStep[], operator: '=' | '!=', json: string): string | undefined {
   const name = formatJsonPath(path);
   if (name === undefined || json.length > maxOperandLength || '{['.includes(json[0]!)) return undefined;
-  // The server removes the quotes of an operand, but knows no escapes.
+  // Quote the plain text without escaping it. The server removes the quotes around an operand, but does not support escape sequences.
   return name + operator + (json[0] === '"' ? `"${unquote(json)}"` : json);
 }
 
@@ -31,7 +31,10 @@ function escapePattern(text: string): string {
   return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 }
 
-/** Returns a pattern that also finds the text inside a JSON string, and with the space that the viewer adds after each property name. */
+/**
+ * Returns the source of a regular expression for a search text. It also matches the text inside a JSON string, and allows the space that
+ * the viewer adds after each property name.
+ */
 function sourceOfText(text: string): string {
   return `(?:${escapePattern(text).replaceAll(/(":|,) ?/g, '$1 ?')}|${escapePattern(JSON.stringify(text).slice(1, -1))})`;
 }

@@ -15,7 +15,7 @@ import { addFilter, RecordList, titleOfField, toggleColumn, useColumns } from '.
 
 const maxCountedRecords = 1_000;
 const maxShownValues = 8;
-/** The list of fields comes from the first lines of some records. */
+/** Limits for building the list of JSON fields, which uses only the first lines of a sample of records. */
 const fieldLimits = { records: 100, lines: 200, fields: 60 };
 
 interface FieldMenuProps {
@@ -25,7 +25,10 @@ interface FieldMenuProps {
   readonly values: Decoder;
 }
 
-/** What users can do with a JSON field: filter by a value, or show it as a column. Lists its most common values in the loaded records. */
+/**
+ * The menu of a JSON field: filter by a value, or show the field as a column. Also lists the field's most common values in the loaded
+ * records.
+ */
 export function FieldMenu({ path, json, values }: FieldMenuProps): JSX.Element {
   const columns = useColumns();
   const name = formatJsonPath(path)!;
@@ -83,7 +86,7 @@ export function FieldMenu({ path, json, values }: FieldMenuProps): JSX.Element {
   );
 }
 
-/** The JSON fields of the loaded records. A check mark makes one a column, and a click on its name shows its values. */
+/** Lists the JSON fields of the loaded records. Checking a field shows it as a column. Clicking the name of a field shows its values. */
 export function FieldList({ chosen, values }: { chosen: string; values: Decoder }): JSX.Element {
   const columns = useColumns();
   const { showField } = useContext(RecordList);
@@ -118,7 +121,7 @@ export function FieldList({ chosen, values }: { chosen: string; values: Decoder 
   );
 }
 
-/** Summarizes the values of the loaded records. Recomputes the summary, because a search or a live tail may still add records. */
+/** Summarizes the values of the loaded records. The summary is recomputed, because a search or the live view may still add records. */
 function useSample<Result>(values: Decoder, count: number, summarize: (previews: (Preview | undefined)[]) => Result): Result | undefined {
   const list = useContext(RecordList);
   const load = async () => summarize(await Promise.all(sampleOf(list.records, count).map((record) => previewOf(record, values))));

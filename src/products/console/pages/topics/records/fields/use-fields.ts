@@ -7,7 +7,7 @@ import { pathOfList } from '../record-address.ts';
 import { type RecordQuery, readQuery, writeQuery } from '../record-query.ts';
 import { patternOf } from './conditions.ts';
 
-/** Connects the table with the views of its fields, which are above it and beside it. */
+/** Shares state between the record table and the views of JSON fields, which are above and beside the table. */
 export const RecordList = createContext<{
   /** The table keeps this up to date. */
   records: readonly KafkaRecord[];
@@ -15,7 +15,7 @@ export const RecordList = createContext<{
   showField(path: string): void;
 }>({ records: [], showField() {} });
 
-/** The JSON paths that are columns. The link to the page has a parameter `column` for each. */
+/** The JSON paths that the table shows as columns. The URL of the page has one `column` parameter for each path. */
 export function useColumns(): readonly string[] {
   const paths = useLocation().query.getAll('column');
   return useMemo(
@@ -44,7 +44,10 @@ export function useMatches(): RegExp | undefined {
   return useMemo(() => patternOf(text, where), [JSON.stringify([text, where])]);
 }
 
-/** Narrows the current search. Closes the open record, which would cover the results on a phone, and pause a live tail. */
+/**
+ * Adds a filter to the current search. Also closes the open record. An open record would cover the results on a phone, and would pause the
+ * live view.
+ */
 export function addFilter(topic: string, { where = [], ...others }: Partial<RecordQuery>): void {
   const { query: parameters } = currentLocation();
   const query = readQuery(parameters);

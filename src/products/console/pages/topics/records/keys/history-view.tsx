@@ -19,7 +19,10 @@ import { useUpdates } from '../time-slices.ts';
 import { BlockedNotice } from '../transactions/blocked-notice.tsx';
 
 const pageVersions = 20;
-/** Larger records are compared only on request, because a page of them would block the browser. */
+/**
+ * Maximum size of a record that is compared with its previous version automatically. Larger records are compared only on request, because a
+ * full page of them would block the browser.
+ */
 const maxComparedBytes = 20_000;
 const maxLineLength = 2_000;
 
@@ -42,7 +45,8 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
   }, [search]);
   const [count, setCount] = useState(pageVersions);
   const { status, error, source } = search;
-  // Update the list only between reads. During a search it has gaps, so neighbors would not be consecutive versions.
+  // Update the list only when no search is running. During a search the list has gaps, so adjacent records might not be consecutive
+  // versions of the key.
   const loaded = useRef<readonly KafkaRecord[]>([]);
   if (status === 'hasMore' || status === 'complete') loaded.current = inLogOrder(source.records);
   const versions = loaded.current;
@@ -86,8 +90,8 @@ function History({ topic, query }: { topic: string; query: RecordQuery }): JSX.E
 }
 
 /**
- * Sorts the records by offset if they come from one partition, because producers choose the timestamps. Records from several partitions
- * stay sorted by time.
+ * Sorts the records by offset if they all come from one partition. Offsets are more reliable than timestamps, which producers choose.
+ * Records from several partitions stay sorted by time.
  */
 function inLogOrder(records: readonly KafkaRecord[]): readonly KafkaRecord[] {
   const byPartition = Map.groupBy(records, ({ partition }) => partition);

@@ -40,7 +40,7 @@ function createReader(logs: readonly Log[], query: Partial<RecordQuery> = {}, ma
 
 const versions = (count: number, keys: number): Log => Array.from({ length: count }, (_, index) => [`k${index % keys}`, `v${index}`]);
 
-test('each key appears once with its latest value or tombstone, also after a failure', async () => {
+test('each key appears once with its latest value or tombstone, even if a request has failed', async () => {
   const { server, readAll } = createReader([
     [['old', 'a'], ['gone', 'b'], ...versions(1_000, 2), ['gone', null], [null, 'c']],
     [['other', 'd']],
@@ -65,7 +65,7 @@ test('a search for a key reads one partition, and stops at its latest record', a
   expect(server).toMatchObject({ sent: 1, partitions: new Set([1]) });
 });
 
-test('at the memory limit, the list keeps the keys that have changed last', async () => {
+test('at the memory limit, the list keeps the most recently changed keys', async () => {
   const { reader, readAll } = createReader([versions(1_000, 500)], {}, 700);
 
   expect(await readAll()).toEqual(['k499=v999', 'k498=v998', 'k497=v997']);

@@ -5,9 +5,9 @@ import type { RecordSource } from '../record-source.ts';
 import { inSlices } from '../time-slices.ts';
 
 const pageKeys = 100;
-/** A window grows or shrinks until it has about this number of records. */
+/** Target number of records in one window of offsets. The window grows or shrinks to reach this number. */
 const windowRecords = 5_000;
-/** Number of windows whose keys appear together. */
+/** Maximum number of offset windows that are read in one round. The keys of one round are added to the list together. */
 const roundWindows = 16;
 
 /** The offsets of a partition that were not read yet. */
@@ -19,8 +19,8 @@ interface UnreadRange {
 }
 
 /**
- * Finds the latest committed record of each key: what remains after compaction, and the tombstones. Reads each partition backwards in
- * windows of offsets, so each record in the list is already final. A filter applies to the latest record, never to an older one.
+ * Finds the latest committed record of each key: the records that compaction would keep, and the tombstones. Reads each partition backwards
+ * in windows of offsets, so the first record found for a key is its latest record. A filter applies only to the latest record of a key.
  */
 export class LatestReader implements RecordSource {
   records: readonly KafkaRecord[] = [];
@@ -31,7 +31,7 @@ export class LatestReader implements RecordSource {
   readonly #topic: string;
   readonly #query: RecordQuery;
   #ranges: UnreadRange[] | undefined;
-  /** The keys in the windows so far. Compaction works within a partition, so the same key in two partitions counts twice. */
+  /** The keys that were found so far. Compaction works within a partition, so the same key in two partitions counts twice. */
   readonly #seen = new Set<string>();
   #freeBytes: number;
 
@@ -77,8 +77,8 @@ export class LatestReader implements RecordSource {
   }
 
   /**
-   * Selects the partitions to read; undefined for all. A search for a key needs only one partition. The broker finds it, and tries the
-   * default partitioner's choice first.
+   * Selects the partitions to read; undefined means all. A search for a key needs only the partition that has the key. The broker finds
+   * that partition, and first tries the partition that the default partitioner would choose.
    */
   async #selectPartitions(signal: AbortSignal): Promise<number[] | undefined> {
     const { partition, key, keyBase64 } = this.#query;
@@ -89,7 +89,10 @@ export class LatestReader implements RecordSource {
     return [];
   }
 
-  /** Reads the last offsets of a range. Changes nothing if it fails. @returns the matching records of new keys, newest first */
+  /**
+   * Reads the last offsets of a range. If the read fails, the reader's state is unchanged. @returns the matching records of keys that were
+   * not seen before, newest first
+   */
   async #readWindow(range: UnreadRange, signal: AbortSignal): Promise<KafkaRecord[]> {
     const from = range.end - range.windowSize > range.start ? range.end - range.windowSize : range.start;
     const window = { topic: this.#topic, partition: range.partition, offset: String(from), until: String(range.end) };

@@ -17,7 +17,7 @@ test.each([
   expect(row).toBe(`orders,1,2,1970-01-01T00:00:00.000Z,,${cell},\r\n`);
 });
 
-test('headers are a list in JSON', () => {
+test('the headers of a record are written to CSV as a JSON list', () => {
   const headers: [string, Uint8Array | null][] = [
     ['a', encodeText('b')],
     ['c', Uint8Array.of(0xff)],

@@ -4,7 +4,7 @@ import type { ShownRecord } from '../shown-record.ts';
 /** The byte order mark makes spreadsheets read the file as UTF-8. */
 export const csvHeader = '\ufefftopic,partition,offset,time,key,value,headers\r\n';
 
-/** A spreadsheet would run such text as a formula. */
+/** Matches text that a spreadsheet would run as a formula. */
 const formula = /^[=+\-@\t]/;
 
 /**

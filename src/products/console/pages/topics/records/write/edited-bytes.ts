@@ -15,7 +15,7 @@ export interface EditedBytes {
 /** Characters that text fields alter. Bytes that contain them are only safe to edit as hex. */
 const changedByTextFields = /\r/;
 
-/** Chooses the format in which bytes can be edited without changing the rest of them. */
+/** Chooses a format in which the user can edit some of the bytes without accidentally changing the others. */
 export function editBytes(bytes: Uint8Array | null): EditedBytes {
   if (bytes === null) return { format: 'null', text: '' };
   const text = readableText(bytes);
@@ -48,7 +48,7 @@ export function toBytes({ format, text, bytes }: EditedBytes): Uint8Array | null
   return encodeText(text);
 }
 
-/** Why the content cannot be written. Undefined if it can. */
+/** Returns the reason why the content cannot be written. Undefined if the content is valid. */
 export function findError(edited: EditedBytes): string | undefined {
   try {
     toBytes(edited);

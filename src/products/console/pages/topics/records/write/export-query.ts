@@ -8,7 +8,7 @@ import { sizeOf } from './new-record.ts';
 /** Which records to export: the parameters of `GET /v1/topics/{topic}/records`. */
 export type ExportQuery = Parameters<typeof api.readRecords>[0];
 
-/** Records are formatted in batches, so that the server can decode them with one request. */
+/** Maximum number of records that are formatted together, so that the server can decode them in one request. */
 const maxBatchRecords = 200;
 const maxBatchBytes = 1024 * 1024;
 
@@ -31,7 +31,7 @@ export interface ExportOptions {
   onProgress(progress: ExportProgress): void;
 }
 
-/** Writes the existing records of a query to a file, while they are read. */
+/** Writes the existing records that match a query to a file. The records are streamed to the file as they are read. */
 export async function exportQuery({ query, file, signal, header, format, onProgress }: ExportOptions): Promise<number> {
   const input = { ...query, from: query.from ?? 'earliest', until: 'latest', value: 'text' } as const;
   const slice = new TimeSlice();

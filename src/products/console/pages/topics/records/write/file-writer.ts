@@ -19,8 +19,8 @@ interface FilePicker {
 }
 
 /**
- * Lets the user choose where to save a file. Not all browsers can write to a chosen file. The others keep the text outside the memory of the
- * page, and save it when it is complete.
+ * Lets the user choose where to save a file. Some browsers cannot write directly to a chosen file. In those browsers, the text is collected
+ * outside the page's memory, and saved when it is complete.
  * @throws AbortError if the user closes the browser's dialog
  */
 export async function openFile(name: string): Promise<FileWriter> {
@@ -76,7 +76,7 @@ class DownloadWriter implements FileWriter {
     link.href = URL.createObjectURL(new Blob(this.#parts));
     link.download = this.#name;
     link.click();
-    // The browser reads the file after the click.
+    // Revoke the URL only later, because the browser reads the file some time after the click.
     setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
   }
 

@@ -12,7 +12,7 @@ import { RecordWriter } from './record-writer.ts';
 
 export interface ImportDialogProps {
   readonly topic: string;
-  /** Fields above those of this dialog. */
+  /** Additional form fields, shown above the dialog's own fields. */
   readonly children: ComponentChildren;
   onSent(): void;
   onClose(): void;

@@ -6,7 +6,7 @@ import { parseRecord } from './record-json.ts';
 const maxLineLength = 8 * 1024 * 1024;
 
 export interface ImportOptions {
-  /** Undefined to keep the topic in each record. */
+  /** The target topic. If undefined, each record goes to the topic that the record itself names. */
   readonly topic?: string;
   readonly keepsPartition: boolean;
   readonly keepsTimestamp: boolean;
@@ -16,7 +16,7 @@ export interface ImportOptions {
 export interface ImportSummary {
   readonly records: number;
   readonly bytes: number;
-  /** Whether all records say that they are from the target topic. */
+  /** Whether every record in the file names the target topic as its original topic. */
   readonly isResend: boolean;
 }
 

@@ -10,7 +10,7 @@ test.each([
   expect(findSyntaxError(text)?.message).toBe(`This is not JSON. ${expected}`);
 });
 
-test('only invalid JSON has an error, however deeply it is nested', () => {
+test('valid JSON has no syntax error and invalid JSON has one, even if the JSON is very deeply nested', () => {
   expect(findSyntaxError('{"a": 9007199254740993}')).toBeUndefined();
   expect(findSyntaxError('['.repeat(100_000))?.message).toMatch(/^This is not JSON/);
 });

@@ -22,7 +22,7 @@ const explanations: Readonly<Partial<Record<ReturnType<typeof printParseErrorCod
 export interface JsonSyntaxError {
   /** A sentence for the user, with the line and column. */
   readonly message: string;
-  /** The wrong part of the text. */
+  /** The position and length of the invalid part of the text. */
   readonly offset: number;
   readonly length: number;
 }

@@ -9,13 +9,13 @@ export interface ValueSchema {
 /** A record to write. */
 export interface NewRecord {
   readonly topic: string;
-  /** Undefined to choose it by the key, as all Kafka clients do. */
+  /** If undefined, the key determines the partition, as in all Kafka clients. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. Undefined for the time of writing. */
   readonly timestamp?: number | undefined;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  /** Means that the value is JSON, which the server encodes with this schema. */
+  /** If set, the value is JSON, and the server encodes it with this schema. */
   readonly valueSchema?: ValueSchema | undefined;
   readonly headers: ShownRecord['headers'];
 }

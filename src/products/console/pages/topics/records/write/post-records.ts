@@ -4,7 +4,8 @@ import { fetchAsUser } from '../../../../login/session.ts';
 import { pathOf } from '../../../../router.tsx';
 
 /**
- * Writes records that are JSON text, for the server to encode with a schema. The client takes only parsed JSON, which has rounded numbers.
+ * Writes records that are given as JSON text, for the server to encode with a schema. Does not use the API client, because that client
+ * takes only parsed JSON, and parsing rounds large numbers.
  * @throws KafkaHttpError
  */
 export async function postRecords(

@@ -24,7 +24,7 @@ export function newDraft(topic: string): RecordDraft {
   return { topic, key, value, headers: [], partition: '', timestamp: '', copies: '1' };
 }
 
-/** The value of a record as JSON, and the schema that has decoded it. */
+/** The value of a record as JSON, and the schema with which the value was decoded. */
 export interface DecodedValue {
   readonly json: string;
   readonly schema: ValueSchema;
@@ -40,7 +40,7 @@ export function draftOf({ key, value, headers }: ShownRecord, topic: string, dec
   };
 }
 
-/** Errors by field. A header's field name is its position. */
+/** Error messages by form field. The field of a header is identified by the header's position. */
 export type DraftErrors = Readonly<Partial<Record<string, string>>>;
 
 export function findErrors(draft: RecordDraft): DraftErrors {
@@ -60,14 +60,14 @@ function findNumberError(text: string, max: number): string | undefined {
   return text === '' || (/^\d+$/.test(text) && Number(text) <= max) ? undefined : `Enter a whole number up to ${max}.`;
 }
 
-/** Repeats the record once for each copy. */
+/** Yields the draft's record as many times as the user has requested copies. */
 export function* recordsOf(draft: RecordDraft, defaultPartition?: number): Generator<NewRecord, void, undefined> {
   const { topic, key, value, headers, partition, timestamp } = draft;
   const record: NewRecord = {
     topic,
     key: toBytes(key),
     value: toBytes(value),
-    // A value that was not changed keeps its bytes.
+    // Encode the value with the schema only if the user has changed it. An unchanged value keeps its original bytes.
     valueSchema: value.format === 'json' && value.bytes === undefined ? draft.valueSchema : undefined,
     headers: headers.map((header) => [header.name, toBytes(header.value)]),
     partition: partition === '' ? defaultPartition : Number(partition),

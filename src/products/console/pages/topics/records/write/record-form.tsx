@@ -12,7 +12,7 @@ const headerFormats = { text: 'Text', json: 'JSON', hex: 'Hex', null: 'Null' };
 export interface RecordFormProps {
   readonly draft: RecordDraft;
   readonly errors: DraftErrors;
-  /** The partition that the record gets if its field is empty. */
+  /** The partition to which the record goes if the partition field is empty. */
   readonly kept: number | undefined;
   onChange(draft: RecordDraft): void;
 }
@@ -20,7 +20,7 @@ export interface RecordFormProps {
 /** The fields of one record. */
 export function RecordForm({ draft, errors, kept, onChange }: RecordFormProps): JSX.Element {
   const set = (changes: Partial<RecordDraft>) => onChange({ ...draft, ...changes });
-  // An empty field is not an error before something was typed.
+  // Show no error for an empty JSON value, because the user has not typed anything yet.
   const valueError = draft.value.text === '' && draft.value.format === 'json' ? undefined : errors['value'];
   return (
     <>

@@ -15,7 +15,7 @@ const bytes = fc.oneof(
 );
 const optionalBytes = fc.option(bytes);
 
-test('an exported record has the same bytes after it was imported', () => {
+test('a record that is exported and then imported has the same bytes as before', () => {
   const headers = fc.array(fc.tuple(fc.string(), optionalBytes), { maxLength: 3 });
   fc.assert(
     fc.property(optionalBytes, optionalBytes, headers, fc.nat(), (key, value, pairs, number) => {
@@ -35,7 +35,7 @@ test('an exported record has the same bytes after it was imported', () => {
   );
 });
 
-test('a JSON value is embedded, so that other tools can read it', () => {
+test('a JSON value is exported as nested JSON instead of as a string, so that other tools can read it', () => {
   const line = recordToJson({ topic: 'a', partition: 0, offset: 1, timestamp: 2, key: null, value: encodeText('{"n": 1.0}'), headers: [] });
 
   expect(line).toBe('{"topic":"a","partition":0,"offset":1,"timestamp":2,"key":null,"value":{"n": 1.0},"headers":[]}');

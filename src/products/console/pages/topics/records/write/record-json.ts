@@ -16,7 +16,10 @@ const recordJson = new RecordJson<Uint8Array>({
   },
 });
 
-/** Embeds a JSON value, so that tools such as jq can read it, unless that would lose its line breaks or the white space around it. */
+/**
+ * Chooses the export format of a value. A JSON value is exported as nested JSON, so that tools such as jq can read it. The exception is a
+ * value that would lose line breaks or surrounding white space.
+ */
 function losslessFormatOf(value: Uint8Array | null): ValueFormat {
   return value !== null && /^\s|\s$|[\r\n]/.test(decodeUtf8(value) ?? '') ? 'text' : 'json';
 }

@@ -6,7 +6,7 @@ import { formatCountOf } from '../../../../format.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { postRecords } from './post-records.ts';
 
-/** Maximum size of a request. With an Idempotency-Key, its records for a partition must fit into one batch. */
+/** Maximum size of a request. If a request has an Idempotency-Key, all its records for one partition must fit into one record batch. */
 const maxRequestBytes = 512 * 1024;
 const maxRequestRecords = 5_000;
 
@@ -24,8 +24,8 @@ export interface WrittenRecord {
 }
 
 /**
- * Writes records in their order. After an error, call {@link run} again: it writes only the records that are still missing. Sends a request
- * for a few thousand records at a time, because browsers read no response before they have sent the whole request.
+ * Writes records in order. After an error, call {@link run} again: it writes only the records that are still missing. Each request contains
+ * at most a few thousand records, because a browser cannot read the response until it has sent the whole request.
  */
 export class RecordWriter {
   readonly #records: AsyncIterator<NewRecord> | Iterator<NewRecord>;

@@ -20,7 +20,7 @@ export interface ResendDialogProps {
   onClose(): void;
 }
 
-/** Writes records again, to the same topic, another one, or back to the topic from which dead letters came. */
+/** Writes records again: to the same topic, to another topic, or, for dead letters, to their original topic. */
 export default function ResendDialog({ records, onSent, onClose }: ResendDialogProps): JSX.Element {
   const hasDeadLetters = useMemo(() => records.some(({ headers }) => originOfDeadLetter(headers) !== undefined), [records]);
   const [isBack, setBack] = useState(hasDeadLetters);
@@ -92,7 +92,7 @@ export default function ResendDialog({ records, onSent, onClose }: ResendDialogP
 }
 
 interface Keeps {
-  /** Undefined until the user chooses. `keptPartition` then decides. */
+  /** Whether the records keep their partitions. Undefined until the user chooses; until then, `keptPartition` decides. */
   readonly keepsPartition?: boolean;
   readonly keepsTimestamp: boolean;
   readonly keepsErrorHeaders: boolean;

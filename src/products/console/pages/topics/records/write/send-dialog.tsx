@@ -54,13 +54,13 @@ export default function SendDialog({ topic, original, ...events }: SendDialogPro
 /** Edits a record. A value with a schema id appears as JSON. */
 function EditDialog(props: SendDialogProps & { original: ShownRecord }): JSX.Element | null {
   const { data, isLoading } = useLoad((signal) => readDecodedValue(props.original, signal), []);
-  // After an error, the user can still edit the bytes.
+  // If decoding has failed, the user can still edit the raw bytes.
   return isLoading ? null : <RecordDialog {...props} decoded={data} />;
 }
 
 async function readDecodedValue({ topic, partition, offset, value }: ShownRecord, signal: AbortSignal): Promise<DecodedValue | undefined> {
   if (value?.[0] !== 0) return undefined;
-  // The first response names the Protobuf message, and the second one has the exact text.
+  // Send two requests. The first response names the Protobuf message, and the second response has the exact JSON text.
   const [{ records }, { results }] = await Promise.all([
     api.readRecordsPage({ topic, partition, offset, limit: 1 }, { signal }),
     api.decodeData({ topic, data: [{ base64: toBase64(value) }] }, { signal }),

@@ -25,7 +25,7 @@ export function TextEditor({ field, text, isJson, onChange, ...attributes }: Tex
   const { offset = 0, length = 0 } = error ?? {};
   const end = offset + Math.min(length, context);
   const goToError = () => {
-    // Browsers scroll to the cursor when the field gets the focus.
+    // Set the cursor before focusing the field, because browsers scroll to the cursor when a field gets the focus.
     area.current!.setSelectionRange(offset, offset);
     area.current!.focus();
     area.current!.setSelectionRange(offset, offset + length);
