@@ -152,6 +152,7 @@ export class PartitionLoader {
       logStart: logStartOffsets.file.find(topic, partition),
       hasCleanedOffset: cleanedOffset !== undefined,
       isInJournal: (offset: bigint, upTo?: bigint) => journal.contains({ topicId, partition }, offset, upTo),
+      journalEpochBefore: (offset: bigint) => journal.epochBefore({ topicId, partition }, offset),
     };
     const recovered = await recoverLog(evidence, {
       carryOut: (findings) => repairs.carryOut(owner, findings),

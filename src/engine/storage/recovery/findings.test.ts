@@ -314,6 +314,46 @@ test('a log whose first segment was removed keeps its log start offset, so that 
 });
 
 test.each([
+  { stampEpoch: 0, offsets: [0, 1, 2, 3], result: 'is ignored' },
+  { stampEpoch: 1, offsets: [3], result: 'hides the records below it' },
+])('with leader epoch 1 only in the journal, a log start offset of epoch $stampEpoch $result', async ({ stampEpoch, offsets }) => {
+  const stopped = new Stopped('orders');
+  const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
+  log.appendAsFollower(batchAt(0));
+  await log.syncFiles();
+  log.appendAsFollower(Buffer.concat([batchAt(1), batchAt(2, 1), batchAt(3, 2)]));
+  await log.flush();
+  stopped.world.disk = stopped.disk.crash('strict');
+  expect(stopped.disk.readFile(stopped.path(0))).toEqual(batchAt(0));
+  await stopped.setLogStart(3n, { topicId, epoch: stampEpoch });
+
+  const verified = await verifyDirectory({ ...stopped.world, path: '/data' });
+  const restarted = (await openDirectory(stopped.world)).partition('orders', 0)!;
+
+  expect(await contentOf(restarted)).toEqual(offsets.map((offset) => `${offset}:${offset}`));
+  expect(verified.findings.some(({ kind }) => kind === 'staleLogStart')).toBe(stampEpoch === 0);
+});
+
+test('truncated records in the journal do not disprove a log start offset', async () => {
+  const stopped = new Stopped('orders');
+  const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
+  log.appendAsFollower(batchAt(0));
+  await log.syncFiles();
+  log.appendAsFollower(batchAt(1, 5));
+  await log.flush();
+  await log.truncateTo(1n);
+  log.appendAsFollower(Buffer.concat([batchAt(1, 1), batchAt(2, 1)]));
+  await log.flush();
+  log.highWatermark = 3n;
+  await log.incrementLogStartOffset(2n);
+  stopped.world.disk = stopped.disk.crash('strict');
+
+  const restarted = (await openDirectory(stopped.world)).partition('orders', 0)!;
+
+  expect(await contentOf(restarted)).toEqual(['2:2']);
+});
+
+test.each([
   'orders-0/notes.txt',
   'orders.tar',
   'broker.log',

@@ -32,18 +32,22 @@ export function confirmsEpochs(segments: readonly Segment[], entries: readonly E
 
 /**
  * Whether a saved log start offset belongs to this log, and not to an earlier log with the same name.
- * @param firstEpochStart the first offset in the leader epoch checkpoint. Apache Kafka raises this offset together with the log start
- * offset
+ * @param firstEpochStart the first offset in the leader epoch checkpoint. Apache Kafka raises it together with the log start offset
+ * @param journalEpoch leader epoch of the journal's last batch below the offset. After a crash, the segments may lack this batch
  */
 export function confirmsLogStart(
   segments: readonly Segment[],
   { offset, stamp }: PartitionOffset,
-  { topicId, firstEpochStart = -1n }: { topicId: string; firstEpochStart: bigint | undefined },
+  {
+    topicId,
+    firstEpochStart = -1n,
+    journalEpoch = -1,
+  }: { topicId: string; firstEpochStart: bigint | undefined; journalEpoch: number | undefined },
 ): boolean {
   if (stamp && stamp.topicId !== topicId) return false;
   if (segments.length === 0 || offset <= segments[0]!.baseOffset) return true;
   const { before, epochAfter } = findNeighbours(segments, offset);
-  if (stamp) return before === undefined || before.epoch <= stamp.epoch;
+  if (stamp) return Math.max(before?.epoch ?? -1, journalEpoch) <= stamp.epoch;
   const isInLog = epochAfter !== undefined || before?.endOffset === offset || segments.at(-1)!.baseOffset >= offset;
   return isInLog && firstEpochStart >= offset;
 }

@@ -1,4 +1,6 @@
 import { type Clock, type Disk, type DiskFile, freeMemory } from '#platform';
+import { batchesIn } from '#protocol';
+import { EpochCache } from '../format/epoch-cache.ts';
 import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
 import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
 import { openJournalFiles, readFrames } from '../journal/read-journal.ts';
@@ -12,10 +14,17 @@ export class JournalContent {
   readonly findings: Finding[] = [];
   /** The offset ranges with records, by partition. */
   readonly #ranges = new Map<string, { from: bigint; to: bigint }[]>();
+  /** The leader epochs of these records, by partition. */
+  readonly #epochs = new Map<string, EpochCache>();
 
   /** Whether the journal has all records of a partition from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
   contains({ topicId, partition }: JournaledPartition, offset: bigint, upTo = offset + 1n): boolean {
     return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && upTo <= to) ?? false;
+  }
+
+  /** Leader epoch of the journal's last batch that starts below an offset; undefined if there is none. */
+  epochBefore({ topicId, partition }: JournaledPartition, offset: bigint): number | undefined {
+    return this.#epochs.get(`${topicId}-${partition}`)?.epochOf(offset - 1n);
   }
 
   add({ topicId, partition, from, to, records }: JournalEntry): void {
@@ -25,6 +34,10 @@ export class JournalContent {
     if (records.length === 0) for (const range of ranges) range.to = range.to < to ? range.to : to;
     else if (ranges.at(-1)?.to === from) ranges.at(-1)!.to = to;
     else ranges.push({ from, to });
+    const epochs = this.#epochs.get(key) ?? new EpochCache();
+    this.#epochs.set(key, epochs);
+    if (records.length === 0) epochs.truncateFromEnd(to);
+    for (const { partitionLeaderEpoch, baseOffset } of batchesIn(records)) epochs.assign(partitionLeaderEpoch, baseOffset);
   }
 }
 

@@ -61,6 +61,8 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
   readonly hasCleanedOffset: boolean;
   /** Whether the journal has all records of the log from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
   readonly isInJournal: (offset: bigint, upTo?: bigint) => boolean;
+  /** See JournalContent.epochBefore. */
+  readonly journalEpochBefore: (offset: bigint) => number | undefined;
   /** If set, every batch is checked, and this function is called with the size of each checked segment. */
   readonly verified?: (bytes: number) => void;
 }
@@ -189,10 +191,12 @@ class Inspection {
 
   /** Finds the log start offset, and removes the segments below it from the list. */
   #findLogStart(): bigint {
-    const { disk, directory, names, topicId, logStart, isStrict, recoveryPoint = 0n } = this.#evidence;
+    const { disk, directory, names, topicId, logStart, isStrict, recoveryPoint = 0n, journalEpochBefore } = this.#evidence;
     const segments = this.#segments;
     const firstEpochStart = this.#savedEpochs[0]?.startOffset;
-    const saved = logStart && confirmsLogStart(segments, logStart, { topicId, firstEpochStart }) ? logStart.offset : undefined;
+    const journalEpoch = logStart && journalEpochBefore(logStart.offset);
+    const saved =
+      logStart && confirmsLogStart(segments, logStart, { topicId, firstEpochStart, journalEpoch }) ? logStart.offset : undefined;
     if (logStart && saved === undefined)
       this.#add('staleLogStart', directory, `${directory} does not confirm the log start offset ${logStart.offset}`);
     const first = segments[0]?.baseOffset;

@@ -83,6 +83,7 @@ export async function verifyDirectory({ disk: realDisk, clock, path, isCopy = fa
       logStart: logStarts?.get(name),
       hasCleanedOffset: cleanedOffsets?.has(name) ?? false,
       isInJournal: (offset, upTo) => journal.contains({ topicId, partition }, offset, upTo),
+      journalEpochBefore: (offset) => journal.epochBefore({ topicId, partition }, offset),
       verified: (size) => {
         bytes += size;
         progress?.(bytes);
