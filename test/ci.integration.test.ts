@@ -96,7 +96,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(full.stdout).toMatch(/exit code 4\n +to repeat it: SEED=\d\d[01]\d[0-3]\d bash \.ci\/run --full a\n/);
   });
 
-  test('lists flaky, skipped and failed tests and errors outside tests, and fails the step for all but flaky tests', async () => {
+  test('lists flaky, skipped and failed tests and errors outside tests; each of these except a flaky test fails the step', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));

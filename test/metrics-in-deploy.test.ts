@@ -60,7 +60,7 @@ test('every alert that is not tied to a kind of problem fires in a recorded scen
   expect([...recorded, ...written]).toEqual(expect.arrayContaining(others));
 });
 
-test('the recorded scenarios have the current metrics of the alert rules; if not, run npm run campaign alerts -- --write', () => {
+test('the recorded scenarios contain the metrics that the alert rules use; if not, run `npm run campaign alerts -- --write`', () => {
   const recorded = new Set(Object.keys(stories).flatMap((story) => [...readRecording(story).keys()]));
 
   expect(new Set([...recorded].map((each) => each.split('{')[0]))).toEqual(recordedMetrics);

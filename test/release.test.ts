@@ -51,14 +51,14 @@ test('the merged licenses name each version of a library once, and keep the head
   expect(merged).toContain('## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n');
 });
 
-test('the audit lists the advisories that are not accepted, and fails if the registry did not answer', () => {
+test('the audit lists all advisories except the accepted ones, and fails if the npm registry returns no report', () => {
   const via = ['one', 'two'].map((url) => ({ name: 'jose', range: '<7', severity: 'high', title: 'Bad', url }));
 
   expect(listAdvisories(JSON.stringify({ vulnerabilities: { jose: { via } } }), { one: 'unused' })).toEqual(['jose <7 (high): Bad two']);
   expect(() => listAdvisories('{"statusCode":503}')).toThrow('gave no report');
 });
 
-test('the audit finds the Rust crates in the WebAssembly, and the list of dependencies names each with its version', () => {
+test('the audit finds the Rust crates in the WebAssembly code, and docs/dependencies.md lists each crate with its version', () => {
   const crates = listCrates(readWasmCode());
   const page = readFileSync(join(root, 'docs/dependencies.md'), 'utf8');
 

@@ -65,7 +65,7 @@ test("in hints, the value of a flag or setting is either the user's own value or
   expect(hints.filter(({ words }) => /=[^A-Z]/.test(words.replaceAll(value, 'VALUE')))).toEqual([]);
 });
 
-test('commands that a broker suggests never change a cluster at the default address', () => {
+test('a command that a broker suggests either changes no cluster, or does not rely on the default address', () => {
   const ofBrokers = commands.filter(({ path }) => !/^(admin|cli|client|migrate)\//.test(path));
   const changesNoCluster = /^(backup status|topic recover|cluster certificates.*|graduate|.* --help)$/;
 

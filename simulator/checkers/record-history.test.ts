@@ -147,7 +147,7 @@ test.each([
   { final: [], logStartOffset: 0n, result: 'P1' },
   { final: [], logStartOffset: 1n, result: 'P1' },
   { final: ['a:0:', 'a:1:', 'a:2:'], logStartOffset: 0n, result: 'P13' },
-])('after a cluster restore, checking the final log $final with start offset $logStartOffset gives: $result', ({
+])('after a cluster restore, a final log of $final with start offset $logStartOffset gives the check result "$result"', ({
   final,
   logStartOffset,
   result,

@@ -50,7 +50,7 @@ test('a plan damages the disk of at most one broker, and only if every acknowled
   }
 });
 
-test('storage plans cover every operator fault, and a plan that restores or replaces disks has no other operator fault', () => {
+test('storage plans cover every operator fault, and never combine a disk restore or replacement with another such fault', () => {
   const kindsOfPlans = Array.from({ length: 200 }, (_, seed) => drawPlan(seed, 'storage').faults.map(({ kind }) => kind));
   const restoring = ['restore-broker', 'restore-cluster', 'replace-disk'];
   const changingHints = ['lose-hints', 'kafka-crash'];

@@ -122,7 +122,7 @@ test.each([2, 3, 4])('%i brokers that start together from disk copies of differe
   expect(result.counts).not.toHaveProperty('runs with an operator error');
 });
 
-test('a broker stops rather than follow voters that were restored from backups and lack metadata it has committed', {
+test('a broker stops instead of following restored voters that lack some of its committed metadata', {
   timeout: 120_000,
 }, async () => {
   const restored = hosts.map((host, index) =>
@@ -150,7 +150,7 @@ test('two runs of the same seed have the same events', { timeout: 120_000 }, asy
   expect(again.digest).toBe(once.digest);
 });
 
-test('a voter restored from a backup recommends `quorum recover` if voter two has a new disk and voter three is retired (C7)', {
+test('a restored voter recommends `quorum recover` if the second voter has a new disk and the third is retired (C7)', {
   timeout: 120_000,
 }, async () => {
   const changes = [
@@ -168,7 +168,7 @@ test('a voter restored from a backup recommends `quorum recover` if voter two ha
   expect(result.counts['times that the operator ran quorum recover']).toBe(1);
 });
 
-test('a restored broker whose backup lists only a voter that is now retired recovers once that voter is started (C7)', {
+test('if a restored broker knows only a retired voter, the broker recovers once that voter is started again (C7)', {
   timeout: 120_000,
 }, async () => {
   const result = await runSteps(2, [

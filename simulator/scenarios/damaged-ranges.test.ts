@@ -144,21 +144,25 @@ scenario(
   },
 );
 
-scenario("a follower's corrupt log that was quarantined is still used to repair the leader's damaged log", three, async (cluster) => {
-  await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
-  await write(cluster, 'abcd');
-  const follower = cluster.followersOf('orders')[0]!;
-  const { location } = cluster.replicaOn(follower, 'orders').log.segments.active;
-  cluster.crash(follower);
-  await write(cluster, 'e');
-  await damage(cluster, { [cluster.leaderOf('orders')]: [1] });
+scenario(
+  "the leader repairs its damaged log from a follower's corrupt log, even after that log was quarantined",
+  three,
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '1' } });
+    await write(cluster, 'abcd');
+    const follower = cluster.followersOf('orders')[0]!;
+    const { location } = cluster.replicaOn(follower, 'orders').log.segments.active;
+    cluster.crash(follower);
+    await write(cluster, 'e');
+    await damage(cluster, { [cluster.leaderOf('orders')]: [1] });
 
-  cluster.world.node(follower).disk.append(`${location}.swap`, Buffer.from('garbage'));
-  cluster.cluster.damagedReplicas.add(`${follower}:orders-0`);
-  cluster.start(follower);
+    cluster.world.node(follower).disk.append(`${location}.swap`, Buffer.from('garbage'));
+    cluster.cluster.damagedReplicas.add(`${follower}:orders-0`);
+    cluster.start(follower);
 
-  expect(await readValues(cluster)).toBe('abcde');
-});
+    expect(await readValues(cluster)).toBe('abcde');
+  },
+);
 
 scenario(
   'a single broker repairs a damaged log from the bucket, and accepts no data loss while the bucket is down',

@@ -158,7 +158,7 @@ scenario('disabling tiering deletes the tiered records, and keeps the local ones
   expect(await bench.readAll()).toBe('cde');
 });
 
-scenario('nothing is deleted if an empty bucket replaces the correct bucket', single, async (cluster) => {
+scenario('no records are deleted if the bucket is replaced by an empty bucket', single, async (cluster) => {
   const bench = await TieringBench.create(cluster);
   await bench.produceAndTier('abc');
   const [name] = cluster.names;
@@ -317,22 +317,26 @@ scenario(
   },
 );
 
-scenario('the only replica continues at the log start offset after it has lost its disk', { ...three, mayLose: true }, async (cluster) => {
-  const bench = await TieringBench.create(cluster, { ...unclean, replicationFactor: 1 });
-  await bench.produceAndTier('abcde');
-  await bench.deleteRecords(2n);
-  const name = cluster.leaderOf('orders');
+scenario(
+  'after the only replica has lost its disk, the partition keeps its log start offset and accepts new records',
+  { ...three, mayLose: true },
+  async (cluster) => {
+    const bench = await TieringBench.create(cluster, { ...unclean, replicationFactor: 1 });
+    await bench.produceAndTier('abcde');
+    await bench.deleteRecords(2n);
+    const name = cluster.leaderOf('orders');
 
-  cluster.crash(name);
-  cluster.cluster.replaceDisk(name);
-  cluster.start(name);
-  await cluster.waitUntilReady();
-  const { leaderEpoch, replicas } = cluster.partitionImage('orders');
-  const { id: leaderId, epoch: brokerEpoch } = cluster.cluster.latestImage!.brokers.get(replicas[0]!)!;
-  const partitions = [{ topicId: bench.topicId, partition: 0, leaderEpoch, leaderId, brokerEpoch }];
-  await cluster.waitFor(bench.client.send(bench.client.chooseBroker(), electDesignatedLeaders, { partitions }));
-  await bench.produceAndTier('123');
+    cluster.crash(name);
+    cluster.cluster.replaceDisk(name);
+    cluster.start(name);
+    await cluster.waitUntilReady();
+    const { leaderEpoch, replicas } = cluster.partitionImage('orders');
+    const { id: leaderId, epoch: brokerEpoch } = cluster.cluster.latestImage!.brokers.get(replicas[0]!)!;
+    const partitions = [{ topicId: bench.topicId, partition: 0, leaderEpoch, leaderId, brokerEpoch }];
+    await cluster.waitFor(bench.client.send(bench.client.chooseBroker(), electDesignatedLeaders, { partitions }));
+    await bench.produceAndTier('123');
 
-  expect(await bench.logStartOffset()).toBe(2n);
-  expect(await bench.readAll()).toBe('123');
-});
+    expect(await bench.logStartOffset()).toBe(2n);
+    expect(await bench.readAll()).toBe('123');
+  },
+);

@@ -79,7 +79,7 @@ test('a bucket that never responds only causes a warning', async () => {
   broker.signal('SIGKILL');
 });
 
-test('no error repeats the credentials in a URL, and a bucket in the data directory causes a warning', async () => {
+test('errors do not show the credentials of a bucket URL, and a bucket inside the data directory causes a warning', async () => {
   // Without --insecure, the next error would suggest the same command line with that flag.
   const secret = await start('broker', ['--memory', '--listen=0.0.0.0', '--bucket=s3://id:hunter2@name']);
   const inside = await start('up', ['--data=same', `--bucket=${pathToFileURL(join(cwd, 'same', 'backup'))}`]);

@@ -104,7 +104,7 @@ test('the example test in the README prints the failure report that the README s
   expect([code, output]).toEqual([1, expect.stringContaining(blocksOf('README.md', 'text')[0]!.trim())]);
 });
 
-test('the example in docs/explore.md prints the documented report, whose last line reproduces the run, and passes once fixed', {
+test('the example in docs/explore.md prints the documented report, fails again when replayed, and passes once fixed', {
   timeout: 120_000,
 }, async () => {
   const story = blocksOf('docs/explore.md', 'text')[0]!;

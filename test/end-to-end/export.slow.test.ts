@@ -168,7 +168,7 @@ describe.runIf(thirdParty.python !== undefined)('topic export', { timeout: 60_00
     ).toEqual([[['0']], [[null, '\\x00\\x01', null, '\\xFF', 'text', '\\xFF', 'none', null]], [['361', '36000000', 'ü']], [['2']]]);
   });
 
-  test('Ctrl-C leaves no file, but with --resume it leaves a complete file from which the next export continues', async () => {
+  test('an export leaves no file after Ctrl-C; with --resume, it leaves a valid file from which the next export continues', async () => {
     await createTopic('long');
     const value = 'v'.repeat(100_000);
     for (let round = 0; round < 2; round++) await produce('long', Array(30).fill({ value }));

@@ -143,7 +143,7 @@ test('a controller-only node does not wait until the init file is applied, but t
   expect(await response.json()).toMatchObject({ records: [{ offset: 0, value: 'a' }] });
 });
 
-test('a secure cluster gets its admin, although a broker restarts before the first broker has started', { timeout: 180_000 }, async () => {
+test('a secure cluster creates its admin user even if broker 2 restarts before broker 1 has started', { timeout: 180_000 }, async () => {
   const ports = await freePorts(3);
   writeFileSync(join(cwd, 'init.yaml'), 'users: { alice: secret }');
   await run(['cluster', 'certificates', 'localhost', 'localhost', 'localhost', '--out=files']).ended;

@@ -127,7 +127,7 @@ test('a topic that already has other records gets no seed records, and causes a 
   expect(await valuesOf('used')).toEqual([['other']]);
 });
 
-test('changed settings are applied, and differences that could lose something cause warnings', async () => {
+test('changed topic settings are applied, but changes that could lose data, and changed passwords, only cause warnings', async () => {
   await apply({ topics: { changed: { partitions: 2, config: { 'retention.ms': -1, 'segment.ms': 70_000 } } }, users: { bob: 'new' } });
 
   const config = { 'retention.ms': 5000, 'cleanup.policy': 'compact', 'max.message.bytes': 5000 };

@@ -83,7 +83,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     await brokers?.stop();
   });
 
-  test('topic recover elects an outdated replica while the last in-sync replica is down, and the old epoch ends at its log end', async () => {
+  test("`topic recover` elects an outdated replica if the ISR is down, and the old leader epoch ends at that replica's log end", async () => {
     const { leaderEpoch } = await describePartition('outdated');
     await brokers.kill(1, 'SIGTERM');
     await start(2);
@@ -104,7 +104,7 @@ describe('topic recover', { timeout: 120_000 }, () => {
     expect(epochs.topics[0]!.partitions[0]).toMatchObject({ endOffset: 40n });
   });
 
-  test('topic recover rejects an outdated plan, and keeps the intact records around a flipped bit and a missing segment', async () => {
+  test('`topic recover` rejects an outdated plan, and keeps the intact records around a flipped bit and a missing segment', async () => {
     const stale = await dryRun('topic recover damaged');
     const segment = (topic: string, offset: number) =>
       join(brokers.dataDirectoryOf(1), `${topic}-0`, `${String(offset).padStart(20, '0')}.log`);

@@ -9,7 +9,9 @@ import { http, runCommand, temporaryDirectory } from './cluster.ts';
 const page = readFileSync(join(import.meta.dirname, '../../docs/operating/restore.md'), 'utf8');
 const [restoreAll, upAll, restoreFirst, restoreIfEmpty] = page.match(/^kafka-lite-cluster .*/gm) as [string, string, string, string];
 
-test('the commands of the page restore a lost cluster as one broker, with up, and on separate servers', { timeout: 120_000 }, async () => {
+test('the documented commands restore a lost cluster in three ways: as one broker, with `up`, and on separate servers', {
+  timeout: 120_000,
+}, async () => {
   const [cwd, bucket] = [temporaryDirectory(), temporaryDirectory()];
   const programs: Program[] = [];
   onTestFinished(async () => {

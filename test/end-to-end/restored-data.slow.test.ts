@@ -89,7 +89,9 @@ test.each([
   expect(await readValues(brokers, 1)).toEqual(values);
 });
 
-test('adopt keeps a log that starts above offset 0 without checkpoints, and shows what it repairs', { timeout: 120_000 }, async () => {
+test('`adopt` keeps a log that starts above offset 0 even if the checkpoint files are empty, and reports its repairs', {
+  timeout: 120_000,
+}, async () => {
   await using brokers = await BrokerProcesses.start(1);
   const data = brokers.dataDirectoryOf(1);
   await ask(brokers, 1, 'POST', '/v1/topics', { name: 'orders', partitions: 1, config: { 'segment.bytes': 1024 * 1024 } });

@@ -127,7 +127,7 @@ test("if the CA's key is lost, the brokers switch to the new CA only after the c
   await joinBroker(3);
 });
 
-test('the CA of a cluster set up with `cluster certificates` is rotated with that directory, and no broker gets the CA key', {
+test("a CA from `cluster certificates` is rotated with that command's output directory, and no broker gets the CA key", {
   timeout: 180_000,
 }, async () => {
   const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', 'removed', '--out=files');
@@ -166,7 +166,7 @@ test('the CA of a cluster set up with `cluster certificates` is rotated with tha
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
 });
 
-test("a broker that has the old CA's key and was left out of the rotation rejoins with a join token on the same machine", {
+test("the broker with the old CA's key can rejoin with a join token after it was left out of the rotation", {
   timeout: 180_000,
 }, async () => {
   const first = await startBroker(1, ['--secure']);

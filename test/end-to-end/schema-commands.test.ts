@@ -100,7 +100,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(await schema('register users second.json')).toMatchObject({ code: 0 });
   });
 
-  test('the commands check a schema whose import has changed, and do not register the imports of an incompatible schema', async () => {
+  test('`schema check` accepts a compatible change in an import, and an incompatible schema registers no imports', async () => {
     const [money, payment] = ['proto/shop/money.proto', 'proto/shop/payment.proto'];
     await schema(`register payments ${payment}`);
     const before = await readLog();

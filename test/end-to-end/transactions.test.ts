@@ -46,7 +46,7 @@ function intercept(before: (api: string) => Promise<unknown>): Cluster {
   return intercepted;
 }
 
-test('an open transaction is listed first, names the group that it blocks, and its abort fences the producer', async () => {
+test('an open transaction is listed first with the group that it blocks, and aborting it fences the producer', async () => {
   await createTopic('ledger');
   await (await openTransaction(brokers, 'accounts', 'ledger')).commit();
   await expect.poll(() => stateOf('accounts')).toBe('CompleteCommit');
@@ -88,7 +88,7 @@ test('an abort that loses the race against a commit does not report success', as
   await expect(abortTransaction(cluster, 'race')).rejects.toThrow('may be committed');
 });
 
-test('a running transaction is not reported as hanging, and gets no marker', async () => {
+test('a running transaction is not reported as hanging, and cannot be aborted as a hanging transaction', async () => {
   await createTopic('running');
   const transaction = await openTransaction(brokers, 'runner', 'running');
 
@@ -158,7 +158,7 @@ test('`doctor` and `find-hanging` find the transaction of an unknown producer, a
   expect(await (await fetch(brokers.url(0, '/v1/topics/orphan/records?from=earliest'))).json()).toMatchObject({ records: [] });
 });
 
-test("aborting a late write fences the producer first, so that the marker cannot split the producer's next transaction", async () => {
+test('aborting the hanging transaction of a late write fences the producer, so that its next transaction is not split', async () => {
   await Promise.all(['late', 'next'].map(createTopic));
   const transaction = await openTransaction(brokers, 'late', 'next');
   const { producerId, producerEpoch } = await api.getTransaction({ transactionalId: 'late' });

@@ -52,7 +52,7 @@ test('a shell script starts a cluster, uses it and stops it, and may repeat `up 
   await expectStopped();
 });
 
-test('several `up --detach` at once start one cluster, and one with other flags fails', async () => {
+test('concurrent `up --detach` commands start only one cluster, and a later `up --detach` with other flags fails', async () => {
   const results = await Promise.all([1, 2, 3].map(() => detach('--json')));
 
   expect(results.map(({ code, output }) => [code, output])).toEqual(Array(3).fill([0, results[0]!.output]));

@@ -80,7 +80,7 @@ test('`up` with existing data keeps all records, even with more brokers and othe
   expect(await stopped(second)).toBe(0);
 });
 
-test('`up` starts a cluster whose first broker is retired, and can shrink to that broker once the retirement is cancelled', async () => {
+test('`up` starts a cluster whose broker 1 is retired; after the retirement is cancelled, the cluster can shrink to broker 1', async () => {
   const directory = newDirectory();
   const [port] = (await freePorts(2)) as [number];
   const start = async (count: number) => {
@@ -201,7 +201,7 @@ test('`npm start` explains that Node is too old, in a clone without dependencies
   expect(program.errors).toContain('needs Node 22.19 or later');
 });
 
-test('a slow start of `up` names the late brokers, without warnings about --peers', async () => {
+test('if brokers start slowly, `up` names those that are not ready, and prints no warnings about --peers', async () => {
   const [port] = (await freePorts(3)) as [number];
   const directory = newDirectory();
   const hang = join(directory, 'hang.mjs');

@@ -104,7 +104,7 @@ test.each([
   { accountMiB: 40, records: 1, isTooLarge: undefined },
   { accountMiB: 40, records: 2, isTooLarge: true },
   { accountMiB: 80, records: 3, isTooLarge: undefined },
-])('with $accountMiB MiB for decompression, a batch of $records records of 4 MiB is too large: $isTooLarge', async (row) => {
+])('with $accountMiB MiB for decompression, a batch of $records records of 4 MiB each has isTooLarge = $isTooLarge', async (row) => {
   const { decompression } = new MemoryBudget(0, undefined, row.accountMiB * 1024 * 1024);
   const records = Array(row.records).fill({ value: Buffer.alloc(4 * 1024 * 1024) });
   const fetched = { records: buildRecordBatch({ records, compression: 'gzip' }) };

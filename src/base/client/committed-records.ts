@@ -57,8 +57,8 @@ const defaultMaxBytes = 16 * MiB;
 
 /**
  * Maximum number of bytes of one batch that a server decompresses for a client. A limit is needed because each request decompresses the
- * batch from its beginning. A server with little memory has no room for 16 MiB in each of two threads. Its limit is 6 MiB, which is enough
- * for the largest record that it reads.
+ * batch from its beginning. The limit is 16 MiB, or as low as 6 MiB on a server with little memory. 6 MiB still fits the largest record
+ * that such a server reads.
  */
 export function maxDecompressedBytesOf(account: DecompressionAccount | undefined): number {
   return Math.max(6 * MiB, Math.min((account?.limitBytes ?? Number.POSITIVE_INFINITY) / 4 - 4 * MiB, 16 * MiB));

@@ -33,7 +33,7 @@ export function findLeader(
   const topic = topics.byId(id);
   if (topic === undefined && topics.byName(name) !== undefined)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted and recreated while it was in use`);
-  // Conclude that the topic was deleted only inside a broker, where the metadata is updated automatically. A Metadata response may lack an
+  // A missing topic counts as deleted only inside a broker, where the metadata is updated automatically. A Metadata response may lack an
   // existing topic, because some brokers learn of new topics late.
   if (topic === undefined && cluster.hasLiveMetadata)
     throw new KafkaError('UNKNOWN_TOPIC_ID', `topic ${name} was deleted while it was in use`);

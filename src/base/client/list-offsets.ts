@@ -46,8 +46,8 @@ export function findOffsets(
     });
     const topics = Array.from(byTopic, ([name, partitions]) => ({ name, partitions }));
     const pending = cluster.send(leader, listOffsets, { replicaId: -1, isolationLevel: isolationLevelCode(isolation), topics });
-    // Watch only one partition for a new leader, because a hung broker loses the leadership of all its partitions. The request has its own
-    // timeout.
+    // Watch for a leader change in only one partition. That is enough, because a hung broker loses the leadership of all its partitions. No
+    // timeout is needed here, because the request has its own.
     const { topic, current } = requests[0]!;
     const link = createLeaderLink(cluster, topic, current.partition);
     const response = await awaitLeaderResponse(link, current, pending, Number.POSITIVE_INFINITY);

@@ -11,7 +11,7 @@ interface CachedTopic {
   readonly topic: KnownTopic;
   /** Monotonic time of the latest response with this topic. */
   readonly readAt: number;
-  /** Monotonic time of the latest response in which no partition leader was rejected for an outdated leader epoch. */
+  /** Monotonic time of the latest response that had no outdated leader epoch for this topic. */
   readonly acceptedAt: number;
 }
 

@@ -37,8 +37,8 @@ export interface KnownBroker {
 export interface ClusterMetadata {
   readonly topics: {
     /**
-     * Finds a topic by name. Outside a broker, finds only topics that were refreshed in the last 5 s, so long operations must use {@link
-     * byId}.
+     * Finds a topic by name. Outside a broker, this finds only topics that were refreshed in the last 5 s. Long-running operations must
+     * therefore use {@link byId}.
      */
     byName(name: string): KnownTopic | undefined;
     byId(id: string): KnownTopic | undefined;

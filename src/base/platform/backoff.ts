@@ -23,7 +23,7 @@ export const backoffs = {
    * `reconnect.backoff.max.ms`.
    */
   connection: { initialMs: 50, maxMs: 1_000 },
-  /** A file that another program has open, such as a virus scanner on Windows. */
+  /** For a file that another program has open, such as a virus scanner on Windows. */
   busyFile: { initialMs: 1, maxMs: 50 },
   /** For a failed write or read of a log. The usual cause is a full disk. */
   storage: { initialMs: 500, maxMs: 500 },

@@ -35,8 +35,8 @@ interface BackgroundRetry {
   readonly sleep: FileSystem['sleep'];
   readonly timeoutMs: number;
   /**
-   * Whether the operation is waiting for another program. Time counts towards the timeout only while this returns true. By default, all
-   * time counts.
+   * Whether the operation is waiting for another program. The timeout runs only while this function returns true. By default, the timeout
+   * always runs.
    */
   readonly isWaitingForOthers?: () => boolean;
   /** Default: {@link isBusyError} */
@@ -77,10 +77,9 @@ interface PendingChange extends NameChange {
 }
 
 /**
- * Renames and deletions that the file system has rejected because a file is open. They are retried in the background. To callers, a pending
- * change looks as if it were already done, so {@link locate} translates their paths until the change succeeds. Invariant: a change runs
- * only after all earlier changes to the same path, to its parent directories and to the paths below it. Changes to unrelated paths may run
- * in any order.
+ * Queue of renames and deletions that failed because a file is open. They are retried in the background. Callers use paths as if the
+ * pending changes were already done, and {@link locate} maps these paths to the real ones. Invariant: a change waits for all earlier
+ * changes to the same path, to its parent directories and to the paths below it. Changes to unrelated paths may run in any order.
  */
 export class PendingChanges {
   readonly system: FileSystem;
@@ -100,7 +99,8 @@ export class PendingChanges {
   }
 
   /**
-   * Translates a caller's path to the current path on the file system; undefined if a pending change renames or deletes the caller's path.
+   * Returns the real location of a path on the file system, taking pending renames into account. Returns undefined if a pending change
+   * deletes the path or renames it to something else.
    */
   locate(path: string): string | undefined {
     let location = path;
@@ -118,8 +118,8 @@ export class PendingChanges {
   }
 
   /**
-   * Returns the path of the oldest pending change in a directory, if that change is waiting for another program to close a file. Later
-   * changes are not checked, because they may just be waiting for the oldest change.
+   * Returns a path in the directory that cannot be renamed or deleted yet, because another program has it open. Checks only the oldest
+   * pending change, because later changes may just be queued behind it.
    */
   findBusyPath(directory: string): string | undefined {
     const oldest = this.#changes.find(({ from }) => isWithin(from, directory));
@@ -177,7 +177,10 @@ export class PendingChanges {
     return retryInBackground({ sleep: (delayMs) => this.system.sleep(delayMs), timeoutMs: maxWaitMs, isWaitingForOthers }, operation);
   }
 
-  /** Applies a change. Open files keep their content after a deletion, unless the file system refuses to delete open files. */
+  /**
+   * Applies a change. Normally, open files stay readable after they are deleted. But if the file system rejects the change as busy, this
+   * process closes its idle descriptors for them, and they become unreadable.
+   */
   #apply({ from, to, apply }: NameChange): void {
     try {
       apply();

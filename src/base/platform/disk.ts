@@ -76,8 +76,8 @@ export interface Disk {
 
 export interface DiskLock {
   /**
-   * Whether this directory was copied from a locked directory. If the lock holder was still running during the copy, the files may be from
-   * different points in time.
+   * Whether this directory is a copy of a directory that was locked at the time. If a process was still writing to the original, the copied
+   * files may be from different points in time.
    */
   readonly isCopyOfLocked: boolean;
   release(): void;

@@ -20,8 +20,8 @@ export interface FileSystem
     | 'syncDirectory'
   > {
   /**
-   * Prepares the deletion of a path by closing the idle descriptors of the open files at or below it. The content of these files can no
-   * longer be read afterwards.
+   * Closes the idle descriptors of all open files at or below a path, so that the path can be deleted. These files can no longer be read
+   * afterwards.
    */
   abandonFiles(path: string): void;
   /** Whether this process is reading, writing or syncing a file at or below a path right now. */

@@ -80,7 +80,7 @@ export class HostLookups {
   /** Starts a lookup. It ends with the error code EAI_AGAIN if the resolver does not answer within 30 s. */
   start(host: string): HostLookup {
     const rotation = this.#rotations.get(host) ?? 0;
-    // Advance from the address rotation that applied when this lookup started. If several connections fail at the same time, they then skip
+    // Rotate the address list relative to its position at the start of this lookup. This way, several connections that fail together skip
     // only one address in total.
     const lookup = new HostLookup(host, this.#clock, () => this.#rotations.set(host, rotation + 1));
     (this.#queries.get(host) ?? this.#query(host)).onAnswer((answer) => lookup.end(rotate(answer, rotation)));

@@ -15,7 +15,7 @@ export class LogLevels {
     this.root = root;
   }
 
-  /** Names of the parts, sorted. */
+  /** Names of the components, sorted. */
   get parts(): string[] {
     return [...this.#parts.keys()].sort();
   }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from './clock.ts';
 
-/** Maximum number of distinct keys that are tracked per interval. Log lines with any further key all count as similar to each other. */
+/** Maximum number of distinct keys that are tracked per interval. Once it is reached, all log lines with new keys share one rate limit. */
 const maxKeys = 1_000;
 
 interface SimilarLines {

@@ -13,16 +13,15 @@ export interface Network {
    */
   readonly connectionLimit?: number;
   /**
-   * Listens on all `hosts` with the same port. Port 0 selects a free port. Hosts whose address family (IPv4 or IPv6) is not supported by
-   * the machine are skipped, unless no host is left.
+   * Listens on all `hosts` with the same port. Port 0 selects a free port. Skips a host if the machine does not support its address family
+   * (IPv4 or IPv6), but fails if that leaves no host.
    * @throws NetworkError EADDRINUSE, EACCES, EADDRNOTAVAIL
    */
   listen(options: { hosts: readonly string[]; port: number }, onConnection: (connection: Connection) => void): Promise<Listener>;
   /**
-   * Starts to connect, and returns the connection immediately. Writes are buffered until the connection is established. If connecting
-   * fails, `onClose` is called with the error. An invalid address, such as a host name with a NUL, is also reported through `onClose`. It
-   * must not cause an exception, because addresses come from other processes. With `tls`, the connection is established after the TLS
-   * handshake. The simulated network ignores `tls`.
+   * Starts to connect, and returns the connection immediately. Writes are buffered until the connection is established, which includes the
+   * handshake if `tls` is set. The simulated network ignores `tls`. If connecting fails, `onClose` gets the error. This method must not
+   * throw even for an invalid address, because addresses come from other processes.
    */
   connect(address: Address, options?: ConnectOptions): Connection;
   /** Looks up the IP addresses of a host name. Returns an empty list if the lookup fails. Networks without DNS do not have this method. */
@@ -54,8 +53,8 @@ const maxHostLength = 255;
 export const maxPort = 65_535;
 
 /**
- * Returns the reason why a host is not valid as a broker's address, for use at the end of an error message. Returns undefined for a valid
- * host. The allowed characters are those that Apache Kafka accepts in advertised.listeners.
+ * Explains why a host is not a valid broker address. The text is meant for the end of an error message. Returns undefined for a valid host.
+ * Allows the same characters as Apache Kafka does in advertised.listeners.
  */
 export function explainInvalidHost(host: string): string | undefined {
   if (host === '') return 'it is empty';

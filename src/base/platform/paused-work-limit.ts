@@ -1,13 +1,13 @@
 import { Semaphore } from '#util';
 import type { Scheduler } from './scheduler.ts';
 
-/** Allow two pieces of paused work at a time, so that a single long piece does not delay all others. */
+/** Allow two paused tasks at a time, so that a single long task does not delay all others. */
 const maxPausedCount = 2;
 
 /**
- * Limits how many large results are being built at the same time. The scheduler interleaves long tasks by pausing them. Without a limit, a
- * thousand requests would all hold partial responses before the first request ends. A task that waits for something else, such as the
- * network, stops counting towards the limit once the scheduler is idle.
+ * Limits how many tasks build a large result at the same time. The scheduler interleaves long tasks, so without a limit, a thousand
+ * requests could all hold partial responses in memory. When the scheduler becomes idle, unfinished tasks stop counting towards the limit,
+ * because they are waiting for something else, such as the network.
  */
 export class PausedWorkLimit {
   readonly #scheduler: Scheduler;

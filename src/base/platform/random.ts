@@ -14,8 +14,8 @@ export interface Random {
    */
   uuid(): string;
   /**
-   * Creates an independent generator. With a seeded generator, the same name always results in the same sequence, no matter which other
-   * numbers were generated.
+   * Creates an independent generator. With a seed, the new generator's sequence depends on `name`, but not on the numbers that were
+   * generated before.
    */
   fork(name: string): Random;
 }

@@ -49,7 +49,7 @@ test.each([
   expect(disk.list('/data')).toEqual(['.lock', 'orders-0']);
 });
 
-test('if a directory is renamed during an fsync and its old name is reused at once, syncDirectory makes both changes durable', async () => {
+test('syncDirectory makes both changes durable if a directory is renamed during an fsync and then created again', async () => {
   const { world, host, disk } = startHost();
   const old = disk.open('/data/orders-0/log', 'create');
   old.write([text('old')], 0);
@@ -101,7 +101,7 @@ test('open is retried while the file is busy, but not forever', () => {
   expect(() => disk.open('/data/file', 'read')).toThrow(failsWith('EBUSY'));
 });
 
-test('random operations on busy files have the same results as on Linux, immediately and after a restart', async () => {
+test('random operations on busy files give the same results as on Linux, both immediately and after a restart', async () => {
   for (let seed = 0; seed < 30; seed++) {
     const { world, host, disk } = startHost('windows', seed);
     const linux = new SimulatedDisk();

@@ -37,7 +37,7 @@ class Loop {
 }
 
 describe('the budget of a tick', () => {
-  test('while new connections keep arriving, waiting work is postponed, but by at most one time budget at a time', async () => {
+  test('a steady stream of new connections delays queued tasks, but does not starve them', async () => {
     const loop = new Loop();
     void loop.scheduler.run(loop.work(1000));
     const busyTicks: number[] = [];
@@ -52,7 +52,7 @@ describe('the budget of a tick', () => {
     expect(await loop.tick()).toBeGreaterThan(0);
   });
 
-  test('after a very long step, waiting work skips one tick', async () => {
+  test('after one very long step of a task, the scheduler runs no queued tasks for one tick', async () => {
     const loop = new Loop();
 
     void loop.scheduler.run(loop.work(3, 100));
@@ -71,7 +71,7 @@ describe('the budget of a tick', () => {
     expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
   });
 
-  test('work that fits into the budget runs synchronously, and each tick has a new budget', async () => {
+  test("work runs synchronously if it fits into the tick's time budget, and the budget is reset for each tick", async () => {
     const loop = new Loop();
 
     for (let tick = 0; tick < 3; tick++) {
@@ -80,7 +80,7 @@ describe('the budget of a tick', () => {
     }
   });
 
-  test('a hundred long tasks share one budget, and all of them finish', async () => {
+  test('a hundred long tasks share the time budget of each tick, and all of them finish', async () => {
     const loop = new Loop();
     const tasks = Array.from({ length: 100 }, () => loop.scheduler.run(loop.work(40)));
     const ticks = [loop.monotonic()];
@@ -91,7 +91,7 @@ describe('the budget of a tick', () => {
     expect(await Promise.all(tasks)).toEqual(Array(100).fill(40));
   });
 
-  test('a hundred paused loops share one budget', async () => {
+  test('a hundred loops that call pause() share the time budget of each tick', async () => {
     const loop = new Loop();
     for (let task = 0; task < 100; task++) {
       void (async () => {
@@ -136,7 +136,7 @@ describe('in simulated time', () => {
   const { clock } = world.node('host').platform;
   const { scheduler } = clock;
 
-  test('a task that yields a promise gets its result or error, and a task that yields a plain value does not pause', async () => {
+  test("a task that yields a promise resumes with the promise's result or error; yielding a plain value does not pause it", async () => {
     function* double(value: number | Promise<number>): Task<number | string> {
       try {
         return 2 * (yield* wait(value));

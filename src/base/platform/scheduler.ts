@@ -2,7 +2,7 @@ import type { Task } from '#util';
 
 /** Time in milliseconds that all work together may take in one tick of the event loop. */
 const tickBudgetMs = 4;
-/** If one step of a task exceeds the time budget by this many milliseconds, the waiting work skips one tick of the event loop. */
+/** If one step of a task exceeds the time budget by this many milliseconds, the scheduler runs no queued work for one tick. */
 const maxOverrunMs = 40;
 /**
  * The budget of one tick in a simulation. It counts steps, because simulated time stands still while code runs. The budget is small, so
@@ -17,10 +17,10 @@ interface Ticks {
 }
 
 /**
- * Shares the event loop among all work of a process. Each tick has one time budget, however many requests and tasks there are. When the
- * budget is used up, work waits for a later tick, so timers and sockets are served in between. Long work and new work have separate queues,
- * and each queue is guaranteed half of a tick. So a heartbeat does not wait until every long task has run. The queue for new work serves
- * users round-robin, so a heartbeat does not wait for all connections of another user.
+ * Shares the event loop among all work of a process. All requests and tasks share one time budget per tick. When the budget is used up,
+ * work is queued for a later tick, so that timers and sockets are served in between. Long tasks and new requests have separate queues, and
+ * each queue is guaranteed half of a tick. The queue for new requests serves users round-robin. As a result, a heartbeat waits neither for
+ * all long tasks nor for all requests of another user.
  */
 export class Scheduler {
   readonly #clock: Ticks;
@@ -30,11 +30,11 @@ export class Scheduler {
   /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
   #endsAt: number | undefined;
   #lastReadAt = 0;
-  /** The user who sent the most recently admitted request. A task that pauses right after that admission is attributed to this user. */
+  /** The user whose request was most recently passed to {@link admit}. If a task pauses right afterwards, it is attributed to this user. */
   #user = '';
   #stepsSinceTimeAdvanced = 0;
   #mustPollAgain = false;
-  /** Monotonic time since which calls of {@link pollAgain} have postponed the waiting work. */
+  /** Monotonic time at which {@link pollAgain} began to postpone the queued work. */
   #pollingSince: number | undefined;
 
   constructor(clock: Ticks) {
@@ -43,8 +43,8 @@ export class Scheduler {
 
   /**
    * Runs a task synchronously while the tick's time budget lasts. Returns a promise only if the task had to pause or wait.
-   * @param user the user who sent the request. Defaults to the user of the most recently admitted request, so pass it if the request has
-   * waited since its admission
+   * @param user the user who sent the request. Default: the user from the last call of {@link admit}. Pass it explicitly if the request has
+   * waited since that call
    */
   run<Result>(task: Task<Result>, user = this.#user): Result | Promise<Result> {
     while (this.#hasTime()) {
@@ -74,16 +74,16 @@ export class Scheduler {
   }
 
   /**
-   * Lets the event loop poll its sockets again before waiting work continues. This delays the work by at most one budget at a time. Node
-   * accepts one connection per tick, so a busy broker would otherwise need seconds to accept clients that start together.
+   * Lets the event loop poll its sockets again before queued work continues. Each such delay lasts at most as long as a tick's time budget.
+   * Node accepts only one connection per tick, so a busy broker would otherwise need seconds to accept a burst of clients.
    */
   pollAgain(): void {
     this.#mustPollAgain = this.#endsAt !== undefined;
   }
 
   /**
-   * Resolves when `work` ends, or earlier if the scheduler becomes idle. The scheduler is idle when a tick ends without any paused task.
-   * `work` must then be waiting for something other than the scheduler.
+   * Resolves when `work` ends, or earlier if the scheduler becomes idle. Idle means that a tick has ended with no paused task. In that
+   * case, `work` is waiting for something other than the scheduler.
    */
   untilIdle(work: Promise<unknown>): Promise<void> {
     // Start a tick, if none is running.

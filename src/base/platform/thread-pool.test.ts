@@ -8,7 +8,7 @@ test.each<{ threads: number; kinds: PoolWork[]; expected: number }>([
   { threads: 16, kinds: ['read'], expected: 8 },
   { threads: 2, kinds: ['read', 'bucket'], expected: 1 },
   { threads: 1, kinds: ['read'], expected: 1 },
-])('never-ending jobs of the kinds $kinds occupy $expected of the $threads threads in the pool', ({ threads, kinds, expected }) => {
+])('if jobs of the kinds $kinds never end, they occupy $expected of the $threads threads in the pool', ({ threads, kinds, expected }) => {
   const pool = new ThreadPool(threads);
   let running = 0;
 

@@ -8,15 +8,15 @@ import { performance } from './node/optimizations/real-timers.ts';
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
 
 /**
- * Rules by which reads from the page cache may bypass the thread limits. Up to eight such reads bypass the limits, if a fast cached read
- * has started in the last 10 ms. A slow cached read disables the bypass for ten times as long as that read took.
+ * When reads from the page cache may bypass the thread limits. A fast cached read enables the bypass for 10 ms, for up to eight reads at a
+ * time. A slow cached read disables the bypass for ten times the duration of that read.
  */
 const cachedReads = { max: 8, trustMs: 10, slowMs: 50, distrustFactor: 10 };
 
 /**
- * Limits how many threads of libuv's pool other work may occupy, so that threads stay free for writes and fsyncs. Writes and fsyncs use the
- * pool directly. The pool has a single queue, so an fsync that is queued behind other work would look like a slow or hung disk. Each kind
- * of work may use half of the threads, and all kinds together may use three quarters.
+ * Keeps some threads of libuv's pool free for writes and fsyncs, by limiting all other work. Each kind of work may use half of the threads,
+ * and all kinds together may use three quarters. Writes and fsyncs use libuv's pool directly. That pool has a single queue, so without the
+ * limits, a queued fsync would look like a slow or hung disk.
  */
 export class ThreadPool {
   readonly #threadsPerKind: number;
@@ -37,8 +37,8 @@ export class ThreadPool {
    */
   run<Result>(kind: PoolWork, work: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const start = kind === 'cached read' ? () => this.#measure(work) : work;
-    // Let reads from the page cache bypass the thread limits. A finished read releases its permit only in the next tick of the event loop.
-    // With the limits, a busy broker would therefore lose most of its throughput for small reads.
+    // Let reads from the page cache bypass the thread limits. Otherwise, a busy broker would lose most of its throughput for small reads,
+    // because a finished read releases its permit only in the next tick.
     if (kind === 'cached read' && this.#cachedReads < cachedReads.max && performance.now() < this.#trustedUntil) return start();
     return getOrInsert(this.#kinds, kind, () => new Semaphore(this.#threadsPerKind)).run(() => this.#shared.run(start, signal), signal);
   }

@@ -39,7 +39,7 @@ test.each([
   { until: 'its timeout', options: () => ({ timeoutMs: 100 }), error: 'attempt 4' },
   { until: 'an error is final', options: () => ({ isRetriable: (error: unknown) => !`${error}`.endsWith('2') }), error: 'attempt 2' },
   { until: 'it is aborted', options: (signal: AbortSignal) => ({ signal }), error: 'stopped' },
-])('retry repeats an attempt until $until', async ({ options, error }) => {
+])('retry() repeats an attempt until $until', async ({ options, error }) => {
   const abort = new AbortController();
   clock.after(500, () => abort.abort(new Error('stopped')));
   let attempts = 0;

@@ -27,8 +27,8 @@ export function crc32c(bytes: Uint8Array, from = 0, to = bytes.length): number {
 export const nativeCrc32c = new Optimization(() => (loadNativeCrc32c() === undefined ? 'optional package not loaded' : undefined));
 
 /**
- * Loads the CRC-32C function for large inputs, which takes 10 to 20 ms. A broker calls this soon after it has started, so that the first
- * large batch is not delayed.
+ * Loads the CRC-32C function for large inputs. Loading takes 10 to 20 ms, so a broker calls this soon after its start, to avoid delaying
+ * the first large batch.
  */
 export function loadCrc32c(): ChecksumFunction {
   nativeChecksum ??= nativeCrc32c.isActive ? loadNativeCrc32c()! : wasmCrc32c;

@@ -68,7 +68,7 @@ test.each([
   expect(error.cause).toBe(thrown);
 });
 
-test("a KafkaError has a stack trace only if it wraps an unexpected exception, and then has that exception's stack trace", () => {
+test('a KafkaError has no stack trace, unless it wraps an unexpected exception, whose stack trace it keeps', () => {
   const unexpected = new RangeError('out of range');
 
   expect(new KafkaError('NOT_CONTROLLER').stack).not.toContain('\n    at ');

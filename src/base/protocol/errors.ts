@@ -194,15 +194,15 @@ export function errorSentence(name: ErrorName): string {
 }
 
 /**
- * Matches a message whose first word is an ordinary word rather than a name, so that the word can be capitalized. For example, "group
- * readers is empty" starts with an ordinary word. In "group is empty", the first word may be the name of a group.
+ * Matches a message whose first word may be capitalized, because the word is not a name. For example, "group readers is empty" matches.
+ * "group is empty" does not match, because "group" may be the name of a group.
  */
 const startsWithCommonWord =
   /^(the|an|there|this|on broker|no|nothing|nobody|it|(group|topic|broker|partition) (?!(is|has|was|holds) )\S+) /;
 
 /**
- * Converts an error message to a sentence: adds a full stop if necessary, and a capital letter unless the message starts with a name. For
- * example, the topic `orders` must not become `Orders`.
+ * Converts an error message to a sentence. Adds a full stop if necessary. Capitalizes the first word unless it is a name: the topic
+ * `orders` must not become `Orders`.
  */
 export function asSentence(message: string): string {
   const text = startsWithCommonWord.test(message) ? message.charAt(0).toUpperCase() + message.slice(1) : message;
@@ -210,9 +210,9 @@ export function asSentence(message: string): string {
 }
 
 /**
- * An error that the broker returns to the client as an error code. Without an explicit message, it has the default message of the error.
- * Like Kafka's ApiException, it has no stack trace: a request can cause an error for each of 100,000 partitions, and their stack traces
- * would block the event loop for seconds. {@link asKafkaError} keeps the stack trace of an unexpected exception.
+ * An error that the broker returns to the client as an error code. Without an explicit message, it has the default message of that code.
+ * Like Kafka's ApiException, it has no stack trace. One request can cause 100,000 errors, and capturing their stack traces would block the
+ * event loop for seconds. {@link asKafkaError} keeps the stack trace of an unexpected exception.
  */
 export class KafkaError extends Error {
   /** The same as `code`, under a name that cannot be mistaken for the number on the wire. @internal */

@@ -7,7 +7,7 @@ export function javaHashCode(text: string): number {
 
 /**
  * Sorts items in the iteration order of Java's HashMap. Some responses of Apache Kafka list their items in this order. Items in the same
- * hash bucket keep their input order. In Java, the order of such items depends on the history of the map.
+ * hash bucket keep their input order, whereas in Java, their order depends on the history of the map.
  * @param minBuckets initial capacity of the map, a power of two
  */
 export function inJavaMapOrder<Item>(items: readonly Item[], hashOf: (item: Item) => number, minBuckets = 1): Item[] {

@@ -16,7 +16,7 @@ test.each([
   expect(originOf(headers)).toMatchObject({ topic: 'a', partition, offset });
 });
 
-test('if a record has failed twice, only the headers of the last failure count as added dead letter headers', () => {
+test('if a record has failed twice, `isAdded` is true only for the dead letter headers of the last failure', () => {
   const origin = originOf({ '__connect.errors.topic': 'first', '__dlq.errors.topic': 'second' })!;
 
   expect([origin.topic, origin.isAdded('__dlq.errors.group'), origin.isAdded('__connect.errors.topic')]).toEqual(['second', true, false]);

@@ -15,7 +15,7 @@ export interface DeadLetterOrigin {
   readonly offset: bigint | undefined;
   /** The share group that produced the dead letter. Undefined for other dead letters. */
   readonly group: string | undefined;
-  /** Whether the header was added when the record became a dead letter, as opposed to being a header of the original record. */
+  /** Whether a header was added when the record became a dead letter. False for the headers of the original record. */
   isAdded(name: string): boolean;
 }
 
@@ -51,7 +51,10 @@ const formats: readonly Format[] = [
 
 const decoder = new TextDecoder();
 
-/** Returns the name of the consumer group whose committed offsets track which dead letters of a topic have been resent. */
+/**
+ * Returns the name of the consumer group that is used to resend the dead letters of a topic. Its committed offsets track which dead letters
+ * have been resent.
+ */
 export function resendGroupOf(topic: string): string {
   return `resend-of-${topic}`;
 }

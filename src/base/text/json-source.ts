@@ -54,7 +54,7 @@ export function endOfString(text: string, at: number): number {
 }
 
 /**
- * Returns a function that checks whether the given characters occur at least `count` times in total in a text.
+ * Creates a function that counts the given characters in a text. That function returns true if their total is at least `count`.
  * @param count must be a multiple of 1,024
  */
 function createCounter(characters: string, count: number): (text: string) => boolean {

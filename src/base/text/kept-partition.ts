@@ -6,9 +6,9 @@ interface KeyedRecord {
 }
 
 /**
- * Chooses the partition of a record that is resent or corrected. If topic and key are the same, even a null key, the copy goes to the
- * partition of the original. Hashing the key again could choose another partition, because clients use different hashes, and topics grow. A
- * dead letter returns to the partition that it came from.
+ * Chooses the partition of a record that is resent or corrected. If the topic and the key are unchanged, the copy goes to the partition of
+ * the original. This includes null keys. The key is not hashed again, because clients use different hash functions, and the partition count
+ * can grow. A dead letter returns to the partition that it came from.
  * @param partitions the number of partitions in the topic of the copy, if it is known
  * @returns undefined if the copy is partitioned like a new record
  */

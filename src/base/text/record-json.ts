@@ -62,8 +62,8 @@ export interface GivenJson {
 }
 
 /**
- * Whether the parser keeps the JSON source text of the key, and of the value. The text is always kept if the record names a schema for that
- * key or value.
+ * Tells the parser whether to keep the JSON source text of the key and of the value. The parser always keeps the text if the record names a
+ * schema for that key or value.
  */
 export type GivenParts = Readonly<Record<'key' | 'value', boolean>>;
 
@@ -285,8 +285,8 @@ function schemaAsJson(name: string, part: DecodedPart | undefined): string {
 }
 
 /**
- * Returns a function that finds the source text of the key and the value in the next record. The source text of a field is not searched if
- * JSON.parse has read this field without loss in all records.
+ * Returns a function that finds the source text of the next record's key and value. The text is searched only if `JSON.parse` may have
+ * changed a key or value, which can happen to numbers, objects and arrays.
  */
 function readSources(text: string, records: readonly unknown[]): () => Sources {
   const [keys, values] = sourceFields.map((name) =>
@@ -300,8 +300,8 @@ function needsSource(value: unknown): boolean {
 }
 
 /**
- * Returns the JSON of a key or value that must be encoded with a schema. If the record names a schema for it, `null` and `{"base64":...}`
- * are also treated as ordinary JSON. The reason is that decoding with a schema can produce these values.
+ * Returns the JSON of a key or value that must be encoded with a schema. `null` and `{"base64":...}` count as ordinary JSON only if the
+ * record names a schema, because decoding with a schema can produce these values.
  */
 function toGivenJson(
   name: 'key' | 'value',

@@ -67,8 +67,8 @@ function guessFormat(bytes: Uint8Array): keyof typeof sizes | undefined {
   // Guess a UUID only if the bytes have a valid version and variant (RFC 9562).
   if (bytes.length === 16) return /^.{12}[1-8].{3}[89ab]/.test(toHex(bytes, '')) ? 'uuid' : undefined;
   if (bytes.length === 4) return 'integer';
-  // Guess a Double if the bytes give a Double of ordinary magnitude. Read as a Long, the same bytes would be above 4e18, which counters,
-  // timestamps and most ids do not reach.
+  // Guess a Double if its magnitude is ordinary. As a Long, the same bytes would be above 4e18. Counters, timestamps and most ids are never
+  // that large.
   const magnitude = Math.abs(toDouble(bytes));
   return magnitude >= 1e-9 && magnitude <= 1e15 ? 'double' : 'long';
 }

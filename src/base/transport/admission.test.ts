@@ -135,7 +135,7 @@ test('a connection may have only one request in progress before its login, and f
   expect(requests).toHaveLength(6);
 });
 
-test('max.connections counts only clients that have logged in, and 64 unauthenticated connections may stay open above it', async () => {
+test('max.connections counts only authenticated clients, and 64 unauthenticated connections may stay open in addition', async () => {
   const { network, logIn } = await startWithLogins({ limits: { maxConnections: 2 } });
   const silent = Array.from({ length: 100 }, () => network.accept());
   expect(countOpen(silent)).toBe(64);

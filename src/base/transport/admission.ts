@@ -19,8 +19,8 @@ const minApplicants = 64;
  */
 const headStartMs = 100;
 /**
- * If one client address holds more than this fraction of the memory of all eviction candidates, a connection from that address is evicted
- * first.
+ * Connections from one client address are evicted first if together they hold more than this fraction of the memory of all eviction
+ * candidates.
  */
 const maxPartOfSource = 1 / 4;
 
@@ -32,9 +32,9 @@ export interface AdmittedConnection {
 }
 
 /**
- * Chooses the connection to evict: the connection with the highest product of memory and holding time. A login or a health probe is small
- * and quick, so it survives a connection flood. If a flood comes from a few addresses, only connections from those addresses are evicted,
- * no matter how old other connections are.
+ * Chooses the connection to evict: the connection with the highest eviction cost (memory multiplied by the time it was held). A login or a
+ * health probe is small and quick, so it survives a connection flood. If a flood comes from a few addresses, only connections from those
+ * addresses are evicted.
  */
 function chooseEviction(candidates: Iterable<Admission>): Admission | undefined {
   const all = [...candidates];
@@ -99,8 +99,8 @@ export interface ListenerPlacesOptions {
 
 /**
  * Tracks which connections of one listener count towards its connection limit (`max.connections`, or the limit of open files). Each of
- * these connections has a "place". As in Apache Kafka, connections from other brokers always get a place, so that clients cannot cut the
- * brokers of a cluster off from each other.
+ * these connections has a "place". As in Apache Kafka, connections from other brokers always get a place. Otherwise, clients could prevent
+ * the brokers from connecting to each other.
  */
 export class ListenerPlaces {
   readonly options: ListenerPlacesOptions;
@@ -143,8 +143,8 @@ export class ListenerPlaces {
   }
 
   /**
-   * Evicts a connection from this client address that does not count towards the connection limit yet. Returns false if there is no such
-   * connection.
+   * Evicts one of the connections from this client address that do not count towards the connection limit yet. Returns false if there is no
+   * such connection.
    */
   evictFrom(host: string, reason: string): boolean {
     const chosen = chooseEviction(this.#applicants.values().filter(({ connection }) => connection.remote.host === host));

@@ -24,8 +24,8 @@ const connectionSetupTimeoutMs = 5_000;
  */
 const maxIdleConnectionMs = 300_000;
 /**
- * Age at which a connection to the peer id 'anyone' is replaced. Such a connection does not verify which broker it has reached, so only a
- * reconnect can reveal a stale address.
+ * Maximum age of a connection that was opened with the peer id 'anyone'. Such a connection does not verify which broker it has reached. It
+ * is replaced regularly, because only a reconnect can reveal a stale address.
  */
 const maxUnverifiedConnectionMs = 5_000;
 
@@ -70,9 +70,7 @@ interface Outage {
   error: NetworkError;
 }
 
-/**
- * The client with which a broker sends requests to other brokers. It accepts no bare address, so every request must name its target broker.
- */
+/** The client that a broker uses for requests to other brokers. Each request must name its target broker, and not only an address. */
 export interface PeerClient extends Omit<BrokerClient, 'send'> {
   readonly send: <A extends Api>(to: Peer, api: A, request: RequestInput<A>, options?: SendOptions) => Promise<ResponseOf<A>>;
 }
@@ -215,8 +213,8 @@ export class BrokerClient {
       log: this.#options.log,
       setupDeadline,
       now: () => clock.monotonic(),
-      // Only brokers use cached API versions to log in before the ApiVersions response. Other clients wait for the response, because they
-      // may use a SASL mechanism that an updated broker does not support.
+      // Only a broker logs in with cached API versions, without waiting for the ApiVersions response. Other clients must wait, because an
+      // updated broker may no longer support their SASL mechanism.
       knownVersions: this.#options.sasl?.isInterBroker === true ? this.#versions.get(destination) : undefined,
       onReady: (versions) => {
         this.#outages.delete(destination);

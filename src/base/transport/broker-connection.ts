@@ -110,7 +110,7 @@ export class BrokerConnection {
   readonly #inFlight = new Map<number, PendingRequest>();
   #outgoing: Uint8Array[] = [];
   #flushScheduled = false;
-  /** Monotonic time at which another broker's bytes last arrived for a response that is still incomplete. */
+  /** Monotonic time at which the latest part of an incomplete response arrived. Used only for connections between brokers. */
   #progressAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: BrokerConnectionOptions) {
@@ -423,8 +423,8 @@ export class BrokerConnection {
 }
 
 /**
- * Whether the bytes are the start of a TLS alert, which a TLS port sends to a plaintext client. They cannot be a Kafka response, because
- * they would be far too large as a length prefix.
+ * Whether the bytes are the start of a TLS alert, which a TLS port sends to a plaintext client. No Kafka response starts with these bytes,
+ * because its length would be far too large.
  */
 function isTlsAlert(bytes: Buffer): boolean {
   return bytes[0] === 0x15 && bytes[1] === 3;

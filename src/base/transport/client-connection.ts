@@ -55,8 +55,8 @@ export interface ClientConnection {
    */
   login?: LiveLogin | undefined;
   /**
-   * Resolves when the last request that must stay in order has taken effect. Later requests must not overtake that request. Undefined if no
-   * such request is pending.
+   * Resolves when the latest order-sensitive request of this connection has taken effect. Later requests must not overtake that request.
+   * Undefined if no such request is pending.
    */
   pausedWork?: Promise<void> | undefined;
   readonly closed: boolean;

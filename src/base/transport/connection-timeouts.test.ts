@@ -42,7 +42,7 @@ test.each<Partial<ConnectionActivity>>([
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toBeUndefined();
 });
 
-test('time during which the broker is stalled does not count towards the timeout of a client that has already sent bytes', () => {
+test('a broker stall does not count towards the timeout of a client that has already sent bytes', () => {
   expect(createTimeouts().check(3_600_000, { ...idle, pendingSetup: 'first byte' })).toBeUndefined();
 });
 

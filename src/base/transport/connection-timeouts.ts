@@ -20,7 +20,7 @@ export interface ConnectionActivity {
   readonly requestsInProgress: number;
   /** Response bytes that the client has not received yet. */
   readonly unsentBytes: number;
-  /** Whether other responses are waiting for the memory that this connection's `unsentBytes` occupy. */
+  /** Whether other responses are waiting for the memory of this connection's `unsentBytes`. */
   readonly blocksResponses: boolean;
   /**
    * Number of bytes received so far of an incomplete request. Undefined if there is no such request, or if the server has stopped reading.
@@ -43,8 +43,8 @@ export interface ExpiredTimeout {
 
 /**
  * Timeouts of a client connection: TLS handshake, login, incomplete requests, unread responses and idle time. They are checked once per
- * second, so that requests need no timers. The timeouts use a clock per connection, called its age. This clock stops while the connection
- * is muted or the broker is stalled, because the client did not cause such delays.
+ * second, so that requests need no timers. The timeouts are measured in the connection's "age". The age excludes the time in which the
+ * connection is muted or the broker is stalled, because the client did not cause these delays.
  */
 export class ConnectionTimeouts {
   // The connection sets these flags when the matching event happens. The next timeout check converts each flag to a timestamp, because

@@ -70,7 +70,7 @@ test('a client cannot release the memory of a request in progress by disconnecti
   expect([memory.decoded.usedBytes, memory.decoded.waitingCount]).toEqual([0, 0]);
 });
 
-test('a request that never completes loses its connection and its memory, but only if other requests wait for the memory', async () => {
+test('a stuck request loses its connection and its memory only if other requests are waiting for the memory', async () => {
   const { send, clock, startedIds } = await start();
   const holder = send(100);
   await clock.advance(60_000);
@@ -84,7 +84,7 @@ test('a request that never completes loses its connection and its memory, but on
   expect(startedIds()).toEqual([100, 101]);
 });
 
-test("if decoding a request has used up the tick, the request starts in a later tick, before its connection's next request", async () => {
+test('a request that takes a whole tick to decode starts in a later tick, but before the next request of its connection', async () => {
   const events: string[] = [];
   const server = await startServer({
     onRequest: (frame, connection) => {

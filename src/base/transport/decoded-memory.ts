@@ -1,8 +1,8 @@
 import type { MemoryAccount } from './memory-account.ts';
 
 /**
- * The memory for the decoded requests of one connection. A request holds its memory from decoding until the client has received the
- * response, because the response has an item for each element of the request.
+ * The memory for the decoded requests of one connection. A request holds this memory until the client has received the response. The reason
+ * is that the response is similarly large: it has an item for each element of the request.
  */
 export class DecodedMemory {
   readonly #account: MemoryAccount;

@@ -97,8 +97,8 @@ export class FrameSplitter {
   }
 
   /**
-   * Removes and returns up to `maxBytes` of the received bytes. If a frame was rejected as too large, the returned bytes are the bytes of
-   * that frame.
+   * Removes and returns up to `maxBytes` of the received bytes. After a frame was rejected as too large, this returns the bytes of that
+   * frame.
    */
   takeBytes(maxBytes: number): Buffer | undefined {
     const first = this.#chunks[0];

@@ -70,8 +70,8 @@ export const defaultLimits: ServerLimits = {
 };
 
 /**
- * Whether a client sends a request more slowly than the minimum speed. The first `frameTimeoutMs` do not count, so that slow links have
- * more time.
+ * Whether a client sends a request more slowly than the minimum rate. The first `frameTimeoutMs` milliseconds do not count, so that slow
+ * links have more time.
  */
 export function isFrameTooSlow(limits: ServerLimits, elapsedMs: number, receivedBytes: number): boolean {
   return receivedBytes < ((elapsedMs - limits.frameTimeoutMs) / 1000) * limits.minFrameBytesPerSecond;

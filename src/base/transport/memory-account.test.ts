@@ -12,7 +12,7 @@ test('a reservation is granted immediately while the account has room', () => {
   expect(account.usedBytes).toBe(8 * MiB);
 });
 
-test('large reservations leave a quarter of the account free for small reservations, and are granted in order on release', async () => {
+test('large reservations leave a quarter of the account for small reservations, and are granted in order as memory is freed', async () => {
   const account = new MemoryAccount(16 * MiB);
   const granted: string[] = [];
   account.reserve(8 * MiB, never);

@@ -5,13 +5,13 @@ import { BoundedMap } from '#util';
 const largeReservationBytes = 1.5 * 1024 * 1024;
 
 /**
- * The size of a memory account, as a multiple of one user's share. If one user has filled their share, the rest of the account still fits
- * the largest reservation of another user.
+ * One user may hold at most the limit of a memory account divided by this number, which is two thirds of the account. The remaining third
+ * is enough for the largest reservation of another user.
  */
 export const sharesPerAccount = 1.5;
 
 /**
- * Maximum number of per-user shares in the cache. Running requests keep using an evicted share, so its user can have two shares for a
+ * Maximum number of cached per-user shares. After a share is evicted, running requests keep using it. So the user can have two shares for a
  * while.
  */
 const maxShares = 10_000;
@@ -22,8 +22,8 @@ interface WaitingReservation {
 }
 
 /**
- * Counts the bytes in use in one part of the `MemoryBudget`, or in one user's share of such a part. Large reservations wait while the
- * account is full. They are granted in the order of arrival, but smaller reservations may overtake them. Waiting users are served
+ * A pool of memory in the `MemoryBudget`, or one user's share of such a pool. It counts the bytes in use. While the account is full, large
+ * reservations wait. They are granted in the order of arrival, but smaller reservations may overtake them. Waiting users are served
  * round-robin.
  */
 export class MemoryAccount {
@@ -67,8 +67,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Number of reservations that are waiting for this account's memory. For a user's share, this includes reservations of other users,
-   * unless those wait only because their own share is full.
+   * Number of reservations that are waiting for this account's memory. For a user's share, this also counts the reservations of other users
+   * that are waiting for the parent account.
    */
   get waitingCount(): number {
     let count = 0;
@@ -78,8 +78,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Whether more than half of this account is in use. For a user's share, also true if the parent account has less than a quarter of a
-   * share free.
+   * Whether more than half of this account is in use. For a user's share, also true if the parent account is nearly full: its free memory
+   * is less than a quarter of the share.
    */
   get isScarce(): boolean {
     return this.#usedBytes > this.limitBytes / 2 || this.#whole.#usedBytes > this.#whole.limitBytes - this.limitBytes / 4;
@@ -105,7 +105,8 @@ export class MemoryAccount {
 
   /**
    * Returns how much to reserve for a request: its size, but at most half of the account. The largest requests then run one at a time, and
-   * smaller requests can still run beside them. The bytes above the reservation are not counted, but the request limits bound them.
+   * smaller requests can still run beside them. Any further bytes of the request are not counted. Only the request size limits apply to
+   * them.
    */
   chargeFor(bytes: number): number {
     return Math.min(bytes, this.limitBytes / 2);
@@ -137,8 +138,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Whether a waiting reservation would fit into this user's share. If so, it is waiting only because other users have filled the parent
-   * account.
+   * Whether a reservation of this user is waiting only because the parent account is full. Such a reservation would fit into the user's own
+   * share.
    */
   get #waitsForWhole(): boolean {
     return [this.#waitingLarge, this.#waitingSmall].some(([first]) => first !== undefined && this.#fitsOwnLimit(first.bytes));

@@ -20,7 +20,7 @@ test('a muted connection gets the responses to its earlier requests, and its nex
   expect(requests.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-test('a request that causes its connection to be muted delays the later requests that arrived together with it', async () => {
+test('if a request causes its connection to be muted, later requests are delayed, even if they have already arrived', async () => {
   const handled: number[] = [];
   const { network, clock } = await startServer({
     onRequest: (frame, connection) => {

@@ -30,8 +30,8 @@ export class PeerProblems {
   }
 
   connected(peer: Peer): void {
-    // A successful connection clears the problem, unless the problem is a wrong broker at this address and the peer id is 'anyone'. Such a
-    // connection does not prove that the address leads to the right broker.
+    // A successful connection clears the problem. The exception is a "wrong broker" problem: a connection with the peer id 'anyone' does
+    // not clear it, because that connection does not verify the broker's id.
     if (peer.id !== 'anyone' || !this.#hasWrongBroker(peer)) this.#problems.delete(formatAddress(peer.address));
   }
 

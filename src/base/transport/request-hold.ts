@@ -3,13 +3,13 @@ import type { DecodedMemory } from './decoded-memory.ts';
 import type { MemoryAccount } from './memory-account.ts';
 
 /**
- * Lets a handler release the memory of its request before it responds. This is needed because the client chooses how long some requests
- * wait, and so could hold the memory for a long time.
+ * Lets a handler release the memory of its request before it responds. Without this, a client could hold memory for a long time, because
+ * the client chooses the wait time of some requests.
  */
 export interface RequestHold {
   /** Call this when nothing references the bytes of the request frame any more. The bytes may be freed at once. */
   freeFrame(): void;
-  /** Call this when the handler only waits, and no longer references the arrays and byte fields of the request. */
+  /** Call this when the handler has nothing left to do but wait, and no longer references the arrays and byte fields of the request. */
   releaseAll(): void;
 }
 
@@ -37,8 +37,8 @@ export class HeldRequest implements RequestHold {
   #decodedBytes = 0;
 
   /**
-   * Takes over the memory charges of the request. This is called after the handler has run, because the handler may defer the request and
-   * get the frame again later. If the handler has already asked to release the memory, the release takes effect now.
+   * Takes over the memory that is charged for the request. Called only after the handler has run, because a handler may defer the request
+   * instead of starting it. If the handler has already asked to release the memory, the release takes effect now.
    */
   start(charge: RequestCharge): void {
     this.#requests = charge.requests;

@@ -49,7 +49,7 @@ test('clients that stall in the middle of huge requests do not delay a request o
   expect(requests).toHaveLength(1);
 });
 
-test('stalled clients that block a request are all closed after one timeout, instead of one client per timeout', async () => {
+test('if several stalled clients block a request, they are all disconnected after a single timeout period', async () => {
   const { connect, requests, clock, lines } = await start();
   for (let count = 0; count < 50; count++) await connect(100 * MiB, 60 * KiB).send();
   const client = connect(3 * MiB);

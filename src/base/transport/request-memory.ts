@@ -2,17 +2,16 @@ import type { MemoryAccount } from './memory-account.ts';
 import { smallRequestBytes, type UserMemory } from './memory-budget.ts';
 
 /**
- * This many bytes at the start of a request are always read, without charging any memory account. Their buffer is no larger than the buffer
- * of a small request.
+ * The first bytes of a request, up to this number, are always read, and no memory account is charged for them. They need no larger buffer
+ * than a small request.
  */
 const uncountedBytes = smallRequestBytes / 4;
 
 /**
- * Accounts for the memory of the large request that a connection is receiving.
- * An incomplete request is charged only for the bytes that have arrived, so a length prefix alone takes no memory from other clients. A
- * complete request reserves its full length. If the account for incomplete requests is full, a request reserves its full length before it
- * is complete. Otherwise, incomplete requests could wait for each other forever. With a reservation, the rest of a request can always be
- * read.
+ * Accounts for the memory of the large request that a connection is receiving. While the request is incomplete, only its received bytes are
+ * charged, to the account `incomplete`. So a length prefix alone takes no memory from other clients. Once the request is complete, it
+ * reserves its full length in the account `requests`. If `incomplete` is full, the request makes this reservation early, and can then be
+ * read to its end. Otherwise, incomplete requests could deadlock.
  */
 export class RequestMemory {
   readonly #incomplete: MemoryAccount;
@@ -45,8 +44,8 @@ export class RequestMemory {
   }
 
   /**
-   * Cancels the wait for a reservation and resumes reading, if the account for incomplete requests has room again. Otherwise, stalled
-   * clients would occupy the reservation queue for a long time.
+   * If the account for incomplete requests has room again, stops waiting for a reservation and resumes reading. Otherwise, stalled clients
+   * would stay in the reservation queue for a long time.
    */
   reconsider(): void {
     if (this.#waiting === undefined || !this.#chargeIncomplete(this.#waiting.frameBytes, this.#waiting.receivedBytes)) return;

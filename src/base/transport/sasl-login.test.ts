@@ -99,7 +99,7 @@ test('a client logs in again before its session expires, while earlier requests 
 test.each([
   { client: 'a broker', isInterBroker: true },
   { client: 'a gateway or command', isInterBroker: false },
-])('whether $client asks for the private APIs is $isInterBroker', async ({ isInterBroker }) => {
+])('$client sends ApiVersions with includePrivateApis=$isInterBroker', async ({ isInterBroker }) => {
   const { client, network } = createClient({ sasl: { mechanism: 'TEST', isInterBroker, start: () => ({ next: () => undefined }) } });
 
   client.send(brokerAddress, heartbeat, heartbeatRequest).catch(() => {});
@@ -147,7 +147,7 @@ describe('a second connection between two brokers', () => {
     expect(await response).toMatchObject(heartbeatResponse);
   });
 
-  test('if the broker no longer supports the cached ApiVersions version, a new connection negotiates before it logs in', async () => {
+  test('if the broker no longer supports the cached version of ApiVersions, a new connection negotiates versions before login', async () => {
     const { client, network, response, second } = await connect();
     response.catch(() => {});
 

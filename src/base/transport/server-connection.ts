@@ -75,7 +75,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   readonly #connection: Connection;
   readonly #owner: ServerConnectionOwner;
   readonly #limits: ServerLimits;
-  /** The user's share of the memory budget. Undefined until the first request after the login that needs memory. */
+  /** The user's share of the memory budget. It is set after the login, by the first request that needs memory. */
   #userMemory: UserMemory | undefined;
   readonly #splitter: FrameSplitter;
   #tls: 'none' | 'handshake' | 'complete' = 'none';
@@ -168,8 +168,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * The user's share of the memory budget. The share stays the same if the connection's user changes. Such a change happens only when an
-   * anonymous connection authenticates as a broker.
+   * The user's share of the memory budget. The connection keeps this share even if its user changes. That happens only when an anonymous
+   * connection authenticates as a broker.
    */
   get #memory(): UserMemory {
     return (this.#userMemory ??= this.#owner.memory.ofUser(this.principal.name));
@@ -566,8 +566,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation, so its bytes are charged only if its
-   * request is still in progress.
+   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation. Its bytes are charged now, but only
+   * if the request is still in progress.
    */
   #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
     const reservedBytes = this.#request?.take() ?? 0;
@@ -652,8 +652,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#releaseReservation();
     this.#countUnsentBytes(0);
     this.#countUnreadBytes();
-    // Release the memory of requests in progress after a timeout, even if they have not completed. A request for the controller keeps
-    // waiting after its connection has closed.
+    // Release the memory of requests in progress after a timeout, even if they have not completed. For example, a request can keep waiting
+    // for the controller after its connection has closed.
     if (this.#decoded?.close()) this.#owner.clock.after(this.#limits.contendedTimeoutMs, () => this.#decoded!.releaseAll());
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();

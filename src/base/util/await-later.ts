@@ -1,7 +1,7 @@
 /**
- * Prevents an unhandled rejection for a promise that is awaited only after other work. Without this, Node ends the process if the promise
- * fails before it is awaited. Returns the same promise, so a later `await` still throws its error. Use it for promises that are started in
- * a loop that awaits something else.
+ * Prevents an unhandled rejection for a promise that is awaited only later. Without this, Node ends the process if the promise fails before
+ * it is awaited. Returns the same promise, so a later `await` still throws its error. Use it if a loop starts promises and also awaits
+ * other work.
  */
 export function awaitLater<Result>(promise: Promise<Result>): Promise<Result> {
   promise.catch(() => {});

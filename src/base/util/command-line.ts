@@ -10,10 +10,10 @@ export function quoteForShell(word: string, system: NodeJS.Platform = process.pl
 type Value = string | number | bigint;
 
 /**
- * Template tag for a command of this program that a message suggests to the user. Quotes the values for the shell, and puts names with a
- * leading dash after `--`. If a value is a list, its argument or flag is repeated for each element. Write flags as `--flag=VALUE`. For an
- * unknown value, write a placeholder in capitals, and never invent a value. The CLI adds the user's connection flags when it prints the
- * command.
+ * Template tag that formats a command of this program, for messages that suggest the command to the user. Quotes the values for the shell,
+ * and puts names with a leading dash after `--`. If a value is a list, its argument or flag is repeated for each element. Write flags as
+ * `--flag=VALUE`. For an unknown value, write a placeholder in capitals, and never invent a value. The CLI adds the user's connection flags
+ * when it prints the command.
  */
 export function commandLine(texts: TemplateStringsArray, ...values: readonly (Value | readonly Value[])[]): string {
   const remaining = values.map((value) => [value].flat().map((each) => quoteValue(String(each))));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { compileClientRe2, compileRe2, expandedSizeOf } from './re2.ts';
 
-test("compileClientRe2 avoids RE2's slow-to-build one-pass matcher, without changing what the pattern matches", () => {
+test("compileClientRe2 avoids the slow construction of RE2's one-pass matcher, and the pattern still matches the same texts", () => {
   const pattern = compileClientRe2('^a?b?$');
 
   expect(compileRe2('^a?b?$').re2().onepass).not.toBeNull();

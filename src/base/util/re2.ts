@@ -37,7 +37,7 @@ const tokens = /\\Q[\s\S]*?(?:\\E|$)|\\.|\[\^?\]?(?:\\.|\[:\^?\w+:\]|[^\]\\])*\]
 
 /** Estimates the size of a regular expression after its repetitions are expanded. */
 export function expandedSizeOf(regularExpression: string): number {
-  /** For each open parenthesis, the size of the expression before it in the enclosing group. */
+  /** A stack with one entry per open parenthesis: the size of the enclosing group up to that parenthesis. */
   const outer: number[] = [];
   let size = 0;
   let last = 0;
@@ -60,8 +60,7 @@ export function expandedSizeOf(regularExpression: string): number {
 }
 
 /**
- * Finds the last `|` at which a regular expression can be split into two expressions that together match the same texts. Returns -1 if
- * there is none.
+ * Finds the last top-level `|` at which a regular expression can be split without changing what it matches. Returns -1 if there is none.
  * @param start the beginning of the expression, which may be cut off at any position
  */
 export function lastAlternationOf(start: string): number {

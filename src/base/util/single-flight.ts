@@ -1,5 +1,5 @@
 /**
- * Runs a task, but never twice at the same time. All calls during a run are combined into one further run, because the current run may have
+ * Runs a task, with at most one run at a time. Calls that arrive during a run share one follow-up run, because the current run may have
  * missed the latest changes.
  */
 export class SingleFlight {

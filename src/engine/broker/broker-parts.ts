@@ -40,7 +40,7 @@ export interface BrokerParts {
   readonly quotas: ClientQuotas;
   readonly problems: ClientProblems;
   readonly identity: Identity;
-  /** The rejoin request that has ended the last run, if it may have expired since. */
+  /** The rejoin request that ended the previous run of this broker. Set only if the request may have expired in the meantime. */
   readonly rejoinRequest: RejoinRequest | undefined;
   /** Identifies this run of the broker. */
   readonly incarnationId: string;
@@ -122,8 +122,8 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       delayOf: (listener, host) => quotas.connectionRates.admit(listener, host),
       onCertificate: (connection) => auditCertificate(audit, connection),
       onClientError: (remote, reason) => problems.addRefusal(remote, reason),
-      // The memory of a Produce request can be freed, because the log copies the records. Do not free it if a test intercepts requests,
-      // because the test may keep the request.
+      // Allow freeing the memory of a Produce request, because the log copies the records. The exception is a test that intercepts
+      // requests, because it may keep them.
       isDisposable: (frame) => frame.readInt16BE(0) === produce.key && options.intercept === undefined,
       onRequest: receiver.onRequest,
       onHttp: receiver.onHttp,

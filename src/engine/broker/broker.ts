@@ -106,8 +106,7 @@ export class Broker {
   }
 
   /**
-   * Creates the parts of the broker in dependency order. If a part needs another part that is created later, it gets a function that
-   * returns the later part.
+   * Creates the parts of the broker in dependency order. If a part depends on a part that is created later, it gets a getter for that part.
    */
   private constructor(options: BrokerOptions, opened: BrokerParts) {
     const later: LaterParts = {

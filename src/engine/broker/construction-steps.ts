@@ -129,8 +129,8 @@ export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof add
 export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof addReplicas>) {
   const { nodeId, clock, log, configs, servers, raft, image, membership, status } = parts;
   const { config } = options;
-  // Let requests pass on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers,
-  // including the command that cancels its retirement.
+  // Do not delay requests on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers. The
+  // command that cancels its retirement is one such client.
   const isBypassed = () => membership.hasCaughtUpAsRetired;
   const catchUpGate = new CatchUpGate(clock, { isBypassed, log });
   const initGate = options.awaitsInit ? new CatchUpGate(clock, { isBypassed, log, awaited: 'init file' }) : undefined;

@@ -20,8 +20,8 @@ const maxProducers = 1_000_000;
 /** The maximum of socket.request.max.bytes. */
 const maxFrameBytes = 100 * MiB;
 /**
- * For each byte of the largest allowed request, a broker needs this many bytes of memory in addition to `idleBytes`. Several users may each
- * send such a request, and the log copies the records.
+ * Memory that a broker needs per byte of the largest allowed request, in addition to `idleBytes`. The factor allows for several users who
+ * each send such a request, and for the log's copy of the records.
  */
 const memoryPerFrameByte = 6;
 /** Lowest factor by which the request limits are scaled down on a small broker. It allows requests of 5 MiB with 5,000 list elements. */
@@ -39,8 +39,8 @@ const minThreadHeapBytes = 24 * MiB;
 const minDecompressionBytes = { onSmallBroker: 40 * MiB, otherwise: 80 * MiB };
 
 /**
- * Limits on the size of a client's request. If the broker has 728 MiB of memory or more, only `socket.request.max.bytes` and {@link
- * maxInputLimits} apply.
+ * Limits on the size of a client's request. Only brokers with less than 728 MiB of memory lower these limits below
+ * `socket.request.max.bytes` and {@link maxInputLimits}.
  */
 export interface LargestRequest extends InputLimits {
   readonly maxBytes: number;
@@ -119,8 +119,8 @@ function scaleOf(totalBytes: number): number {
 }
 
 /**
- * Returns advice on the memory that a broker needs to accept a request of `frameBytes`. Without an argument, the advice names the amount at
- * which memory no longer lowers any request limit.
+ * Returns advice on how much memory a broker needs to accept a request of `frameBytes`. Without an argument, advises enough memory for the
+ * full request limits.
  */
 export function adviseMemory(frameBytes = maxFrameBytes): string {
   const mebibytes = Math.floor((idleBytes + frameBytes * memoryPerFrameByte - 1) / MiB) + 1;

@@ -1,6 +1,6 @@
 /**
- * Finds startup settings that have no effect, because the cluster has stored its own value. They cause only a warning. Brokers may start
- * with different values, and the broker that restarts last must not change the whole cluster.
+ * Finds startup settings that have no effect, because the cluster has stored a different value. The broker only logs a warning, and does
+ * not overwrite the stored value. Otherwise, the broker that restarts last would change the setting for the whole cluster.
  */
 import { type ConfigName, type EffectiveConfigs, type MetadataImage, replicationFactorOf, selfStoredConfigs } from '#metadata';
 import { pluralize } from '#text';
@@ -22,7 +22,7 @@ function explainClusterValue(name: (typeof selfStoredConfigs)[number], image: Me
   const values = configs.brokerConfigFallbacks(image, name);
   const from = (source: string) => values.find((each) => each.source === source)?.value?.trim();
   const wanted = from('static');
-  // Only the controller's startup value of min.insync.replicas is stored. The values of other brokers never apply.
+  // For min.insync.replicas, only the controller's startup value is stored in the cluster. The startup values of other brokers never apply.
   const used = from('dynamic-default-broker') ?? (name === 'min.insync.replicas' ? from('default') : undefined);
   if (wanted === undefined || used === undefined || used === wanted || Number(used) === Number(wanted)) return [];
   const command = commandLine`config set broker default ${name}=${wanted} --bootstrap-server=HOST:PORT`;

@@ -1,6 +1,6 @@
 /**
- * The announcement is an object in the bucket by which a successor (a cluster that waits to take over the prefix) signals the current
- * owner. The successor keeps rewriting the object with random bytes. Each change tells the owner that the successor is still waiting.
+ * Reads and writes the announcement: an object in the bucket that tells the owner of a prefix that a successor wants to take over. The
+ * successor keeps rewriting the object with random bytes. Each change tells the owner that the successor is still waiting.
  */
 import type { Bucket } from './bucket.ts';
 import { isMissingObject } from './errors.ts';

@@ -180,9 +180,8 @@ export class Bucket {
   }
 
   /**
-   * Loads the newest usable catalog, and applies the later entries. A stored catalog lacks the entries that were unreadable when it was
-   * written. If such an entry is readable again, this method uses the previous catalog instead. The previous catalog still exists, because
-   * no sweep has deleted it.
+   * Loads the newest usable catalog, and applies the later entries. A stored catalog omits entries that were unreadable when it was
+   * written. If such an entry has become readable, this method starts from an older catalog instead. Sweeps keep that older catalog.
    */
   async #loadCatalog(): Promise<Catalog> {
     const catalog = new Catalog();
@@ -255,8 +254,8 @@ export class Bucket {
   }
 
   /**
-   * Decodes a block, and drops the batches after the end of the extent. Such batches exist after a truncation: the new log then shares a
-   * block with the previous log, but uses only the first part of that block.
+   * Decodes a block, and drops the batches after the end of the extent. A block can be longer than its extent after a truncation, because
+   * the new log reuses only the first part of the old log's block.
    */
   #openExtent(block: Buffer, extent: Extent): Buffer | DamagedBackupError {
     try {

@@ -40,7 +40,7 @@ test('if a later extent overlaps only the end of an earlier extent, the earlier 
   expect([packsOf(catalog), findHole(catalog.log(1)!, header(0n, 12n))]).toEqual([['a', 'b', 'b', 'c'], undefined]);
 });
 
-test('an extent with deleted records stays until the last restore point that contains them has expired', () => {
+test('an extent with deleted records is kept until all restore points with those records have expired', () => {
   const catalog = apply(apply(threeExtents(), {}), { logs: [header(4n, 9n)] });
 
   expect(packsOf(apply(catalog, { oldestSequence: 2 }))).toEqual(['a', 'b', 'b']);

@@ -118,8 +118,8 @@ export class Catalog {
   }
 
   /**
-   * Remembers objects that cannot be read. New logs avoid the log ids that these objects may use. So the objects can still be applied if
-   * they become readable again.
+   * Remembers objects that cannot be read, and reserves the log ids that they may have used. The objects can then still be applied if they
+   * become readable again.
    */
   skip(objects: readonly UnreadableObject[]): void {
     const { unknownSequence } = this;
@@ -148,8 +148,8 @@ export class Catalog {
   }
 
   /**
-   * Returns the sequence number of the oldest restore point to keep, given that all points up to the wall-clock time `expiredUpToMs` may
-   * expire.
+   * Returns the sequence number of the oldest restore point to keep. @param expiredUpToMs wall-clock time up to which restore points may
+   * expire
    */
   findOldestSequence(expiredUpToMs: number): number {
     return this.#marks.findLast(({ timeMs }) => timeMs <= expiredUpToMs)?.sequence ?? this.head?.oldestSequence ?? 0;
@@ -207,8 +207,8 @@ export class Catalog {
     if (log === undefined) return;
     let first = extentIndexOf(log, extent.baseOffset);
     const overlapped = log.extents[first];
-    // Keep the first part of an overlapped extent, which may be a merged extent. An overlap occurs if an uploader could not read an entry,
-    // and therefore resumed uploading before the real end of the log.
+    // If the new extent overlaps an existing extent, keep the first part of the existing extent. An overlap occurs if an uploader could not
+    // read an entry, and therefore uploaded some records again.
     if (overlapped !== undefined && overlapped.baseOffset < extent.baseOffset)
       log.extents[first++] = { ...overlapped, endOffset: extent.baseOffset };
     let end = first;
@@ -225,8 +225,8 @@ export class Catalog {
 }
 
 /**
- * Whether an item was retired early enough that no restore point from `oldestSequence` on needs it. @param retiredAt sequence number of the
- * entry that retired the item; 0 if the item is still in use
+ * Whether a retired item is no longer needed by any restore point from `oldestSequence` on. @param retiredAt sequence number of the entry
+ * that retired the item; 0 if the item is still in use
  */
 function isOver(retiredAt: number, oldestSequence: number): boolean {
   return retiredAt > 0 && retiredAt <= oldestSequence;

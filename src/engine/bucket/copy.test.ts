@@ -88,7 +88,7 @@ test.each([
   expect(await backup.world.finish(copyBackup(source, copier(backup, newKey).target))).toBe(isComplete);
 });
 
-test('sweeps, copies and verification ignore the object by which a successor signals that it waits to take over', async () => {
+test("sweeps, copies and verification ignore a successor's takeover request in the bucket", async () => {
   const backup = new TestBackup({ sweepIntervalMs: 500 });
   await backup.write('a');
   const { prefixId } = backup.cluster.stored!;

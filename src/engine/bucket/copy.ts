@@ -38,8 +38,8 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  // Use the wall clock only to skip the wait while the cluster seems to be running. The wall clock cannot prove that the cluster has
-  // stopped writing, because the clocks of machines differ.
+  // Do not wait for the cluster to stop if the wall clock shows that it has written recently. The wall clock is not used to prove that the
+  // cluster has stopped, because the clocks of machines differ.
   const seemsRunning = !head.isReleased && Math.abs(bucket.clock.now() - head.writtenAtMs) < takeOverDelayMs(head);
   const silence = new Silence();
   const remainingMs = () => silence.remainingMs(bucket.clock.monotonic(), catalog);
@@ -66,7 +66,7 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     await source.renewLease();
   }
 
-  // Write all logs and extents into the newest entry, so that the copies of the other entries need to contain only their restore points.
+  // Put all logs and extents into the newest entry. The copies of the other entries then need only their restore points.
   const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };
   await target.writeEntry({ ...(await bucket.readEntry(head.sequence)), ...items });
   await target.writeEntry({ ...whole, ...items }, 'catalogs');

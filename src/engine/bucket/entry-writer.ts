@@ -89,8 +89,8 @@ export class EntryWriter {
     const { timeMs, retentionMs } = head;
     const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
     const isPoint = problems?.length === 0;
-    // Cap the time of the mark (a restore point that is sampled for retention). A mark in the future would prevent further marks, so later
-    // restore points would never expire.
+    // A mark is a restore point that is sampled for retention. Cap its time, because no new mark is added until that time has passed. With
+    // a mark far in the future, later restore points would never expire.
     const markMs = Math.min(timeMs, retentionNowMs);
     const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
     const entry: Entry = {

@@ -5,7 +5,7 @@ import type { Extent } from './format.ts';
 
 /** The missing and damaged objects that an uploader has come across. */
 export class KnownDamage {
-  /** The errors, by the name of the object. */
+  /** The error message for each missing or damaged object, by object name. */
   readonly objects = new Map<string, string>();
   /**
    * Descriptions of the tiered records that can no longer be located in the bucket. Their location was stored in a bucket entry that is now
@@ -21,7 +21,10 @@ export class KnownDamage {
     this.#log = log;
   }
 
-  /** Records a damaged object, and logs it once. @returns whether the object is newly known as damaged */
+  /**
+   * Records that an object is damaged. Logs an error only the first time.
+   * @returns true if the damage was not known before
+   */
   add(object: string, message: string): boolean {
     const isNew = !this.objects.has(object);
     if (isNew) this.#log.error({}, `the backup is damaged: ${message}`);
@@ -51,8 +54,9 @@ export class KnownDamage {
   }
 
   /**
-   * Whether the bucket can be relied on to have all records of `log` below `endOffset`. Always true if the catalog was built from all
-   * bucket entries. If an entry was missing or damaged, the packs must have been listed, and {@link isIntact} must be true for the log.
+   * Whether the bucket can be trusted to have all records of `log` below `endOffset`. Always true if no bucket entry was missing or damaged
+   * when the catalog was built. Otherwise true only if the uploader has listed the packs in the bucket, and {@link isIntact} is true for
+   * the log.
    */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));

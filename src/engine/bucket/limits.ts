@@ -9,7 +9,7 @@ export interface BucketLimits {
   readonly packBytes: number;
   /** A long upload writes an entry after this many bytes, so that a failure does not force the whole upload to start again. */
   readonly entryBytes: number;
-  /** A compacted log is uploaded again if its copy in the bucket is larger than twice the log's current size plus this many bytes. */
+  /** A compacted log is uploaded again if its copy in the bucket exceeds this size: twice the log's current size, plus this many bytes. */
   readonly compactionSlackBytes: number;
   readonly entriesPerCatalog: number;
   readonly mergeIntervalMs: number;

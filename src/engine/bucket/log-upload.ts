@@ -42,8 +42,8 @@ export function withStartOffset(log: LogHeader, startOffset: bigint): LogHeader 
 }
 
 /**
- * Appends batches to a log. @param endOffset the new end of the log. It is beyond the end of the last batch only if compaction has removed
- * the records in between
+ * Appends batches to a log. @param endOffset the new end of the log. It can be beyond the last batch if compaction has removed the records
+ * after that batch
  */
 export function appendBatches(log: LogHeader, records: Buffer, endOffset?: bigint): { log: LogHeader; extent: NewExtent } {
   const epochs = new EpochCache(log.epochs);
@@ -112,8 +112,8 @@ async function findOpenTransactions(log: StoredLog, offset: bigint, bucket: Buck
     for (const batch of batchesIn(batchesBelow(records, offset))) transactions.apply(batch);
     return transactions.list();
   }
-  // No extent can be read here, because the offset is the end of the log or its extent is damaged. So use the catalog, which lists open and
-  // aborted transactions, but not committed transactions.
+  // Fall back to the catalog, because the offset is at the end of the log or in a damaged extent. The catalog lists open and aborted
+  // transactions, but not committed transactions.
   const aborted = log.extents
     .flatMap(({ abortedTransactions }) => abortedTransactions.filter(({ lastOffset }) => lastOffset >= offset))
     .map(({ producerId, firstOffset }) => ({ producerId, producerEpoch: -1, firstOffset }));

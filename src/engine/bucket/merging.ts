@@ -14,8 +14,8 @@ import { numberOf } from './names.ts';
 export type Run = readonly Extent[];
 
 /**
- * Finds the runs (consecutive extents) to rewrite. Skips damaged packs. Also skips packs that an unreadable entry may refer to, because
- * that entry may have merged their extents differently.
+ * Finds the runs of consecutive extents to rewrite. Skips damaged packs. Also skips packs that an unreadable entry may refer to, because
+ * that entry may already have merged their extents.
  */
 export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: ReadonlyMap<string, unknown>): Steps<Run[]> {
   const packs = yield* catalog.measurePacks();
@@ -80,8 +80,8 @@ export function bytesOf(extents: readonly Extent[]): number {
  * record is copied only a few times.
  */
 function groupExtents(log: StoredLog, limits: BucketLimits, isMovable: (extent: Extent) => boolean): Extent[][] {
-  // Do not merge an extent that is in use and contains deleted records. After a merge, the deleted records would share an extent with newer
-  // records, and so would stay in the bucket.
+  // Do not merge an extent that has both deleted and live records. A merge would tie the deleted records to newer records, and so keep them
+  // in the bucket for longer.
   const isMergeable = (extent: Extent) =>
     extent.bytes < limits.smallExtentBytes && isMovable(extent) && (extent.expiredAt > 0 || extent.baseOffset >= log.startOffset);
   const groups: Extent[][] = [];

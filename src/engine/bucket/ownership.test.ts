@@ -100,7 +100,7 @@ describe('an owner (B17)', () => {
     expect([lease.state(200_000), lease.startCheck(200_000)]).toEqual(['checking', 'thorough']);
   });
 
-  test('reports that it cannot detect a successor once a check has had no response for 5 s, until the response arrives', () => {
+  test('reports that it cannot detect a successor while a check has been pending for 5 s or longer', () => {
     const lease = new OwnerLease(0, idleIntervalMs);
     lease.startCheck(0);
     expect([lease.isBlind(4999), lease.isBlind(5000)]).toEqual([false, true]);

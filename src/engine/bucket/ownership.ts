@@ -16,13 +16,13 @@ import type { BackupSource, Ownership } from './source.ts';
 import { findTieredTopics } from './tiering.ts';
 
 /**
- * Another cluster may take over the prefix after the owner has written no entry for this many idle intervals (`bucket.idle.interval.ms`). A
- * live owner writes at least one entry per interval, even if nothing changes.
+ * How long the owner must go without writing an entry before another cluster may take over the prefix. The unit is
+ * `bucket.idle.interval.ms`. A live owner writes at least one entry per interval, even if nothing changes.
  */
 const silentIntervals = 2.5;
 /**
- * The length of the owner's lease, as a multiple of `bucket.idle.interval.ms`. It is shorter than {@link silentIntervals}, to allow for
- * clock drift and for responses in flight.
+ * The length of the owner's lease, as a multiple of `bucket.idle.interval.ms`. The lease ends before another cluster may take over ({@link
+ * silentIntervals}). The margin allows for clock drift and for responses in flight.
  */
 const leaseIntervals = 2;
 const announcementsPerInterval = 4;
@@ -32,13 +32,13 @@ const announcementsPerInterval = 4;
  */
 const checksPerInterval = 2;
 /**
- * A process assumes that it was paused if its periodic lease work has not run for longer than `bucket.idle.interval.ms`. These values are
- * lower bounds for that threshold. The bound is higher for a successor (a cluster waiting to take over), because its measurement includes
- * the latency of its bucket requests.
+ * A process assumes that it was paused if too much time passes between two runs of its periodic lease work. The limit is
+ * `bucket.idle.interval.ms`, but at least the value given here. A successor gets a higher minimum, because its runs also wait for bucket
+ * requests.
  */
 const minPauseMs = { owner: 1200, successor: 2000 };
 /**
- * A broker regularly reads the bucket to detect a takeover, and retries failed reads. The check counts as failed if no read succeeds within
+ * The timeout for checking the bucket for a takeover. Failed reads are retried, and the check counts as failed if no read succeeds within
  * this time.
  */
 const checkTimeoutMs = 5000;
@@ -71,8 +71,8 @@ export function leaseMsOf({ idleIntervalMs, isReleased }: Pick<EntryHead, 'idleI
 }
 
 /**
- * Returns the value for the config `bucket.take.over` that permits another cluster to take over the prefix. The value is valid only while
- * the given entry is the newest entry.
+ * Returns the token that an operator sets in `bucket.take.over` to let another cluster take over the prefix. The token expires as soon as
+ * the bucket has a newer entry than the given entry.
  */
 export function takeOverToken({ writer, sequence }: Pick<EntryHead, 'writer' | 'sequence'>): string {
   return `${writer.clusterId}:${sequence}`;
@@ -85,14 +85,14 @@ export function describeWriter({ writer }: EntryHead, ownClusterId?: string): st
 }
 
 /**
- * Whether another cluster has taken over this cluster's prefix. True if the newest entry (`head`) has a writer token that this cluster does
- * not know, and is newer than the last entry recorded in `known`.
+ * Whether another cluster has taken over this cluster's prefix. Two conditions must hold for the newest bucket entry (`head`). Its writer
+ * token is not one of this cluster's tokens, and its sequence number is higher than `known.sequence`.
  */
 export function isTakenOver(known: Ownership | undefined, head: EntryHead): boolean {
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
 
-/** Builds the error message for a cluster whose tiered records are not in the configured prefix. */
+/** Builds the error message for the case that the configured bucket prefix lacks this cluster's tiered records. */
 export function explainOtherPrefix(location: string, topics: readonly string[], problem = 'is another bucket'): string {
   return (
     `the old records of ${topics.slice(0, 3).join(', ')}${topics.length > 3 ? ' and other topics' : ''} are only in the bucket of this cluster, and ${location} ${problem}. ` +
@@ -124,14 +124,15 @@ export class Silence {
 }
 
 /**
- * Decides when a successor (a new cluster) may take over a bucket prefix from its owner. The owner must have written no entry for some
- * time. That time counts only while the successor regularly succeeds in writing its takeover announcement to the bucket. These writes prove
- * that the bucket is available, so a live owner could have renewed its lease and seen the announcement. Times are monotonic.
+ * Decides when a successor (a new cluster) may take over a bucket prefix. The successor waits until the owner has written no entry for some
+ * time.
+ * While it waits, the successor regularly writes an object to the bucket to announce the takeover. The wait restarts if these writes fail,
+ * because a bucket outage may also keep a live owner from renewing its lease. Times are monotonic.
  */
 export class SuccessorWait {
   /**
-   * Measures how long the owner has written no entry. Undefined at first and after {@link restart}, until the takeover announcement is
-   * written successfully.
+   * Measures how long the owner has written no entry. The measurement starts when this cluster has announced its takeover in the bucket.
+   * Undefined before that, and reset by {@link restart}.
    */
   #silence: Silence | undefined;
   #announcedAt = never;
@@ -162,8 +163,8 @@ export class SuccessorWait {
   }
 
   /**
-   * Restarts the wait for the takeover if the last successful announcement was too long ago. That happens if this process was paused, or if
-   * a request hung. In both cases, the bucket may have had an unnoticed outage.
+   * Restarts the wait for the takeover if this cluster has not written its takeover announcement for too long. That happens if the process
+   * was paused, or if a request hung. The bucket may have been down in the meantime without this cluster noticing.
    */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
@@ -183,14 +184,11 @@ export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | '
 type RecordedState = Extract<OwnerState, 'uncontested' | 'contested' | 'displaced'>;
 
 /**
- * Decides the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds.
- *
- * The class also detects that the process was paused. `LeaseKeeper` calls {@link state} several times per `bucket.idle.interval.ms`, so a
- * longer gap between two calls means a pause.
- *
- * In a *check*, the broker reads the bucket to look for a successor: another cluster that wants to take over. A *sign* is a string that
- * reveals a successor. It is either the content of the successor's announcement object, or the writer token of an entry from another
- * cluster.
+ * Computes the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds.
+ * The class also detects process pauses. `LeaseKeeper` calls {@link state} several times per `bucket.idle.interval.ms`. A gap of more than
+ * that interval between two calls indicates a pause.
+ * A *check* reads the bucket to find out whether another cluster wants to take over. A *sign* is what a check finds of that cluster: the
+ * content of its takeover announcement, or the writer token in its bucket entry.
  */
 export class OwnerLease {
   #idleIntervalMs: number;
@@ -198,21 +196,22 @@ export class OwnerLease {
   #endsAt = never;
   #lastSign: string | undefined;
   /**
-   * When the broker last saw activity from a successor (a cluster waiting to take over), or last regained an expired lease. The broker
-   * forgets the successor if this time is long enough ago. Undefined if no successor seems to be waiting.
+   * The start of the timeout after which the broker forgets a successor (a cluster waiting to take over). The timeout restarts when the
+   * successor shows activity, or when an expired lease is renewed. Undefined if no successor seems to be waiting.
    */
   #quietSince: number | undefined;
   #awakeAt: number;
   /** The latest attempt to read the bucket in order to detect a takeover. */
   #attempt = { startedAt: never, isRunning: false };
   /**
-   * The unfinished check of the bucket for a takeover, if any. Failed reads are retried as part of the same check, until one read succeeds.
+   * The check for a takeover that is in progress, if any. A check stays in progress until a read of the bucket succeeds, so it can span
+   * several attempts.
    */
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
   /**
-   * @param sign the content of the bucket object with which another cluster announces a takeover, as read before this broker started.
-   * Undefined if there was no such object
+   * @param sign the content of the bucket object that announces a takeover by another cluster. The object is read before this broker
+   * starts. Undefined if the object did not exist
    */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
@@ -253,8 +252,8 @@ export class OwnerLease {
   /** Updates this lease with two values from the metadata log: the recorded ownership state and `bucket.idle.interval.ms`. */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // The other cluster has taken over, so it is no longer waiting. Forget it, so that this cluster starts in the state `uncontested` if it
-    // ever owns a prefix again.
+    // Forget the waiting successor, because it has now taken over. If this cluster ever owns a prefix again, it must start in the state
+    // `uncontested`.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
@@ -262,12 +261,11 @@ export class OwnerLease {
 
   /**
    * Extends the lease.
-   * @param endsAt the new end of the lease: the time when the last successful write of an entry started, plus {@link leaseMsOf} for that
-   * entry
+   * @param endsAt the new end of the lease. The lease starts when the write of a bucket entry starts, and its length is {@link leaseMsOf}
    */
   renew(now: number, endsAt: number): void {
-    // If the lease had expired, restart the timeout after which this broker forgets a waiting successor. The bucket outage that made the
-    // lease expire may also have kept the successor from repeating its takeover announcement.
+    // If the lease had expired, keep assuming for another full timeout that a cluster is waiting to take over. The bucket may have been
+    // down, so that the waiting cluster could not announce its takeover again.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
@@ -275,9 +273,9 @@ export class OwnerLease {
   /**
    * Starts an attempt to check the bucket for a takeover by another cluster. The caller must end the attempt with {@link finishCheck} or
    * {@link failCheck}.
-   * @returns undefined if no attempt is due. `routine` if the caller only needs to read the takeover announcement. `thorough` if the caller
-   * must also read the newest entry, because the process was paused or an attempt has failed. Only the newest entry shows whether a
-   * takeover has happened meanwhile
+   * @returns what the caller must read, or undefined if no attempt is due. `routine` means only the object that announces a takeover.
+   * `thorough` also includes the newest entry, which shows whether a takeover has already happened. A check is `thorough` after a process
+   * pause or a failed attempt
    */
   startCheck(now: number): 'routine' | 'thorough' | undefined {
     const { startedAt, isRunning } = this.#attempt;
@@ -289,9 +287,10 @@ export class OwnerLease {
   }
 
   /**
-   * Records that an attempt to check the bucket for a takeover has succeeded. `sign` is the announcement or writer token of another
-   * cluster, if the attempt found any. The broker assumes that the other cluster is gone once `sign` has not changed for 2.5 times
-   * `bucket.idle.interval.ms`. The lease must have been valid for that whole time.
+   * Records a successful attempt to check the bucket for a takeover. The broker forgets a waiting successor once `sign` has not changed for
+   * 2.5 times `bucket.idle.interval.ms`. The lease must have been valid for that whole time.
+   * @param sign what the attempt found from another cluster, if anything: the content of the object that announces a takeover, or a writer
+   * token
    */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
@@ -312,8 +311,8 @@ export class OwnerLease {
   }
 
   /**
-   * Detects that this process was paused, and then requires a new check of the bucket for a takeover. The result of a bucket read that is
-   * still in flight will be ignored, because it may date from before the pause.
+   * Detects whether this process was paused. After a pause, the broker must check the bucket for a takeover again. A bucket read that is
+   * still in flight does not count, because its result may be from before the pause.
    */
   #noticePause(now: number): void {
     if (now - this.#awakeAt > this.#pauseMs) {
@@ -325,9 +324,9 @@ export class OwnerLease {
 }
 
 /**
- * One uploader's right to write entries to the bucket. Before its first entry, the uploader stores a random token in the metadata log. It
- * then puts that token into each entry. The token lets a later controller recognize the entries of its own cluster, even after a snapshot
- * has replaced the old metadata batches.
+ * Checks and records that an uploader may write entries to the bucket. Before its first write, the uploader stores a random token in the
+ * metadata log. Each entry that it writes carries this token. A later controller uses the token to recognize its own cluster's entries,
+ * even after a snapshot has replaced the old metadata batches.
  */
 export class Tenure {
   readonly #bucket: Bucket;
@@ -398,8 +397,8 @@ export class Tenure {
     }
     const [prefixId, writerToken] = [head?.prefixId || this.#newPrefixId, this.#token];
     if (known?.prefixId === prefixId && earlier[0] === writerToken && known.displacedBy === undefined) return { prefixId, writerToken };
-    // Keep the tokens of earlier uploaders too. An entry from an earlier uploader may still be in flight, and this cluster must recognize
-    // that entry as its own.
+    // Keep the writer tokens of this cluster's earlier uploaders too. Such an uploader may still have a write in flight, which must not be
+    // mistaken for a write by another cluster.
     const tokens = [...new Set([writerToken, ...(isOwn ? [head.writerToken] : []), ...earlier])].slice(0, maxTokens);
     this.#isConfirmed = false;
     await saveOwnership({ ...known, prefixId, sequence: head?.sequence ?? 0, tokens, displacedBy: undefined });
@@ -407,8 +406,8 @@ export class Tenure {
   }
 
   /**
-   * Stores the sequence number of this uploader's first entry in the metadata log. The cluster can then detect a stale copy of the bucket,
-   * because such a copy lacks that entry. Call this after writing each entry; only the first successful call has an effect.
+   * After this uploader has written its first bucket entry, stores the entry's sequence number in the metadata log. A bucket that lacks
+   * this entry can then be recognized as a stale copy. Call this after every entry; only the first successful call has an effect.
    * @throws KafkaError if the metadata log cannot be written
    */
   async confirm({ prefixId, sequence }: EntryHead): Promise<void> {
@@ -417,10 +416,11 @@ export class Tenure {
   }
 
   /**
-   * Whether the given bucket entry was written by this cluster. Comparing the cluster id and the writer token is not enough, because a
-   * clone started from copied data directories has the same values. A clone can even reach the same metadata offsets and epochs. So the
-   * method also compares the timestamp of the metadata batch that the entry refers to.
-   * @param known the ownership from the metadata log. Undefined if that ownership is for another prefix, or is newer than the entry
+   * Whether this cluster wrote the given bucket entry. The cluster id and the writer token do not prove that, because a clone (a cluster
+   * started from copied data directories) has the same values. A clone can even reach the same metadata offsets and epochs. So this method
+   * also compares the timestamp of the metadata batch that the entry refers to.
+   * @param known the bucket ownership, as stored in the metadata log. Undefined if the stored ownership is for another prefix, or is newer
+   * than the entry
    */
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
@@ -428,8 +428,8 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // If a snapshot has replaced the metadata batch, compare only the writer token. Do not trust the token if this cluster has already lost
-    // the prefix, because the new owner may be a clone with the same token.
+    // The metadata batch is gone, because a snapshot has replaced it. So compare only the writer token. But return false if another cluster
+    // has already taken over the prefix, because that cluster may be a clone with the same token.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;
   }

@@ -11,7 +11,7 @@ describe('an entry that the store denies', () => {
     { sequence: 3, isUnlisted: false },
     { sequence: 3, isUnlisted: true },
     { sequence: 4, isUnlisted: false },
-  ])('keeps its tiered records in the bucket, despite new catalogs and restarts, until the entry is readable again (%o)', async ({
+  ])('does not lose its tiered records to new catalogs or restarts before it becomes readable again (%o)', async ({
     sequence,
     isUnlisted,
   }) => {
@@ -32,7 +32,7 @@ describe('an entry that the store denies', () => {
     expect([await backup.read(), backup.uploader.status.damage]).toEqual(['abcdefghijklmnop', []]);
   });
 
-  test('stops the backup for a while if it is the newest entry, because a successor may have written it', async () => {
+  test('pauses the backup when it is the newest entry, because its writer may be a successor', async () => {
     const backup = new TestBackup();
     await backup.write('ab');
     backup.damage(2, 'damaged');
@@ -104,7 +104,7 @@ describe('a prefix', () => {
     expect(save.mock.calls.map(([ownership]) => isTakenOver(ownership, head))).toEqual([false, false]);
   });
 
-  test('that was taken over makes its old owner report that it is displaced and that none of its records are uploaded', async () => {
+  test('makes its old owner report the takeover, and that no records are uploaded, after another cluster takes over', async () => {
     const backup = new TestBackup(busy);
     await backup.write('a');
     backup.uploader.close();

@@ -21,8 +21,8 @@ export interface Ownership {
 }
 
 /**
- * Identifies an entry. It distinguishes entries that have the same sequence number but are in different buckets, even if one bucket is a
- * copy of the other.
+ * Identifies an entry across buckets. The sequence number alone is not enough, because a bucket and its copy can have different entries
+ * with the same number.
  */
 export type EntryIdentity = Pick<EntryHead, 'sequence' | 'writtenAtMs' | 'writerToken'>;
 

@@ -11,7 +11,7 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** The fields that are copied from the previous bucket entry into an entry that only takes, renews or releases the lease. */
+/** The fields that a lease entry copies from the previous bucket entry. A lease entry only takes, renews or releases the lease. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
 /**
@@ -24,9 +24,10 @@ export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseB
 }
 
 /**
- * Takes or renews the successor lease. To do so, writes the next bucket entry, with no changes to the backup.
- * @param releaseTo if set, the entry releases the prefix instead, and names this owner as its writer
- * @returns false if another writer has already written the next entry
+ * Takes or renews the successor lease, by writing a new bucket entry that leaves the backup unchanged.
+ * @param releaseTo the previous owner of the prefix. If set, the function releases the lease instead, and writes the entry in the name of
+ * the previous owner
+ * @returns false if another writer has already written an entry with the same sequence number
  * @throws ObjectStoreError
  */
 export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerToken: string, releaseTo?: Owner): Promise<boolean> {
@@ -38,8 +39,8 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 
 /**
  * Renews or releases a successor lease.
- * @param releaseTo if set, the lease is released to this previous owner. The previous owner may then continue its backup, because the
- * restoring broker has not accepted any records
+ * @param releaseTo the previous owner of the prefix. If set, the lease is returned to that owner, which may then continue its backup. This
+ * is safe because the restoring broker has not accepted any records
  * @returns false if another writer has taken over
  * @throws ObjectStoreError, BucketError
  */

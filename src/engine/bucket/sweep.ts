@@ -14,10 +14,9 @@ export interface Needed {
 }
 
 /**
- * Deletes unneeded objects. This is the only code that deletes a part of a backup. It can run concurrently with later uploads. A later
- * entry can only add packs with its own sequence number, and never brings back a pack that the catalog has dropped.
- * @param options.mayDelete must be true only if all entries are known. Only then is it certain that a pack outside `needed` is no longer
- * used, or was never added to the catalog
+ * Deletes unneeded objects. No other code deletes any part of a backup. A sweep can run concurrently with later uploads, because a later
+ * entry only adds packs with its own sequence number. It never reuses a pack that the catalog has dropped.
+ * @param options.mayDelete pass true only if all entries are known. An unknown entry could need a pack that is not in `needed`
  * @param options.nowMs wall-clock time, for the expiry of leases
  * @returns the missing objects that the latest restore point needs, and all other missing packs
  */
@@ -37,8 +36,8 @@ export async function sweep(
   const isAbandoned = ({ name }: StoredObject) => (numberOf(name) ?? 0) <= nowMs;
   const probes = (await Array.fromAsync(store.list(folders.probes))).filter(isAbandoned);
   await clock.scheduler.forEach(probes, ({ name }) => store.delete(name), { parallel: parallelDeletions });
-  // Delete no part of the backup while a restore holds a lease. A restore that takes its lease after this listing is safe too. It reads the
-  // catalog only after taking the lease, so it needs only objects in `needed`.
+  // Delete nothing while a restore holds a lease. A restore that takes its lease after this listing is safe too. That restore loads the
+  // catalog after taking the lease, so it reads only objects in `needed`.
   for await (const { name } of store.list(folders.leases)) {
     const expiresAtMs = numberOf(name);
     if (expiresAtMs !== undefined && expiresAtMs > nowMs) return [...missing];
@@ -47,8 +46,8 @@ export async function sweep(
   if (!mayDelete) return [...missing];
   // Keep the second newest catalog and the entries after it, as a fallback if the newest catalog is damaged.
   const [, spare, ...older] = catalogs;
-  // Delete only catalogs that are older than the catalog at `savedSequence`. Newer catalogs may lack an entry that was unreadable when they
-  // were written, but is readable again now.
+  // Keep the catalog at `savedSequence`, even if there are newer catalogs. The newer catalogs may omit an entry that was temporarily
+  // unreadable.
   unneeded.push(...older.filter((sequence) => sequence < needed.savedSequence).map((sequence) => numberedName('catalogs', sequence)));
   if (spare !== undefined)
     for await (const sequence of bucket.listSequences('entries', { below: Math.min(spare, needed.savedSequence, needed.oldestSequence) }))

@@ -126,8 +126,8 @@ export class TieredReader {
   }
 
   /**
-   * Returns the log in the bucket that contains a range. Returns undefined if the loaded catalog is outdated. The log must reach the local
-   * log without diverging from it, and must contain the end of each transaction in the range.
+   * Returns the partition's log in the bucket, or undefined if the loaded catalog is too old for this range. The log is usable if it
+   * extends to the first local offset, and has not diverged. It must also contain the end of each transaction in the range.
    */
   #findLog(range: Range): StoredLog | undefined {
     const log = this.#catalog?.openLog(range);

@@ -8,9 +8,8 @@ import type { PackWriter } from './pack-writer.ts';
 import type { BackupSource, CutPartition } from './source.ts';
 
 /**
- * Repairs a tiered log in the bucket: fetches the records of damaged packs from the partition leader, and uploads them again. The leader
- * has the last intact copy, and local retention will soon delete that copy. Uploading the whole partition again is not possible, because
- * only the bucket has the older records.
+ * Repairs the damaged packs of a tiered log in the bucket. Fetches their records from the partition leader, and uploads them again, before
+ * local retention deletes them. Uploading the whole partition again is not possible, because only the bucket has the older records.
  * @param log the log in the bucket. It must not have diverged from the partition
  */
 export async function repairTieredLog(

@@ -87,7 +87,7 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
 function showsUncleanElection(log: StoredLog | undefined, remote: RemoteEnd, uncleanLeaderEpoch: number): boolean {
   if (log === undefined) return false;
   const isElectionRecorded = uncleanLeaderEpoch >= 0;
-  // If the log in the bucket is long enough and still does not match the local log, it must have different records at the same offset.
+  // A log in the bucket that is long enough can fail to match the local log for only one reason: it has diverged.
   const hasDiverged = log.endOffset >= remote.endOffset;
   return isElectionRecorded || hasDiverged;
 }
@@ -102,8 +102,8 @@ function endsLikeLeader(log: StoredLog | undefined, { endOffset, lastEpoch }: Cu
 }
 
 /**
- * Finds the new log start offset according to retention.ms and retention.bytes. Each record counts once towards the size, and only if its
- * upload is committed.
+ * Finds the new log start offset according to retention.ms and retention.bytes. The size includes only records whose upload is committed,
+ * and counts each record once.
  */
 function findRetainedStart(log: StoredLog, config: ReturnType<TieringRules['configOf']>, nowMs: number): Start | undefined {
   const { cleanupPolicy, retentionMs, retentionBytes } = config;

@@ -18,8 +18,8 @@ export interface UploadRoundOptions {
   readonly catalog: Catalog;
   readonly limits: BucketLimits;
   /**
-   * Maps a log id to the leader epoch in which the log's first records were uploaded. Contains only logs from which compaction has removed
-   * tombstones. The upload round adds the logs that it creates.
+   * For each log id, the leader epoch in which the upload of that log began. Contains only logs of partitions in which compaction has
+   * removed tombstones. The upload round adds the logs that it creates.
    */
   readonly copiedInEpoch: Map<number, number>;
   /** Whether the metadata in the bucket differs from that of the cut. */
@@ -32,8 +32,8 @@ export interface UploadRoundOptions {
   /** Whether the bucket has the only copy of some records of a log. */
   isTiered(log: StoredLog): boolean;
   /**
-   * Whether a new log can share the extents of this log below an offset. Sharing is unsafe if an unreadable entry may contain more of these
-   * extents, because the new log would never get them.
+   * Whether a new log can share this log's extents below an offset. Sharing is unsafe if an unreadable entry may list further extents in
+   * that range. The new log would never get those extents.
    */
   mayShare(log: StoredLog, endOffset: bigint): boolean;
   /** The entry that collects the changes. */
@@ -110,8 +110,8 @@ export class UploadRound {
       return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
     }
     const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
-    // If the catalog lacks some tiered records, leave the log unchanged. The missing entry with these records can then still be applied if
-    // it becomes readable again.
+    // Leave the log unchanged if the catalog lacks some of its tiered records. The entry with these records may become readable again, and
+    // can then still be applied.
     const stored = this.#options.catalog.log(log.id);
     const hole = stored !== undefined && this.#options.isTiered(stored) ? findHole(stored, log) : undefined;
     if (hole !== undefined) {
@@ -147,8 +147,8 @@ export class UploadRound {
   }
 
   /**
-   * Closes a log in the bucket if the leader has removed tombstones that were never uploaded to it. Such a log may still contain the values
-   * that the tombstones deleted. This can happen if an election interrupts a re-upload, or if the cluster has run without the bucket.
+   * Closes a log in the bucket if compaction on the leader has removed tombstones before they were uploaded. That log may still contain the
+   * deleted values. This can happen if an election interrupts a re-upload, or if the cluster has run without the bucket.
    */
   #closeIfTombstonesAreMissing({ purge, ...partition }: CutPartition): void {
     const { entry, copiedInEpoch } = this.#options;
@@ -165,8 +165,8 @@ export class UploadRound {
   async #copyFrom(leaderId: number, partitions: readonly CutPartition[]): Promise<void> {
     const { source, limits, entry, commit } = this.#options;
     const pending = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
-    // Fetch a partition alone if it needs several responses. Otherwise, the leader would read all other partitions just to fill the last
-    // few bytes of each response.
+    // If a partition does not fit into one response, fetch the rest of it in separate requests. Otherwise, the leader would read all other
+    // partitions just to fill the last few bytes of each response.
     let unfinished: CutPartition | undefined;
     while (pending.size > 0) {
       const requested = unfinished === undefined ? pending.values().take(maxFetchedPartitions) : [unfinished];
@@ -211,10 +211,12 @@ export class UploadRound {
     const log = entry.openLog(partition)!;
     const { errorCode, divergingEpoch, logStartOffset, highWatermark } = fetched;
     if (divergingEpoch !== undefined) return this.#fork(partition, divergenceOffset(log, divergingEpoch));
-    // Treat OFFSET_OUT_OF_RANGE as a truncation here. A leader that has no record of the last uploaded epoch has lost its log.
+    // Treat OFFSET_OUT_OF_RANGE as a truncation here. It means that the leader has lost its log, because it has no record of the last
+    // uploaded epoch.
     if (errorCode === 'OFFSET_OUT_OF_RANGE' && highWatermark >= 0n && logStartOffset <= log.endOffset)
       return this.#fork(partition, minOffset(highWatermark, log.endOffset - 1n));
-    // Also fail if records were deleted since the cut, because a committed offset in the cut may still point to them.
+    // Fail the partition after any other error. This includes records that were deleted after the cut, because a committed offset in the
+    // cut may still point to them.
     if (errorCode !== 'NONE') return this.#fail(partition, `could not be read: ${errorCode}`);
     if (log.endOffset > partition.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
     if (log.endOffset === partition.endOffset) return true;

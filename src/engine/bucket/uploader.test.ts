@@ -372,7 +372,7 @@ describe('ownership', () => {
     expect([backup.uploader.status.problem, await backup.read()]).toEqual([undefined, 'abc']);
   });
 
-  test('tiered records are kept if a take-over is interrupted and the next leader has a higher local log start offset', async () => {
+  test('tiered records survive an interrupted takeover, even if the next leader has deleted more of its local log', async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 60_000 });
     await backup.write('abcd');
     backup.cluster.tier(1n);

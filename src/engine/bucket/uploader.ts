@@ -227,8 +227,8 @@ export class Uploader {
     const isRenewalDue = () => cut.isServing && this.#options.lease?.isRenewalDue === true;
     if (this.#signature === undefined) {
       this.#signature = await this.#tenure.begin(catalog.head);
-      // Renew the lease with an empty entry first, because uploading the packs after an outage can be slow or fail.
-      // Skip this for a takeover, whose first entry must contain its changes.
+      // Write an empty entry first to renew the lease, because uploading the packs after an outage can be slow or fail. Skip this during a
+      // takeover, because the first entry of a takeover must not be empty.
       const isContinued = catalog.head?.writer.clusterId === source.clusterId && settings().takeOver !== takeOverToken(catalog.head);
       if (isContinued && isRenewalDue()) await this.#commit('backup');
     }
@@ -299,8 +299,8 @@ export class Uploader {
     });
     // Do not reuse the sequence number of an unreadable entry.
     this.#entry = new EntryWriter(bucket, catalog, Math.max(catalog.sequence, catalog.unknownSequence) + 1, limits.packBytes);
-    // Upload all logs again after a forced take-over. This cluster may be a copy of the previous owner's data directories. A copy has the
-    // same cluster id, but can have different records with the same offsets and leader epochs.
+    // Upload all logs again after a forced takeover, because this cluster may run on a copy of the previous owner's data directories. Such
+    // a copy has the same cluster id, but may have different records at the same offsets and leader epochs.
     if (catalog.head !== undefined && settings().takeOver === takeOverToken(catalog.head))
       for (const { id } of catalog.openLogs()) this.#outdatedLogs.add(id);
     this.#findDamagedLogs(catalog);
@@ -338,8 +338,8 @@ export class Uploader {
     const catalog = this.#catalog!;
     this.#closed.signal.throwIfAborted();
     const startedAt = await entry.commit({ ...head, retentionNowMs: retentionNow() }, problems);
-    // If the owner lease has ended, check that this entry is the newest. A successful conditional write does not prove it: a successor may
-    // have written an entry with the same sequence number, and deleted that entry since.
+    // If the owner lease has ended, check that this entry is the newest. The conditional write alone does not prove that. A successor may
+    // have used the same sequence number, and may have deleted its entry since.
     if (bucket.clock.elapsed() >= this.#leaseEndsAt && !isReleased && (await bucket.findHead()) > entry.sequence)
       throw new EntryConflictError(`entry ${entry.sequence} is not the newest`);
     this.#leaseEndsAt = startedAt + leaseMsOf(head);
@@ -383,9 +383,9 @@ export class Uploader {
   }
 
   /**
-   * Forgets unreadable objects when they no longer matter: all restore points up to their sequence numbers have expired, and a later point
-   * is complete. Only a sweep can show that a point is complete. An unreadable entry may have merged packs that were deleted since, so the
-   * catalog alone is not enough.
+   * Forgets unreadable objects once all restore points up to their sequence numbers have expired, and a later point is complete. A sweep
+   * must have confirmed that this point is complete. The catalog alone cannot, because it may still refer to deleted packs that an
+   * unreadable entry had merged.
    */
   #forgetExpiredDamage(catalog: Catalog): void {
     const end = Math.min(catalog.head!.oldestSequence, catalog.savedSequence);
@@ -430,8 +430,8 @@ export class Uploader {
   }
 
   /**
-   * Deletes expired objects to free space while writes fail. If the bucket is full, restore points expire even though no entry can be
-   * written to record their expiry.
+   * Deletes expired objects to free space while writes fail. If the bucket is full, this method expires restore points without recording
+   * their expiry in an entry.
    */
   async #sweepWithoutUpload({ failure }: ObjectStoreError): Promise<void> {
     const { bucket, settings, retentionNow } = this.#options;
@@ -445,8 +445,8 @@ export class Uploader {
   }
 
   /**
-   * Whether the stored catalog has disappeared. This check detects within one idle interval that somebody has emptied the bucket. Writes
-   * cannot detect an emptied bucket, because they still succeed.
+   * Whether the stored catalog has disappeared, for example because somebody has emptied the bucket. Checks once per idle interval. Writes
+   * would not reveal an emptied bucket, because they still succeed.
    */
   async #hasLostCatalog({ savedSequence }: Catalog): Promise<boolean> {
     const { bucket, settings } = this.#options;

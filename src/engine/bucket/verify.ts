@@ -46,8 +46,8 @@ export interface VerifyReport {
   readonly lostPoints: readonly { readonly first: PointReference; readonly last: PointReference; readonly count: number }[];
   readonly lastGoodPoint: PointReference | undefined;
   /**
-   * The damaged packs on which new restore points also depend. If such a pack is missing, the uploader uploads the pack's logs again.
-   * Tiered topics cannot be uploaded again, because the pack may hold the only copy of their records.
+   * The damaged packs that future restore points will need too. If such a pack is missing, the uploader uploads its logs again. That is
+   * impossible for tiered topics, because the pack may hold the only copy of their records.
    */
   readonly neededPacks: readonly { readonly object: string; readonly mayBeTiered: boolean }[];
   /**
@@ -81,7 +81,10 @@ export class Verification {
     this.#nextEntry = this.#from.entry;
   }
 
-  /** Where another verification can continue after {@link run} has failed. The position never moves past damage, so no finding is lost. */
+  /**
+   * The position from which a new verification can resume after {@link run} has failed. It never advances past a damaged object, so the new
+   * verification finds that damage again.
+   */
   get position(): VerifyPosition {
     const { catalog } = this.#source;
     const pack = this.#listUncheckedPacks()[0]?.[0];
@@ -212,7 +215,8 @@ export class Verification {
       progress?.end();
     }
     if (this.#damagedEntries.size === 0) return;
-    // Ignore damaged entries that have expired since the catalog was read. A sweep keeps all entries from the second newest catalog on.
+    // Ignore damaged entries that have expired since the catalog was read. Entries from the second newest catalog onwards still count,
+    // because sweeps keep them.
     const [, spare = 0] = await Array.fromAsync(bucket.listSequences('catalogs'));
     const kept = Math.min(spare, (await bucket.loadCatalog()).head?.oldestSequence ?? 0);
     for (const sequence of this.#damagedEntries.keys()) if (sequence < kept) this.#damagedEntries.delete(sequence);

@@ -123,7 +123,7 @@ export class CommitFeed {
       if (item.type === 'snapshot') yield* this.#deliverSnapshot(item.snapshot);
       else for (const listener of this.#listeners) listener.handleLeaderChange({ leaderId: item.leaderId, leaderEpoch: item.leaderEpoch });
     }
-    // The queue is still empty, because no other code has run since the loop checked the queue.
+    // It is safe to stop here: the queue is still empty, because no other code has run since the loop checked it.
     this.#running = false;
   }
 

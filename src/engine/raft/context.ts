@@ -53,7 +53,7 @@ export class RaftContext {
   /** Epoch and end offset that a node with a corrupt log must reach before it is allowed to vote (R13). Undefined if the log is intact. */
   repairTarget: EpochEnd | undefined;
   /**
-   * The voter set that this node had when it began to defer its election. The deferral lasts while this is the latest voter set; see {@link
+   * The voter set at the time when this node deferred its election. The election stays deferred until a newer voter set arrives. See {@link
    * RaftConfig.defersAsOnlyVoter}.
    */
   deferringVoters: readonly Voter[] | undefined;
@@ -65,7 +65,7 @@ export class RaftContext {
   #nextRequestId = 1;
   /** Number of elections that this node has lost in a row. */
   #lostElections = 0;
-  /** Whether this node has restarted with a log, and has neither seen a commit nor been a candidate since then. */
+  /** True from a restart with an existing log until this node sees a commit or becomes a candidate. */
   #hasJustRestarted: boolean;
   readonly #outstanding = new Map<number, OutstandingRequest>();
 
@@ -101,7 +101,7 @@ export class RaftContext {
   }
 
   /**
-   * The leader of this node's current epoch. Undefined while this node fetches as an observer from the leader of an earlier epoch; see
+   * The leader of this node's current epoch. Undefined while this node is an observer that follows the leader of an earlier epoch; see
    * Follower.
    */
   get leader(): KnownLeader | undefined {
@@ -133,10 +133,9 @@ export class RaftContext {
   }
 
   /**
-   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs. The reason is that this
-   * node may have missed some epochs, and a voter that was restored from a backup has forgotten its votes in them. That voter could elect
-   * this node as a second leader of such an epoch. Logs would then have different records with the same offset and epoch, and no follower
-   * could detect that they have diverged (R5).
+   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs, to avoid reusing an epoch
+   * that this node has missed. A voter that was restored from a backup has forgotten its votes, so it could help elect a second leader in
+   * such an epoch. Two logs could then have different records at the same offset and epoch. No follower could detect that divergence (R5).
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;
@@ -184,8 +183,8 @@ export class RaftContext {
   }
 
   /**
-   * Whether `replica`, the receiver that a request names, is this node. Broker id -1 and the all-zero directory id are wildcards that match
-   * every node.
+   * Whether a request for `replica` is addressed to this node. Broker id -1 and the all-zero directory id are wildcards that match every
+   * node.
    */
   isThisReplica(replica: ReplicaKey): boolean {
     if (replica.id !== -1 && replica.id !== this.self.id) return false;
@@ -240,9 +239,9 @@ export class RaftContext {
   }
 
   /**
-   * How long a successor of the last leader waits before it starts an election. The successors start one after another, so that they do not
-   * split the vote.
-   * @param position place among the successors; the first one, with the position 0, does not wait
+   * How long a preferred successor of the last leader waits before it starts an election. The successors start one after another, so that
+   * they do not split the vote.
+   * @param position index in the list of successors. The successor at index 0 does not wait
    */
   successorBackoffMs(position: number): number {
     return position <= 0 ? 0 : backoffMs({ initialMs: 50, maxMs: this.config.electionBackoffMaxMs }, position) + this.random.below(50);
@@ -265,8 +264,8 @@ export class RaftContext {
   }
 
   /**
-   * Advances the high watermark to `offset`. Returns false if the high watermark is already at or above `offset`. When the high watermark
-   * advances for the first time, the cluster's first VotersRecord becomes committed.
+   * Advances the high watermark to `offset`. Returns false if the high watermark is already at or above `offset`. The first advance commits
+   * the cluster's first VotersRecord.
    */
   raiseHighWatermark(offset: bigint): boolean {
     if (offset <= this.highWatermark) return false;

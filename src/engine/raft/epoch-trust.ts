@@ -20,23 +20,23 @@ const voterBurstEpochs = 1_000_000;
  */
 const unknownVoterBurstEpochs = 10_000;
 /**
- * How long the known voters get to elect a leader before this node accepts election requests of unknown voters. The unit is one election
- * timeout.
+ * How long this node waits for the known voters to elect a leader, in election timeouts. After this time, it also accepts election requests
+ * from unknown voters.
  */
 const votersTurnTimeouts = 4;
 /**
- * How long this node accepts election requests of unknown voters after the known voters have failed to elect a leader. The unit is one
- * election timeout. One election must fit into this period.
+ * How long this node accepts election requests from unknown voters, in election timeouts. The period starts after the known voters have
+ * failed to elect a leader. It must be long enough for one election.
  */
 const unknownTurnTimeouts = 2;
 
 type TrustContext = NodeView & { readonly formation: ClusterFormation };
 
 /**
- * Decides which requests and responses may change the epoch, the vote or the leader of this node (R15).
- * This node always accepts messages of the voters in its log. Every other sender is an unknown voter: an attacker, or a new voter that may
- * need this node's vote (KIP-853). So this node accepts messages of unknown voters only for a short period, whenever the known voters fail
- * to elect a leader. See docs/internals/raft.md, "Requests of non-voters".
+ * Decides which requests and responses may change this node's epoch, vote or leader (R15). Messages from the voters in this node's log are
+ * always accepted. Any other sender is an unknown voter. It may be an attacker, or a new voter that needs this node's vote (KIP-853).
+ * Unknown voters are therefore accepted only briefly, each time the known voters fail to elect a leader. See docs/internals/raft.md,
+ * "Requests of non-voters".
  */
 export class EpochTrust {
   readonly #context: TrustContext;
@@ -75,8 +75,8 @@ export class EpochTrust {
     const epochs = isKnown ? this.#voterEpochs : this.#unknownVoterEpochs;
     const step = request.epoch - election.epoch;
     if (step > epochs.available(epochsPerSecond, now)) return 'INVALID_REQUEST';
-    // A pre-vote of an unknown voter changes no state. The period in which unknown voters are accepted starts only with the real vote
-    // request. That request reaches all lagging nodes at the same time.
+    // Do not change any state for a pre-vote from an unknown voter. Only the real vote request starts the period in which unknown voters
+    // are accepted, because it reaches all lagging nodes at the same time.
     if (!isKnown && request.type === 'vote' && request.preVote) return 'NONE';
     epochs.take(step, epochsPerSecond, now);
     if (!isKnown && now >= this.#unknownTurnEndsAt) this.#unknownTurnEndsAt = now + unknownTurnTimeouts * config.electionTimeoutMs;
@@ -84,9 +84,9 @@ export class EpochTrust {
   }
 
   /**
-   * Decides whether this node accepts the epoch and the leader in a response of the current or a later epoch.
-   * @returns the epoch that this node may enter. If the epoch in the response is too far ahead, the result is a lower epoch. Undefined if
-   * this node must ignore the epoch and the leader in the response
+   * Decides whether this node accepts the epoch and the leader in a response. The response must be from the current epoch or a later one.
+   * @returns the epoch that this node may enter, which is capped if the response is too far ahead. Undefined if this node must ignore the
+   * epoch and the leader
    */
   admitResponse(response: RaftResponse & ResponseBase, from: Address): number | undefined {
     const { election, now, voters } = this.#context;
@@ -132,8 +132,8 @@ export class EpochTrust {
     const wasVoter = voters.previous.some(({ address }) => isSameAddress(address, from));
     if (wasVoter && response.epoch <= election.epoch) return true;
     if (!wasVoter && !formation.addresses.some((address) => isSameAddress(address, from))) return false;
-    // A removed voter or a broker in `--peers` may be an observer whose epoch is later than that of the voters. So treat such a sender as
-    // an unknown voter. There are two exceptions: the sender is a voter that has moved to this address, or its response names the leader.
+    // Treat a removed voter or a broker in `--peers` as an unknown voter. Such a sender may be an observer in a later epoch than the
+    // voters. But trust the response if it names the leader, or if it comes from a voter that has moved to this address.
     const isRequestedVoter = response.type === 'vote' && response.error !== 'INVALID_VOTER_KEY';
     return isRequestedVoter || response.leaderId >= 0 || this.#isUnknownVotersTurn;
   }
@@ -145,13 +145,13 @@ export class EpochTrust {
   }
 
   /**
-   * Whether this node accepts messages of unknown voters now. True if the period for unknown voters is running, or if a new such period can
-   * start.
+   * Whether this node accepts messages from unknown voters now. They are accepted only in short periods. True if such a period is running
+   * or may start.
    */
   get #isUnknownVotersTurn(): boolean {
     const { config, isElectionDeferred, now, self, voters } = this.#context;
-    // If this node is the only voter, reject unknown voters: it elects itself, and no voter change can be committed without it. The
-    // exception is a deferred election, because the log may then be stale and lack a voter change.
+    // Reject unknown voters if this node is the only voter. It elects itself, and no voter change can be committed without it. This rule
+    // does not apply while its election is deferred, because its log may be stale and lack a voter change.
     if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isElectionDeferred) return false;
     if (now < this.#unknownTurnEndsAt) return true;
     return now >= Math.max(this.#lastProgressAt, this.#unknownTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;

@@ -13,10 +13,9 @@ import { findVoter, isSameReplica } from './voters.ts';
 const reconnectDelayMs = 5;
 
 /**
- * The follower state: fetches records from the leader, appends them to its own log and flushes the log. The fetch offset tells the leader
- * that this node has flushed all earlier records.
- * An observer can be in a later epoch than its leader, because non-voters cannot raise the epoch of the voters. A leader in an earlier
- * epoch may be stale. So the observer ignores any response of such a leader that could replace records of a later leader.
+ * The follower state: fetches records from the leader, appends them to the local log and flushes the log. The fetch offset tells the leader
+ * that this node has flushed all earlier records. An observer can be in a later epoch than its leader, because non-voters cannot raise the
+ * epoch of the voters. Such a leader may be stale. So the observer ignores a response that could replace records from a later leader.
  */
 export class Follower implements RaftState {
   readonly name = 'follower';
@@ -97,8 +96,8 @@ export class Follower implements RaftState {
     else this.#scheduleFetchRetry();
     this.#isReconnecting = true;
     if (!refused) return;
-    // The connection was refused, so the leader process has probably stopped. Start a pre-vote soon instead of waiting for the fetch
-    // timeout. Even the voter that goes first waits for one backoff period, so that the other voters can detect the failure too.
+    // Start a pre-vote soon instead of waiting for the fetch timeout. The connection was refused, so the leader process has probably
+    // stopped. Every voter waits for at least one backoff period, so that the other voters can detect the failure too.
     const { config, now, self, voters } = this.#context;
     const position = voters.latest.filter(({ id }) => id !== this.leader.id).findIndex((voter) => isSameReplica(voter, self));
     const preVoteAt = now + config.retryBackoffMs + this.#context.successorBackoffMs(position);
@@ -128,8 +127,8 @@ export class Follower implements RaftState {
   }
 
   /**
-   * Whether the response comes from a stale leader. A leader is stale if its epoch is earlier than this node's, and this node has records
-   * that a later leader has written or committed.
+   * Whether the response comes from a stale leader. Such a leader is in an earlier epoch than this node, and lacks records that a later
+   * leader has written or committed.
    */
   #isFromStaleLeader(response: RaftResponse & ResponseBase): boolean {
     const { election, highWatermark, log } = this.#context;
@@ -228,8 +227,8 @@ export class Follower implements RaftState {
   }
 
   /**
-   * The offset from which this log is known to diverge from the leader's log. If the logs still diverge after a truncation, the response
-   * to the next fetch causes another truncation (KIP-279).
+   * Returns the offset from which this log is known to diverge from the leader's log. The logs may also diverge earlier. The next fetch
+   * then causes another truncation (KIP-279).
    */
   #commonOffset(divergingEpoch: { epoch: number; endOffset: bigint }): bigint {
     const context = this.#context;

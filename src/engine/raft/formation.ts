@@ -16,12 +16,12 @@ const initialDiscoveryPeriodMs = 1000;
 /** A peer that has not responded for this long counts as down. */
 const peerTimeoutMs = 1000;
 /**
- * Initial election timeout while a cluster is being formed. A broker also waits this long for each broker with a lower id before its first
- * election, so that the broker with the lowest id starts the first election.
+ * Initial election timeout while a cluster is being formed. Also staggers the first elections: a broker waits this long once for each
+ * broker with a lower id.
  */
 const formationElectionTimeoutMs = 100;
 /**
- * How long this broker waits until the peers that it has found also find this broker. The wait is limited, because their `--peers` may not
+ * Maximum time that this broker waits to be discovered by the peers that it has found. The wait is limited, because their `--peers` may not
  * list this broker.
  */
 const mutualDiscoveryGraceMs = 400;
@@ -50,9 +50,9 @@ interface FormationContext extends NodeView {
 }
 
 /**
- * Peer discovery: joins an existing cluster or forms a new one, given only the addresses in `--peers`. Until a node knows that the first
- * VotersRecord is committed, elections and commits need a majority of all brokers in `--peers`, running or not. Therefore, the brokers
- * cannot form two separate clusters. For the proof see docs/internals/raft.md, "Forming a cluster".
+ * Peer discovery: joins an existing cluster or forms a new one, given only the addresses in `--peers`. At first, elections and commits need
+ * a majority of all brokers in `--peers`, running or not. So the brokers cannot form two separate clusters. A node applies this rule until
+ * it knows that the first VotersRecord is committed. For the proof see docs/internals/raft.md, "Forming a cluster".
  */
 export class ClusterFormation implements RequestSender {
   readonly #context: FormationContext;
@@ -108,7 +108,7 @@ export class ClusterFormation implements RequestSender {
     return this.#persisted?.founded === true;
   }
 
-  /** The peer addresses at which no broker without a cluster has responded to discovery recently. */
+  /** The peer addresses that have not responded to discovery recently. Only responses from brokers without a cluster count. */
   get silentAddresses(): readonly Address[] {
     return this.#peers.filter(({ lastResponseAt }) => this.#context.now - lastResponseAt > peerTimeoutMs).map(({ address }) => address);
   }
@@ -148,8 +148,8 @@ export class ClusterFormation implements RequestSender {
     const initialVoters = this.initialVoters();
     if (initialVoters.length < majorityOf(this.brokerCount)) return Number.POSITIVE_INFINITY;
     const { config, now, self } = this.#context;
-    // Delay the election until stale DNS entries have expired. If a broker finds only itself, it may have taken over the IP address of its
-    // peer. The broker should then join that peer.
+    // Delay the election until stale DNS entries have expired. This broker has found only itself, perhaps because it now has the former IP
+    // address of its peer. It should then join that peer instead of forming a cluster.
     if (this.brokerCount === 1 && this.#peers.some(({ address }) => isOtherName(address, self.address)))
       return this.#startedAt + staleDnsMs;
     // Brokers with a higher id wait longer, so that brokers that find each other at the same moment do not split the vote.
@@ -267,8 +267,8 @@ export class ClusterFormation implements RequestSender {
       context.emit({ type: 'persistClusterId', clusterId: context.clusterId });
     }
     if (this.#persisted !== undefined) {
-      // Only an initial voter uses its --peers to decide which voters the cluster should have. A broker that has joined later does not use
-      // its --peers for this.
+      // Keep the `--peers` list only on an initial voter, which uses the list to add missing voters. A broker that joined later never adds
+      // its own peers as voters.
       const isBootstrapVoter = initial?.some((voter) => isSameReplica(voter, context.self)) ?? false;
       this.#persist(isBootstrapVoter && this.#canAddVoters() ? { named: this.addresses, founded: true } : undefined);
     }

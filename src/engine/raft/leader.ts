@@ -18,7 +18,7 @@ import type {
 import { VoterChanges } from './voter-changes.ts';
 import { findVoter, isSameReplica, replicaKeyString, sortById } from './voters.ts';
 
-/** Initial interval of the BeginQuorumEpoch requests to a voter that is not fetching. The interval increases later in the epoch. */
+/** Initial interval between BeginQuorumEpoch requests to a voter that is not fetching. The interval increases later in the epoch. */
 const initialBeginQuorumEpochIntervalMs = 100;
 /**
  * Maximum extra time that the leader waits for the fetches of slow voters. The extra time depends on how late the votes arrived. It needs a
@@ -49,15 +49,15 @@ export class Leader implements RaftState {
   readonly #nextBeginQuorumEpochAt = new Map<string, number>();
   readonly #beginQuorumEpochPending = new Set<string>();
   /**
-   * Extra time that the leader waits for fetches from a majority before it resigns. The value drops to 0 after a fast commit, which shows
-   * that a majority exists without the slow voters.
+   * Extra time that the leader waits for fetches from a majority before it resigns. A fast commit resets this time to 0, because it shows
+   * that the fast voters alone form a majority.
    */
   #graceMs: number;
   #appendedAt: number;
 
   /**
-   * @param voteDelayMs how late the votes for this leader arrived. A voter that was slow to persist its vote may be as slow in later
-   * writes, and does not fetch while it writes
+   * @param voteDelayMs how late the votes for this leader arrived. A voter that persisted its vote slowly may also be slow in later writes.
+   * It sends no fetches during a write
    */
   constructor(context: RaftContext, voteDelayMs: number) {
     this.#context = context;
@@ -240,8 +240,8 @@ export class Leader implements RaftState {
     for (const voter of voters.latest) {
       const progress = this.progress.of(voter);
       if (isSameReplica(voter, self)) offsets.push(log.flushedOffset);
-      // Ignore a fetch that was sent in a later epoch than the leader's, because such a fetch acknowledges no records. A new voter may have
-      // sent it while it was still an observer.
+      // Ignore a fetch from a later epoch than the leader's, because it acknowledges no records. A new voter may have sent this fetch while
+      // it was still an observer.
       else if (progress?.endOffset !== undefined && progress.epoch === context.election.epoch) offsets.push(progress.endOffset);
     }
     offsets.sort((a, b) => (a > b ? -1 : a < b ? 1 : 0));

@@ -19,9 +19,9 @@ export function explainLostMetadata(leaderId: number, offset: bigint): string {
 }
 
 /**
- * Checks whether the log may be truncated below the high watermark from an earlier run of this broker. If the broker that stopped last is
- * restored from a backup, the other brokers may have to truncate records that were written during the shutdown. Losing these records is
- * harmless.
+ * Checks whether the log may be truncated below the high watermark that an earlier run of this broker saved. Records that were written
+ * during a cluster shutdown may be truncated, because losing them is harmless. This can be necessary if the last broker to stop is restored
+ * from a backup.
  * @throws ClusterMismatchError if the truncation would remove any other committed record
  */
 export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {

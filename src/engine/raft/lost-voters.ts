@@ -18,8 +18,8 @@ export class LostVoters {
   }
 
   /**
-   * Records the directory id that a broker currently uses. An observer sends no vote requests, so only this call tells it that a voter has
-   * a new disk.
+   * Records the directory id that a broker currently uses. This is the only way for an observer to learn that a voter has a new disk,
+   * because observers send no vote requests.
    */
   noteReplica(voters: readonly Voter[], { id, directoryId }: ReplicaKey): void {
     const voter = voters.find((voter) => voter.id === id);

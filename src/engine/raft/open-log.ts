@@ -30,8 +30,8 @@ export interface OpenedLog extends RecoveredRaftState {
   readonly election: ElectionState;
   readonly formation: FormationState | undefined;
   /**
-   * Epoch and end offset of the log before it became corrupt. This broker does not vote until it has copied the log up to that offset.
-   * Undefined if the log is intact.
+   * Epoch and end offset that the log had before it became corrupt. This broker does not vote until it has copied the leader's log up to
+   * that offset. Undefined if the log is intact.
    */
   readonly repairTarget: EpochEnd | undefined;
 }
@@ -129,8 +129,8 @@ class MetadataLogOpener {
   }
 
   /**
-   * Opens the log and reads all of it to find corruption. If the log is corrupt, returns the reason and an offset up to which the log was
-   * certainly flushed.
+   * Opens the log and reads all of it to find corruption. For a corrupt log, returns the error and the offset up to which the log is known
+   * to have been flushed.
    * @throws KafkaError KAFKA_STORAGE_ERROR if the log cannot be opened now, but may be intact
    */
   async #inspect(): Promise<IntactLog | { readonly failure: KafkaError; readonly flushedOffset: bigint }> {

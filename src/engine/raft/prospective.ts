@@ -50,8 +50,8 @@ export class Prospective implements RaftState {
     // pre-vote.
     if (this.leader === undefined || request.type !== 'vote' || !refused) return;
     this.#votes.countRefusedConnection(request.voter);
-    // End the pre-vote if it is lost. The voter that denied it may not have noticed yet that the leader has stopped. This node asks that
-    // voter again after the leader has refused the next fetch connection.
+    // End the pre-vote if it can no longer succeed. A voter may have denied it because that voter has not noticed the leader's failure yet.
+    // This node retries the pre-vote when the leader refuses the next connection.
     if (this.#votes.isLost) this.#endPreVote(this.#context.electionDeadline());
   }
 

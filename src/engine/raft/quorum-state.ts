@@ -26,9 +26,9 @@ export interface StoredElection {
 }
 
 /**
- * Reads the epoch, vote and leader from `quorum-state` and from its copy `metadata-election.json`, and returns the newer state. The copy
- * has a checksum, which Kafka's `quorum-state` lacks. The copy also survives if the directory of the metadata log is lost. `quorum-state`
- * is newer than the copy after a crash between the two writes, or after Apache Kafka has used the data directory.
+ * Reads the epoch, vote and leader from `quorum-state` and from its copy `metadata-election.json`. Returns the newer of the two states.
+ * Unlike Kafka's `quorum-state`, the copy has a checksum, and survives the loss of the metadata log's directory. The copy can be outdated
+ * after a crash between the two writes, or after Apache Kafka has used the data directory.
  * @throws Error naming the file if the state cannot be determined
  */
 export function readElection({ disk, directory, root }: ElectionFiles): StoredElection {

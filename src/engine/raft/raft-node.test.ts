@@ -175,7 +175,7 @@ test('if the leader refuses connections, the other voters request pre-votes one 
   expect(second).toBeLessThanOrEqual(200);
 });
 
-test('if the leader refuses connections but another voter still follows it, a node soon asks that voter for a pre-vote again', () => {
+test('a node soon retries its pre-vote if the leader refuses connections but another voter still follows that leader', () => {
   const { node } = follower();
   const denied = timeOfPreVote(node);
   const [toLeader, toVoter] = node.sent('vote');
@@ -290,7 +290,7 @@ test.each([
 test.each([
   { commitMs: 10, waitsLonger: false },
   { commitMs: 2000, waitsLonger: true },
-])('if votes were late and a commit takes $commitMs ms, the leader waits longer for fetches before it resigns: $waitsLonger', ({
+])('after late votes and a commit in $commitMs ms, the leader extends its timeout for fetches: $waitsLonger', ({
   commitMs,
   waitsLonger,
 }) => {

@@ -64,8 +64,8 @@ export class RaftNode {
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
     context.now = now;
-    // A broker saves its peers in `formation.json` before it votes. If that file is missing, and this broker is the only voter but has no
-    // cluster id, it was forming a cluster alone. It must finish forming that cluster.
+    // Detect a broker that was forming a cluster alone, because it must finish forming that cluster. Such a broker is the only voter, and
+    // has neither a cluster id nor `formation.json`. A broker with peers writes that file before it votes.
     const isBootstrappingAlone =
       formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
     context.formation = new ClusterFormation(context, isBootstrappingAlone ? { named: [], founded: false } : formation, now);
@@ -226,8 +226,8 @@ export class RaftNode {
   }
 
   /**
-   * Appends batches that were read from an observer's log, while this node's election is deferred. Treats the batches as if their leaders
-   * had sent them late. Never acknowledges the batches, and never truncates the log.
+   * Appends batches that were read from an observer's log. This happens only while this node's election is deferred. The batches are
+   * treated like a late fetch response from their original leaders. This method never acknowledges them, and never truncates the log.
    */
   #adopt({ after, batches, bytes }: Extract<RaftEvent, { type: 'adopt' }>): void {
     const context = this.#context;
@@ -264,8 +264,8 @@ export class RaftNode {
     const leader =
       leaderId >= 0 && leaderId !== context.self.id && leaderAddress !== undefined ? { id: leaderId, address: leaderAddress } : undefined;
     if (epoch < own) {
-      // A successful fetch from the leader of an earlier epoch shows that this node is an observer there. Such a leader does not serve its
-      // voters if they are in a later epoch.
+      // Follow the leader of an earlier epoch if it has served this fetch. This node must then be an observer, because a leader rejects
+      // fetches from voters in a later epoch.
       const isServed = response.type === 'fetch' && error === 'NONE' && epoch >= context.log.lastEpoch;
       if (isServed && leader !== undefined && this.#state.name === 'unattached') this.#becomeFollower(epoch, leader);
       return;

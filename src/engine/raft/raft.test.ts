@@ -27,7 +27,7 @@ test('followers can fetch the largest batch that the controller appends: 8 MiB o
   await hosts.until('all records', () => [...hosts.brokers.values()].every(({ committed }) => committed.length === records.length));
 });
 
-test('readAfter returns no batches if the other log ends in the middle of a batch, because that log is not a prefix', async () => {
+test('readAfter returns no batches to a node whose log ends in the middle of a local batch', async () => {
   const hosts = await startThreeBrokers(1);
   await hosts.commit('a');
   const { raft } = hosts.leader!;

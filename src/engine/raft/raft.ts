@@ -293,7 +293,7 @@ export class Raft {
     return Number(batch?.maxTimestamp ?? 0);
   }
 
-  /** The epoch of the last record, and the end of the records that this node knows to be committed. */
+  /** The epoch of the last record, and the offset up to which this node knows the log to be committed. */
   get position(): { readonly lastEpoch: number; readonly committed: EpochEnd } {
     const { highWatermark: endOffset } = this;
     const epoch = this.#log.epochs.epochOf(endOffset - 1n) ?? this.#view.epochBeforeStart;
@@ -338,8 +338,8 @@ export class Raft {
     if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
       return Buffer.alloc(0);
     const { records } = await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 });
-    // Check that the first batch starts exactly at the end of the other log. A voter that was restored from a backup may have reused the
-    // epoch. Its log can then end in the middle of a batch of this log.
+    // Check that the first batch starts exactly at the end of the other node's log. That log can end in the middle of a local batch, if a
+    // voter has reused an epoch after a restore from a backup.
     const [first] = batchesIn(records);
     return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }
@@ -363,8 +363,8 @@ export class Raft {
   }
 
   /**
-   * Whether this broker is a bootstrap voter that still waits for a missing broker. A missing broker is one in `--peers` that did not
-   * respond when the cluster was formed.
+   * Whether this broker is a bootstrap voter that still waits for a broker in `--peers` to join. That broker did not respond when the
+   * cluster was formed.
    */
   get isBootstrapping(): boolean {
     return this.#node.formation.addsLateBrokers;
@@ -679,8 +679,8 @@ export class Raft {
   }
 
   /**
-   * Returns the current time for RaftNode, minus the time spent in slow writes of the election state. Otherwise, a slow write could use up
-   * the timeout of a request before the request is sent.
+   * Returns the current time for RaftNode, minus the time spent in slow writes of the election state. Without this correction, a request
+   * could time out during a slow write, before it is even sent.
    */
   #now(): number {
     return this.#clock.monotonic() - this.#stalledMs;

@@ -47,10 +47,9 @@ export interface SurvivingLog {
 }
 
 /**
- * Makes a stopped broker the only voter, for a cluster that has permanently lost the majority of its voters. All records in the broker's
- * metadata log count as committed. Records that only the lost voters had are lost. The other voters can no longer vote, but the
- * VotersRecord still lists them. When one of these brokers restarts, with its old disk or an empty disk, the leader adds the broker as a
- * voter again.
+ * Makes a stopped broker the only voter of a cluster that has permanently lost the majority of its voters. All records in this broker's
+ * metadata log count as committed. Records that existed only on the lost voters are gone. The former voters can no longer vote, but the
+ * VotersRecord still lists them. When a former voter restarts, with its old disk or an empty disk, the leader makes it a voter again.
  * @throws KafkaError, LogDirectoryError if the directory is in use, or its metadata log is missing or corrupt
  */
 export async function recoverQuorum(options: QuorumRecoveryOptions): Promise<SurvivingLog> {

@@ -25,7 +25,7 @@ test('a log that was replaced with a snapshot gets the snapshot’s epoch, even 
   expect([log.logStartOffset, log.logEndOffset, log.lastEpoch]).toEqual([26n, 26n, undefined]);
 });
 
-test('if the fsync of a snapshot download fails, a restart downloads it all again, so the snapshot survives a power failure', async () => {
+test('a snapshot download whose fsync failed starts over after a restart, so that the snapshot survives a power failure', async () => {
   const id = { endOffset: 30n, epoch: 2 };
   const path = `/data/${metadataTopicName}-0`;
   const world = startWorld();

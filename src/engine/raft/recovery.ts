@@ -16,8 +16,8 @@ export interface RecoveredRaftState {
 }
 
 /**
- * Reads the snapshots and voter sets of a metadata log. If the log ends before the end offset of the latest snapshot, or diverges from the
- * snapshot, deletes all records and restarts the log at the end offset of the snapshot.
+ * Reads the snapshots and voter sets of a metadata log. If the log ends before the latest snapshot or diverges from it, all records are
+ * deleted. The log then restarts at the snapshot's end offset.
  */
 export async function recoverRaftState(
   disk: Disk,
@@ -39,8 +39,8 @@ export async function recoverRaftState(
 }
 
 /**
- * Whether the log diverges from the snapshot. This happens if the broker crashes after it has fetched a snapshot, but before it has
- * replaced its log with the snapshot. The new log may already exist and be empty, while its leader epochs are still those of the old log.
+ * Whether the log diverges from the snapshot. This happens after a crash between fetching a snapshot and replacing the log with it. Such a
+ * crash can also leave a new, empty log with the leader epochs of the old log.
  */
 function hasDiverged(log: Log, { id }: SnapshotContent): boolean {
   if (log.logEndOffset === id.endOffset) return (log.lastEpoch ?? id.epoch) !== id.epoch;

@@ -4,7 +4,7 @@ import type { EpochEnd, LogView } from './types.ts';
 export interface LeaderStatus {
   readonly epoch: number;
   readonly highWatermark: bigint;
-  /** Whether this follower had already flushed all records that the leader had at the time of the Fetch response. */
+  /** Whether this follower had flushed the leader's entire log at the time of the Fetch response. */
   readonly hasNoMoreRecords: boolean;
 }
 

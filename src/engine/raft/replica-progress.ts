@@ -72,8 +72,8 @@ export class ReplicaProgress {
   }
 
   /**
-   * Returns the latest time T such that at least `needed` voters other than `self` have fetched at or after T. `since` is the time of the
-   * leader's election. A voter that has not fetched from this leader yet counts as if it had fetched at `since`.
+   * Returns the time at which the leader last heard from a quorum. At least `needed` voters other than `self` have fetched since that time.
+   * For a voter that has not fetched yet, uses `since`, the time of the leader's election.
    */
   lastQuorumFetchAt(voters: readonly Voter[], self: ReplicaKey, needed: number, since: number): number {
     if (needed <= 0) return Number.POSITIVE_INFINITY;

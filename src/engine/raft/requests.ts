@@ -74,7 +74,7 @@ function handleElectionRequest(context: RaftContext, requestId: number, request:
   const error = context.trust.admitRequest(request);
   if (error === 'INCONSISTENT_VOTER_SET') {
     context.formation.discoverNow();
-    // Deny a vote request without an error code. AutoJoin relies on such a response to find a replica that does not know the leader yet.
+    // Deny the vote, but set no error code. AutoJoin uses such responses to find replicas that do not know the leader yet.
     respondWithoutData(context, requestId, request, request.type === 'vote' ? 'NONE' : error);
   } else if (error !== 'NONE') respondWithoutData(context, requestId, request, error);
   else if (request.type === 'vote') handleVote(context, requestId, request);
@@ -109,8 +109,8 @@ function handleVote(context: RaftContext, requestId: number, request: VoteMessag
 function handleBeginQuorumEpoch(context: RaftContext, requestId: number, request: BeginQuorumEpochMessage): void {
   const { leaderAddress, leaderId } = request;
   const known = request.epoch === context.election.epoch ? context.election.leaderId : -1;
-  // Reject a second leader for the same epoch, because an epoch has only one leader. The exception is a known leader that is not a voter:
-  // it may have falsely declared itself the leader.
+  // Reject a second leader for the same epoch. But accept the new leader if the first one is not a voter, because a non-voter may have
+  // falsely declared itself the leader.
   const isOther = known !== leaderId && context.voters.latest.some(({ id }) => id === known);
   if (isOther || leaderId === context.self.id || leaderAddress === undefined) {
     respondWithoutData(context, requestId, request, 'INVALID_REQUEST');
@@ -143,8 +143,8 @@ function handleFetch(context: RaftContext, leader: Leader, requestId: number, re
     respondWithoutData(context, requestId, request, 'FENCED_LEADER_EPOCH');
     return;
   }
-  // An observer cannot raise the leader's epoch. The leader still serves an observer in a later epoch, because that observer would
-  // otherwise never get records again.
+  // Reject a fetch from a later epoch only if it comes from a voter. An observer cannot raise the leader's epoch, so a rejected observer
+  // would never get records again.
   if (request.epoch > context.election.epoch && findVoter(context.voters.latest, request.replica) !== undefined) {
     respondWithoutData(context, requestId, request, 'UNKNOWN_LEADER_EPOCH');
     return;

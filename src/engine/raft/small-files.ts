@@ -2,7 +2,7 @@ import { type Disk, readTextIfExists } from '#platform';
 import { crc32c } from '#protocol';
 
 /**
- * Text for error messages: advice for an operator who cannot restore a state file. The advice does not delete the data directory, which may
+ * Advice in error messages, for an operator who cannot restore a state file. It does not suggest deleting the data directory, which may
  * have the only copy of some records.
  */
 export const newDirectoryAdvice =

@@ -245,8 +245,8 @@ export class SnapshotStore {
 }
 
 /**
- * Encodes a snapshot file, one record per step. A step yields a batch if that batch is now complete, and undefined otherwise. Offsets start
- * at 0, as in Kafka.
+ * Encodes a snapshot file, one record per step. Each step yields a batch if the record has completed one, and undefined otherwise. Offsets
+ * start at 0, as in Kafka.
  */
 function* encodeSnapshot(
   id: SnapshotId,

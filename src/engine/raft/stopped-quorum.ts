@@ -56,8 +56,8 @@ export class StoppedQuorum {
   }
 
   /**
-   * Passes the most complete metadata log to a listener, and does not change the other logs. Because the logs need not become identical,
-   * this method also accepts the outdated directories of former brokers.
+   * Passes the most complete metadata log to a listener. Unlike {@link open}, does not make the logs identical, and therefore also accepts
+   * outdated directories of former brokers.
    * @throws the same errors as {@link open}
    */
   static async read(options: StoppedQuorumOptions, listener: RaftListener): Promise<{ readonly voterIds: readonly number[] }> {

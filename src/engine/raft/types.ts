@@ -11,8 +11,8 @@ export interface ReplicaKey {
 export interface Voter extends ReplicaKey {
   readonly address: Address;
   /**
-   * Set if this voter was removed because its disk was replaced, or because the quorum was recovered without it. A removed voter cannot
-   * vote. The VotersRecord still lists it, so that every later leader knows that the broker must be added again.
+   * Set if this voter was removed and must be added again later. This happens if its disk was replaced, or if the quorum was recovered
+   * without it. The voter cannot vote. It stays in the VotersRecord, so that every later leader knows to add it again.
    */
   readonly awaited?: true;
 }
@@ -250,7 +250,7 @@ export type RaftEvent =
    * RaftConfig.defersAmongVoters}.
    */
   | { readonly type: 'allowElection' }
-  /** Batches from an observer's log that this node should append. They directly follow the log position `after`. */
+  /** Batches from an observer's log that this node should append. `after` is the epoch and end offset that precede the first batch. */
   | { readonly type: 'adopt'; readonly after: EpochEnd; readonly batches: readonly BatchInfo[]; readonly bytes: Buffer }
   /** Gives up leadership. If `shutdown` is true, the node also leaves the quorum. */
   | { readonly type: 'resign'; readonly epoch: number | undefined; readonly shutdown: boolean };
@@ -310,8 +310,8 @@ export interface RaftConfig {
   /** Maximum backoff of a candidate that has lost an election. */
   readonly electionBackoffMaxMs: number;
   /**
-   * Fetch timeout. A follower without a successful fetch for this time starts an election. A leader without fetches from a majority for 1.5
-   * times this time resigns.
+   * Fetch timeout. A follower starts an election if no fetch has succeeded for this long. A leader resigns if no majority has fetched for
+   * 1.5 times as long.
    */
   readonly fetchTimeoutMs: number;
   readonly fetchMaxWaitMs: number;
@@ -321,14 +321,14 @@ export interface RaftConfig {
   /** Interval of the discovery requests to each peer before the broker belongs to a cluster. */
   readonly discoveryIntervalMs: number;
   /**
-   * How long a broker waits for the remaining addresses in `--peers` after it has found a majority, before it forms a cluster. The wait is
-   * needed because a broker at a remaining address may have a cluster already. The wait restarts each time another broker is found. With
-   * Infinity, a cluster forms only when all addresses respond.
+   * How long a broker that has found a majority of `--peers` waits for the other peers before it forms a cluster. One of those peers may
+   * already have a cluster. The wait restarts each time another broker is found. With Infinity, a cluster forms only when all peers
+   * respond.
    */
   readonly formationGraceMs: number;
   /**
-   * Number of voters at which the leader stops adding voters automatically. While there are fewer voters, the leader adds brokers that were
-   * down when the cluster was formed. Operators can add more voters.
+   * The leader adds voters automatically only up to this number. It adds the brokers that were down when the cluster was formed. Operators
+   * can add more voters.
    */
   readonly maxVoters: number;
   /**

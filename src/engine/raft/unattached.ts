@@ -15,8 +15,8 @@ export class Unattached implements RaftState {
   #nextSearchAt: number;
   #searching = false;
   /**
-   * The leader that the last response has named, if that leader is in an earlier epoch than this node. This node may be able to follow that
-   * leader as an observer.
+   * The leader named in the last response, if its epoch is earlier than this node's. This node may be able to follow that leader as an
+   * observer.
    */
   #earlierLeader: Peer | undefined;
 
@@ -49,8 +49,7 @@ export class Unattached implements RaftState {
   }
 
   handleResponse(_request: RaftRequest, response: RaftResponse): void {
-    // Only a leader of an earlier epoch needs handling here. If the response had named the leader of this epoch or a later one, this node
-    // would already be a follower.
+    // Handle only a leader of an earlier epoch here. Any other leader in the response has already made this node a follower.
     const namesEarlierLeader = response.type === 'fetch' && response.epoch < this.#context.election.epoch;
     this.#earlierLeader =
       namesEarlierLeader && this.#earlierLeader === undefined && response.leaderAddress !== undefined

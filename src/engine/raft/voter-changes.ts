@@ -70,9 +70,8 @@ export class VoterChanges {
   }
 
   /**
-   * Replaces the old directory id of a voter with the new one, after the voter has lost its disk. This takes two voter changes: the new
-   * directory id is added only after the removal of the old one is committed. With a single change, a majority of the old voter set and a
-   * majority of the new voter set might have no voter in common.
+   * Replaces the directory id of a voter that has lost its disk. This takes two voter changes: the old id is removed, and the new id is
+   * added after the removal is committed. With a single change, the majorities of the old and the new voter set might not overlap.
    */
   replace(old: Voter, successor: Voter): void {
     if (this.blockedReason !== undefined) return;
@@ -90,7 +89,7 @@ export class VoterChanges {
     if (pending.newVoter === undefined || this.isCaughtUp(pending.newVoter)) this.#appendVotersRecord(pending);
   }
 
-  /** Whether this replica has flushed all of the leader's records, or had flushed all of them at a recent fetch. */
+  /** Whether this replica has flushed all of the leader's records, either now or at a recent fetch. */
   isCaughtUp(replica: ReplicaKey): boolean {
     const { config, log, now } = this.#context;
     const progress = this.#leader.progress.of(replica);

@@ -42,9 +42,9 @@ export class VoteCounter {
   }
 
   /**
-   * Returns the addresses to which the vote request for a voter is sent. Normally, this is only the voter's address in the VotersRecord. If
-   * the recorded address of any voter is not in `--peers`, brokers have probably moved. In this case, the request is also sent to all
-   * `--peers` addresses. Every broker except the requested voter responds with INVALID_VOTER_KEY.
+   * Returns the addresses to which a voter's vote request is sent. Normally, this is only the voter's address in the VotersRecord. But if
+   * `--peers` lacks the recorded address of any voter, brokers have probably moved. The request then also goes to all `--peers` addresses.
+   * A broker that is not the intended voter responds with INVALID_VOTER_KEY.
    */
   addressesToTry({ address }: Voter): readonly Address[] {
     if (!this.#hasMovedVoter) return [address];

@@ -8,9 +8,9 @@ interface Waiter {
 }
 
 /**
- * Produce requests with acks=all that wait until their last record is committed. Also used for DeleteRecords requests, which wait until all
- * in-sync replicas have deleted the records. A request with a duplicate batch waits for the offset of the original batch, so the requests
- * are not always sorted by offset.
+ * Produce requests with acks=all that wait until their last record is committed. DeleteRecords requests also wait here, until all in-sync
+ * replicas have deleted the records. The requests are not always sorted by offset, because a duplicate batch waits for the offset of the
+ * original batch.
  */
 export class CommitWaiters {
   readonly #timeoutMessage: (offset: bigint) => string;
@@ -39,7 +39,8 @@ export class CommitWaiters {
       if (waiter.offset < highWatermark) waiter.resolve();
       else waiters[kept++] = waiter;
     }
-    // Use pop(), because setting the length would free the storage of the array, and the next batch would allocate it again.
+    // Use pop() instead of setting the length. Setting the length would free the array's storage, which the next batch would have to
+    // allocate again.
     while (waiters.length > kept) waiters.pop();
   }
 

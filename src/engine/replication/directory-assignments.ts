@@ -41,11 +41,11 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Reports the data directory of a replica if the metadata lacks it, because the controller elects no leader whose data directory is
-   * unknown. Reports nothing if the replica is electable and the metadata has a different directory. In this case, the disk was replaced
-   * and the new log lacks records, so the replica must not be elected.
-   * @param mayReturn whether a replica that was reported as lost may become the leader again. This is allowed if its log has records, or if
-   * the topic allows unclean leader elections
+   * Reports the data directory of a replica if the metadata lacks it. The controller does not elect a replica whose directory is unknown.
+   * Reports nothing if the metadata lists another directory for an electable replica. That replica's disk was replaced, so it lacks records
+   * and must not be elected.
+   * @param mayReturn whether a replica that was reported as lost may lead again. This is allowed if its log has records, or if the topic
+   * allows unclean leader elections
    */
   reportDirectory(topicId: string, image: PartitionImage, mayReturn: () => boolean): void {
     const { nodeId, directoryId } = this.#options;
@@ -100,9 +100,9 @@ export class DirectoryAssignments {
 }
 
 /**
- * Whether this broker may replace the corrupt log of its replica with an empty log. This is allowed only when the controller has stored the
- * directory id LOST for the replica, and can no longer elect the replica. While the partition has no leader, the corrupt log is kept,
- * unless the topic allows unclean leader elections. The intact records of that log may be the best copy that an operator can still recover.
+ * Whether this broker may replace a corrupt log with an empty log. The controller must first have stored the directory id LOST for the
+ * replica, and the replica must no longer be electable. The partition must also have a leader, unless the topic allows unclean leader
+ * elections. Without a leader, the corrupt log may be the best copy that an operator can recover.
  */
 export function mayReplaceCorruptLog(image: PartitionImage, nodeId: number, allowsUncleanLeaders: boolean): boolean {
   return directoryOf(image, nodeId) === lostDirectory && !isElectable(image, nodeId) && (image.leader !== -1 || allowsUncleanLeaders);

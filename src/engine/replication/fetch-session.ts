@@ -57,8 +57,8 @@ export class FetchSession<Position extends FetchPosition = FetchPosition> {
   }
 
   /**
-   * Whether some new partitions did not fit into the last request. If so, the leader must respond to the last request without waiting for
-   * records, so that the next request can add these partitions soon.
+   * Whether some new partitions did not fit into the last request. If so, that request must not wait for records, so that the next request
+   * can add these partitions soon.
    */
   get hasUnsentPartitions(): boolean {
     return this.#added.size > 0;

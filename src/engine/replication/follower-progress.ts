@@ -11,7 +11,7 @@ export class FollowerProgress {
   logStartOffset = -1n;
   /** Broker epoch in the follower's latest fetch; -1 before its first fetch. */
   brokerEpoch = -1n;
-  /** Whether the follower's latest fetch offset has reached the log end offset that the leader had at the follower's previous fetch. */
+  /** Whether the follower's latest fetch shows that it has all records that the leader had at the previous fetch. */
   keepsPace = false;
   /** Monotonic time at which the follower last had all records of the leader. */
   #caughtUpAt: number;
@@ -50,8 +50,8 @@ export class FollowerProgress {
   }
 
   /**
-   * Called before the leader appends records at `leaderLogEndOffset`. If the follower has all earlier records, it counts as caught up at
-   * the time of the latest fetch in its fetch session. When a log gets its first record, every follower counts as caught up at that moment.
+   * Called before the leader appends records at `leaderLogEndOffset`. If the follower has all earlier records, its caught-up time advances
+   * to the latest fetch in its session. If the log is still empty, the caught-up time advances to `now`.
    */
   beforeAppend(leaderLogEndOffset: bigint, now: number): void {
     if (leaderLogEndOffset === 0n) this.#caughtUpAt = now;

@@ -25,8 +25,8 @@ export interface FollowedLeader {
 
 export interface FollowerOptions extends FollowedLeader {
   /**
-   * If the leader lacks a record at or above this offset, that record is known to be uncommitted. If undefined, any truncated record may
-   * have been committed, so truncated records are quarantined.
+   * Truncated records at or above this offset are known to be uncommitted. If undefined, any truncated record may have been committed, and
+   * is therefore quarantined.
    */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
@@ -54,13 +54,13 @@ export class Follower {
   readonly leaderEpoch: number;
   readonly #uncleanLeaderEpoch: number;
   /**
-   * How far this follower has got with its leader. The value stays `none` until the leader responds in this epoch, because the metadata may
-   * be stale after a restart.
+   * The follower's progress in this leader epoch. The value stays `none` until the leader responds, because the metadata may be stale after
+   * a restart.
    */
   contact: Contact = 'none';
   /**
-   * The end offset of the leader's log, if that log is a prefix of this log. The value is set when a fetch response first reports the
-   * divergence, and lasts until the truncation. At all other times it is -1.
+   * The leader's log end offset, if the leader's log is a prefix of this log. Set from the first fetch response that reports the divergence
+   * until the truncation. Otherwise -1.
    */
   commonEndOffset = -1n;
   #hasKeptStart = false;
@@ -72,9 +72,8 @@ export class Follower {
   #hasEnded = false;
   #isBehind: boolean;
   /**
-   * Sequence number of the latest compaction on the leader when this replica started to copy the log. The leader numbers all compactions
-   * that remove tombstones. If the leader later reports a higher number, that compaction may have removed tombstones that this replica has
-   * not fetched.
+   * The leader numbers each compaction that removes tombstones. This is the leader's latest number at the time when this replica started to
+   * copy the log. A compaction with a higher number may have removed tombstones that this replica has not fetched.
    */
   #copiedAfterCompaction = 0;
 
@@ -142,8 +141,8 @@ export class Follower {
   async truncate(epochEnd: EpochEnd, { isInGap, logStartOffset }: { isInGap: boolean; logStartOffset: bigint }): Promise<void> {
     this.#assertIsFollowing();
     const log = this.#log;
-    // If the local log is empty, the divergence must be in the tiered records in the bucket. Use the leader's log start offset then,
-    // because an empty log has no leader epochs to locate the divergence.
+    // If the local log is empty, truncate to the leader's log start offset. The divergence must then be in the tiered records in the
+    // bucket, and an empty log has no leader epochs to locate it.
     const offset = log.logStartOffset === log.logEndOffset ? logStartOffset : truncationOffset(log, epochEnd);
     // Throw, so that the fetcher backs off and warns. Otherwise the next fetch would get the same response.
     if (offset >= log.logEndOffset)
@@ -172,11 +171,11 @@ export class Follower {
   }
 
   /**
-   * Copies the leader's whole log again if compaction on the leader has removed tombstones that this replica had not fetched yet. Without
-   * these tombstones, this replica would keep records that were deleted on the leader (S10). Also saves `removedBefore`, because this
-   * replica needs that offset if it becomes the leader. See {@link ReplicaLog.purgedTombstones}.
+   * Copies the leader's whole log again if the leader has compacted away tombstones that this replica had not fetched yet. Otherwise this
+   * replica would keep deleted records (S10). Also saves `removedBefore`, which this replica needs if it becomes the leader. See {@link
+   * ReplicaLog.purgedTombstones}.
    * @param compactionNumber sequence number of the leader's latest compaction that removed tombstones above the fetch offset
-   * @param removedBefore all tombstones that compaction has removed on the leader were below this offset
+   * @param removedBefore the leader has removed tombstones only below this offset
    * @returns true if the log was restarted; if false, the caller can append the fetched records
    */
   async restartLogIfTombstonesMissing(compactionNumber: number, removedBefore: bigint, logStartOffset: bigint): Promise<boolean> {
@@ -222,8 +221,9 @@ export class Follower {
   }
 
   /**
-   * Prepares this log for a log start offset that the leader has only guessed. Quarantines the records below that offset, and stores that
-   * the offset is a guess. If this replica becomes the next leader, its followers must also keep their records below that offset (C3).
+   * Prepares this log for a log start offset that the leader has only guessed. The leader cannot tell whether its earlier records were
+   * deleted by retention or lost. So this method quarantines the local records below that offset. It also stores that the offset is a
+   * guess, so that future followers of this replica keep their records too (C3).
    */
   async adoptGuessedStart(leaderLogStartOffset: bigint): Promise<void> {
     const { logStartOffset: from, logEndOffset } = this.#log;
@@ -258,8 +258,8 @@ export class Follower {
 }
 
 /**
- * Shortens an empty first batch so that it starts at the log end offset. When a corrupt log is salvaged, one empty batch replaces all
- * batches of a damaged offset range. So the log of a follower can end in the middle of that empty batch.
+ * Shortens an empty first batch so that it starts at the log end offset. Salvaging a corrupt log replaces a whole damaged range with one
+ * empty batch. A follower's log can therefore end in the middle of that batch.
  */
 function trimEmptyBatch(records: Buffer, logEndOffset: bigint): Buffer {
   if (records.length < recordBatchHeaderSize) return records;

@@ -5,15 +5,15 @@
  */
 
 /**
- * How long a leader rejects writes during a handover. After this time, the leader abandons the attempt, or continues without waiting for
- * the followers other than the successor.
+ * How long a leader rejects writes during a handover. After this time, the leader either abandons the attempt, or waits only for its
+ * successor and no longer for the other followers.
  */
 const maxPauseMs = 500;
 /** How long the leader waits for its successor to nearly catch up, if the handover has the urgency `optional`. */
 const maxWaitMs = 3000;
 /**
- * During a required handover, the leader may pause writes for this fraction of the time that it has already waited. The allowed pause
- * therefore grows, so the handover completes even if the successor always lags.
+ * Limits the pause in writes during a required handover, as a fraction of the time that the leader has already waited. The allowed pause
+ * grows over time, so the handover completes even if the successor always lags.
  */
 const pauseShareOfWait = 0.2;
 
@@ -86,8 +86,8 @@ export class Handover {
     if (this.#state === 'waiting' && urgency === 'optional' && waitedMs > maxWaitMs) this.#state = 'cancelled';
     if (this.#state !== 'draining') return;
     const isLate = !this.isPausing(now);
-    // After the pause in writes has expired, the handover may proceed although some in-sync replica lacks records. A third replica or the
-    // leader's own disk may be slow. The successor has the records, but the waiting producers must retry.
+    // Once writes have been paused for the maximum time, the handover may proceed even if an in-sync replica lacks records. That replica or
+    // the leader's own disk may be slow. The successor has the records, but the waiting producers must retry.
     const isDue = isDrained ? urgency !== 'stop' : isLate && !(urgency === 'optional' && hasWaitingProducers);
     if (canPropose && isDue) this.#state = 'proposed';
     else if (isLate && urgency !== 'stop') this.#state = urgency === 'optional' ? 'cancelled' : 'waiting';

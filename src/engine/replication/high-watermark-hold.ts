@@ -21,8 +21,7 @@ export class HighWatermarkHold {
 
   /**
    * Unfreezes the high watermarks.
-   * @returns the partitions whose high watermarks were kept from advancing. The caller must tell these partitions that they can advance
-   * again
+   * @returns the partitions whose high watermarks are waiting to advance. The caller must notify these partitions
    */
   release(): Iterable<HeldPartition> {
     const deferred = this.#deferred ?? [];

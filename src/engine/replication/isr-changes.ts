@@ -13,9 +13,9 @@ import type { Partition } from './partition.ts';
 const rejectionErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['INELIGIBLE_REPLICA', 'INVALID_REQUEST', 'OPERATION_NOT_ATTEMPTED']);
 
 /**
- * Error codes that mean that the partition has changed since the leader proposed its ISR change. An earlier attempt to send the proposal
- * may have succeeded, although its response was lost. The leader learns the current ISR from the metadata log. Until then, both the old and
- * the proposed ISR limit the high watermark.
+ * Error codes that mean that the partition has changed since the leader proposed its ISR change. The change may still have been applied, by
+ * an earlier attempt whose response was lost. So both the old and the proposed ISR limit the high watermark until the metadata log shows
+ * the current ISR.
  */
 const staleProposalErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'INVALID_UPDATE_VERSION',

@@ -169,7 +169,7 @@ describe('ISR shrinkage', () => {
     expect(leader.proposeShrinkage(log({ logEndOffset: 2000n }), lagMs + 1)?.isr.map(({ brokerId }) => brokerId)).toEqual([1]);
   });
 
-  test('a follower stays in the ISR while each fetch reaches the log end offset that the leader had at the previous fetch', () => {
+  test('a follower stays in the ISR as long as it has all records that the leader had at the follower’s previous fetch', () => {
     const leader = createLeader({ isr: [1, 2] });
     for (let now = 0; now <= 5 * lagMs; now += 100) recordFetch(leader, 2, BigInt(now), log({ logEndOffset: BigInt(now + 100) }), now);
 

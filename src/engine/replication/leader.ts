@@ -87,13 +87,13 @@ export class Leader {
   readonly #followers = new Map<number, FollowerProgress>();
   readonly #uncleanLeaderEpoch: number;
   /**
-   * The follower for which this leader should step down, because the follower's log is more recent. `at` is the time of its last fetch. See
-   * {@link considerReplacement}.
+   * The follower that should replace this leader, because the follower's log is more recent. `at` is the time of the follower's last fetch.
+   * See {@link considerReplacement}.
    */
   #replacement: (InSyncReplica & { readonly at: number }) | undefined;
   /** Whether this leader may propose an ISR that excludes itself. False after the controller has rejected such a proposal. */
   #mayStepDown = true;
-  /** The time since which no follower has fetched from this leader, although the controller still hears from the followers. */
+  /** Start of the period in which the followers reach the controller, but do not fetch from this leader. */
   #unreachableSince: number | undefined;
   /** The partition metadata that requests a handover (a planned leader change). */
   #plan: Leadership | undefined;
@@ -180,7 +180,7 @@ export class Leader {
 
   /** Applies the controller's response to an ISR change. @returns whether the ISR changed */
   applyAcceptedIsr(committed: CommittedIsr): boolean {
-    // Forget the handover if the partition epoch has increased, because the controller now rejects any late proposal of this handover. The
+    // Drop the handover if the partition epoch has increased, because the controller would reject a proposal with the old epoch. The
     // metadata will show whether another handover is needed.
     if (committed.partitionEpoch > this.partitionEpoch && this.proposal?.successor !== undefined) this.#plan = this.#handover = undefined;
     return this.#isr.applyCommittedIsr(committed);
@@ -205,9 +205,9 @@ export class Leader {
   }
 
   /**
-   * Decides whether to step down for a follower whose log is more recent. If this leader's log was restored from a disk snapshot, it lacks
-   * records, and only a comparison with another replica can show that. The follower must meet one of three conditions. It is in the ISR or
-   * ELR, or it has all records of this leader, or its high watermark is above this leader's log end offset.
+   * Decides whether to step down for a follower whose log is more recent. This leader may lack records if its disk was restored from a
+   * snapshot. The follower qualifies if it is in the ISR or ELR, or has all records of this leader. It also qualifies if its high watermark
+   * is above this leader's log end offset.
    * @param own the end of this leader's log at its election. Call this method only while no later record is committed
    */
   considerReplacement(fetch: FollowerFetch, own: LogPosition, now: number): void {
@@ -219,8 +219,8 @@ export class Leader {
   }
 
   /**
-   * Proposes an ISR that contains only the follower for which this leader steps down. Waits until the controller can elect that follower.
-   * Drops the plan if the follower no longer fetches.
+   * Proposes an ISR that contains only the follower that should replace this leader. Waits until the controller can elect that follower.
+   * Cancels the replacement if the follower no longer fetches.
    */
   proposeReplacement(now: number): IsrProposal | undefined {
     if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
@@ -311,11 +311,11 @@ export class Leader {
   }
 
   /**
-   * Proposes to remove lagging followers from the ISR: those that have not caught up for replica.lag.time.max.ms. Also proposes to remove
-   * followers that fetch below the high watermark. Such a follower has lost committed records, so it must not be elected as the leader.
-   * In one case, the leader proposes to remove itself instead: too few replicas would remain, and the followers do not fetch although the
-   * controller hears from them. These followers probably cannot connect to this broker. They are still in the ISR, so they have all
-   * committed records.
+   * Proposes to remove followers from the ISR if they have not caught up for replica.lag.time.max.ms. Also removes followers that fetch
+   * below the high watermark, because they have lost committed records and must not be elected.
+   * Sometimes the followers reach the controller but do not fetch, probably because they cannot connect to this broker. If too few replicas
+   * would remain without them, the leader proposes to remove itself instead. This is safe, because these followers are still in the ISR and
+   * have all committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     const isUnreachable = this.#watchReachability(now);
@@ -337,9 +337,9 @@ export class Leader {
   }
 
   /**
-   * The offset up to which the high watermark can advance: all members of the maximal ISR have flushed all records below it (P3). Undefined
-   * while the ISR is smaller than min.insync.replicas: the high watermark must not advance, because too few replicas have the new records
-   * (P8, KIP-966).
+   * Returns the offset up to which the high watermark can advance. All members of the maximal ISR have flushed the records below this
+   * offset (P3). Returns undefined while the ISR is smaller than min.insync.replicas, because too few replicas have the new records (P8,
+   * KIP-966).
    */
   committedOffset(log: LogOffsets, now: number): bigint | undefined {
     if (!this.hasEnoughReplicas || this.#replacement !== undefined) return undefined;
@@ -365,9 +365,9 @@ export class Leader {
   }
 
   /**
-   * Whether a follower outside the ISR lacks only the latest records. Such a follower limits the high watermark. Otherwise, the high
-   * watermark could always stay ahead of the follower, which could then never join the ISR. Under load, a follower with a slow disk never
-   * reaches the high watermark. If the partition needs that slow follower, the follower only has to keep pace with the leader.
+   * Whether a follower outside the ISR has nearly caught up. The high watermark waits for such a follower. Otherwise the follower might
+   * never reach the high watermark, and so never join the ISR. A follower with a slow disk also counts if the partition needs it and it
+   * keeps pace with the leader.
    */
   #isAboutToJoin(id: number, progress: FollowerProgress, log: LogOffsets, now: number): boolean {
     const role = this.#context.slowReplicaRole(id, this.#partition, this.isr);
@@ -382,9 +382,8 @@ export class Leader {
 
   /**
    * Checks whether this leader is unreachable. True if no follower has connected for replica.lag.time.max.ms, and the followers could
-   * accept writes without this leader. Follower lag cannot detect this, because the followers of an idle partition never lag. Idle
-   * partitions matter too: the partition of a transaction coordinator may be idle precisely because other brokers cannot connect to its
-   * leader.
+   * accept writes without this leader. This check is needed for idle partitions, whose followers never lag. For example, a transaction
+   * coordinator's partition may be idle only because other brokers cannot connect to its leader.
    */
   #watchReachability(now: number): boolean {
     const context = this.#context;

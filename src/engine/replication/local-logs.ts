@@ -28,15 +28,14 @@ export interface LocalLogsOptions {
 
 /**
  * Creates, opens and deletes the logs of this broker's replicas. Uses the topic id to recognize the log of a deleted topic with the same
- * name.
- * If the current metadata does not list a log, the log is deleted only if earlier metadata listed it. If no metadata ever listed the log,
- * the log is quarantined instead. The metadata may be older than that log, for example after a restore or `quorum recover`.
+ * name. A log that is missing from the current metadata is deleted only if earlier metadata listed it. Otherwise the log is quarantined,
+ * because the metadata may be older than the log, for example after a restore or `quorum recover`.
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /**
-   * The replicas that any metadata image has assigned to this broker, with their topic names. Undefined once the broker has compared all
-   * logs from its earlier runs with the metadata.
+   * Topic names of all replicas that were ever assigned to this broker in a metadata image. Undefined once the broker has compared the logs
+   * from its earlier runs with the metadata.
    */
   #assigned: Map<string, string> | undefined = new Map();
   /** The replicas whose topic id was found in the directory of another topic. Such a directory may have files of both topics. */
@@ -101,8 +100,8 @@ export class LocalLogs {
   }
 
   /**
-   * Removes an unassigned log whose directory name differs from the needed name only in case. For example, frees the name `orders-0` if
-   * `Orders-0` was deleted or moved while this broker was down.
+   * Removes an unassigned log whose directory name collides with a new log on a case-insensitive disk. For example, `Orders-0` may have
+   * been deleted or moved while this broker was down, and now blocks the name `orders-0`.
    */
   async #removeUnassignedCollision(topic: string, partition: number, metadata: MetadataImage): Promise<void> {
     const other = this.#options.logDirectory.collidingPartition(topic, partition);
@@ -124,9 +123,9 @@ export class LocalLogs {
   }
 
   /**
-   * Marks a log with missing offsets as corrupt if another broker leads the partition, so that this replica copies the leader's log. While
-   * no other broker leads, the log stays usable, because it may have the only copy of its remaining records. Gaps that are known as damaged
-   * ranges are repaired by `RangeRepairs` instead.
+   * Repairs a log with missing offsets: marks it as corrupt, so that this replica copies the leader's log. Does nothing unless another
+   * broker leads the partition, because this log may have the only copy of its remaining records. Gaps that are known as damaged ranges are
+   * repaired by `RangeRepairs` instead.
    */
   repairMissingOffsets(topic: TopicImage, { partition, leader }: PartitionImage): void {
     const { logDirectory, nodeId } = this.#options;

@@ -28,9 +28,8 @@ export class LogChanges {
   }
 
   /**
-   * Removes the callbacks of followers. Call this when the topic was deleted. The followers learn of the deletion from the metadata log. If
-   * they were notified here, deleting thousands of partitions would fill their fetch responses with errors, and delay the records of other
-   * topics.
+   * Removes the callbacks of followers. Call this when the topic was deleted. The followers learn of the deletion from the metadata log
+   * instead. Notifying them here could fill their fetch responses with thousands of errors, and delay the records of other topics.
    */
   removeFollowers(): void {
     for (const callback of this.#followers ?? []) this.#callbacks.delete(callback);

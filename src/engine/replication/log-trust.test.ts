@@ -50,7 +50,7 @@ test.each([
   ['follows, reaches, leads', 4, electedAt],
   ['follows, reaches, leads', 5, undefined],
   ['follows, reaches, leads, resigns, leads', 5, undefined],
-])('after the events "%s", a follower with last epoch %i replaces the leader if its log ends after %o (undefined: never)', (story, epoch, position) => {
+])('after the events "%s", a follower with last epoch %i must pass %o to replace the leader (undefined: it never can)', (story, epoch, position) => {
   expect(after(story).positionToBeat(epoch)).toEqual(position);
 });
 

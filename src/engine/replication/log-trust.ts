@@ -1,20 +1,20 @@
 /**
- * Tracks whether the log of one replica may lack committed records. Does no I/O. A disk that was restored from a snapshot lacks records
- * without any sign of the loss. Only a comparison with another replica can detect the loss.
- * Invariant: a leader's state is `verified` or `unverified leader`, and a follower's state is never `unverified leader`. So a leader that
- * may have lost records cannot make a follower truncate without a check (C1).
+ * Tracks whether the log of one replica may lack committed records. Does no I/O. A disk that was restored from a snapshot has lost records
+ * silently. Only a comparison with another replica can detect the loss.
+ * Invariant: a leader's state is `verified` or `unverified leader`. A follower's state is never `unverified leader`. So a leader that may
+ * have lost records cannot make a follower truncate without a check (C1).
  */
 import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';
 
 /**
- * `followsSinceEpoch` is the first leader epoch in which this replica got a response from a leader. If the log lacks records of that epoch
- * or a later one, the replica was only lagging and has not lost them.
+ * `followsSinceEpoch` is the first leader epoch in which this replica got a response from a leader. Missing records from that epoch on mean
+ * only that the replica was lagging, not that it has lost them.
  */
 type State =
   /**
-   * The log has records from an earlier run, and this replica has neither led nor reached a leader since. The other replicas may lack these
-   * records.
+   * The log contains records from an earlier run, which the other replicas may lack. Since the restart, this replica has not been the
+   * leader and has not reached a leader.
    */
   | { readonly name: 'uncompared' }
   /** The log may lack committed records. */
@@ -39,8 +39,8 @@ export class LogTrust {
   #state: State;
   #isLeader = false;
   /**
-   * The last leader epoch in which this replica was the leader or a follower. Also the offset from which the replica's records were neither
-   * committed nor acknowledged in that epoch.
+   * The last leader epoch in which this replica was the leader or a follower. In that epoch, its records from `uncommittedFrom` on were
+   * neither committed nor acknowledged.
    */
   #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
 
@@ -79,9 +79,8 @@ export class LogTrust {
   }
 
   /**
-   * @returns an offset with this guarantee: if the new leader lacks a record at or above it, that record was never committed. The offset is
-   * known only if this process took part in the previous leader epoch, as the leader or as a follower that is still in sync. Otherwise the
-   * result is undefined.
+   * @returns the offset from which records can be truncated safely: if the new leader lacks them, they were never committed. Undefined
+   * unless this process was the leader in the previous leader epoch, or was a follower then and is still in sync.
    */
   startFollowing(leaderEpoch: number, isInSync: boolean, highWatermark: bigint): bigint | undefined {
     assert(!this.#isLeader, 'a leader must resign before it follows');
@@ -129,8 +128,8 @@ export interface Divergence {
   /** Whether an operator has accepted a leader that lacks committed records. */
   readonly isLossAccepted: boolean;
   /**
-   * Whether this follower may be able to replace the leader. True if the leader's log is a prefix of this log, and no fetch has told the
-   * leader so yet.
+   * Whether this follower might replace the leader. True if the leader's log is a prefix of this log, and the follower has not reported
+   * this to the leader yet.
    */
   readonly mayTakeOver: boolean;
 }
@@ -153,8 +152,8 @@ export function resolveDivergence(divergence: Divergence): Resolution {
   if (isCommitted && isInGap) return { action: 'copy again', quarantines: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
   if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', quarantines: false };
-  // The leader may have lost the records that only this follower has. Before truncating, fetch once more to report these records, so that
-  // the leader can step down. The extra fetch is not needed if the logs diverge below the high watermark, because every fetch reports the
+  // Fetch once more before truncating, to tell the leader about the records that only this follower has. The leader may have lost these
+  // records, and can then step down. No extra fetch is needed if the logs diverge below the high watermark, because every fetch reports the
   // high watermark.
   return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', quarantines: true };
 }

@@ -103,8 +103,8 @@ export class Partition {
   /** Number of DeleteRecords requests that have not raised the log start offset yet. */
   #runningDeletions = 0;
   /**
-   * Number of times that this replica has changed its role (leader, follower or neither). If this number changes while the broker prepares
-   * to become the leader, the preparation is outdated, and the broker does not become the leader.
+   * Counts this replica's role changes (to leader, follower or neither). The broker uses the count to abort becoming the leader if the role
+   * has changed again in the meantime.
    */
   #roleChanges = 0;
   #closed = false;
@@ -153,9 +153,9 @@ export class Partition {
   }
 
   /**
-   * Whether this leader has lost its lease: it hears neither from the controller nor from all in-sync followers. Such a leader cannot
-   * commit records, and another broker may already have replaced it. The leader rejects writes, so that producers refresh their metadata.
-   * Reads continue.
+   * Whether this leader has lost its lease. It has then lost contact with the controller and with at least one in-sync follower. Such a
+   * leader cannot commit records, and another broker may already have replaced it. The leader rejects writes, so that producers refresh
+   * their metadata. Reads continue.
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
@@ -170,7 +170,10 @@ export class Partition {
     return this.#host.explainReadOnly?.(this, 'acknowledge');
   }
 
-  /** No record from this offset on was acknowledged to a producer, as far as this replica can tell. */
+  /**
+   * An upper bound for the acknowledged records. As far as this replica knows, no record at or above this offset was acknowledged to a
+   * producer.
+   */
   get acknowledgedEndOffset(): bigint {
     const { startOffset = 0n, acknowledgedOffset = 0n } = this.#leader ?? {};
     return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
@@ -208,9 +211,8 @@ export class Partition {
   }
 
   /**
-   * The partition epoch for which {@link logStartOffset} is valid; -1 if there is none. Only in that epoch may the controller use the
-   * offset as the start of the tiered log. A later DeleteRecords request increments the partition epoch before it changes the log start
-   * offset.
+   * The partition epoch in which {@link logStartOffset} is valid; -1 if there is none. The controller may use that offset as the start of
+   * the tiered log only in this epoch. A later DeleteRecords request increments the partition epoch before it changes the offset.
    */
   get tieringEpoch(): number {
     return this.#tier === undefined || this.#runningDeletions > 0 ? -1 : this.#tier.partitionEpoch;
@@ -367,9 +369,9 @@ export class Partition {
   /**
    * Verifies that this partition was added to a transaction, then calls `append`. Used by the group coordinator for transactional offset
    * commits.
-   * @param append receives a check function. If other appends can run before `append` writes its records, `append` must call the check
-   * immediately before the write. The check throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended since the verification. Without
-   * the check, the records could belong to a transaction that never ends
+   * @param append receives a check function, which it must call right before it writes if other appends may have run in the meantime. The
+   * check throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended since the verification. Without the check, the records could
+   * belong to a transaction that never ends
    * @throws KafkaError as {@link appendTransactional}
    */
   async appendWhenVerified<T>(
@@ -427,8 +429,8 @@ export class Partition {
 
   /**
    * Waits until all records that were acknowledged with acks=1 are committed. ListOffsets and DeleteRecords need this wait, because clients
-   * expect the high watermark to include all acknowledged records. Apache Kafka does not need this wait if the partition has no followers,
-   * because it commits the records before it responds. This broker commits them only after an fsync.
+   * expect the high watermark to include all acknowledged records. This applies even without followers: Apache Kafka then commits records
+   * before it responds, but this broker commits them only after an fsync.
    * @param timeoutMs after this time, the promise resolves even if some records are not committed yet, for example because a follower lags
    */
   async waitUntilAcknowledgedRecordsAreCommitted(timeoutMs: number): Promise<void> {
@@ -769,8 +771,8 @@ export class Partition {
     if (this.highWatermark === log.logEndOffset) return;
     const offset = this.#leader?.committedOffset(this.log, this.#now());
     if (offset === undefined || offset <= this.highWatermark || this.#host.highWatermarks?.defers(this)) return;
-    // An unverified leader must not commit new records until every running follower has had time to fetch and report a longer log. The
-    // reason is that the first new commit marks the leader as verified (C1).
+    // An unverified leader must not commit new records yet, because the first new commit would mark it as verified (C1). Every running
+    // follower first gets time to fetch and report a longer log.
     if (this.#trust.state === 'unverified leader' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now()))
       return;
     log.highWatermark = offset;

@@ -56,8 +56,8 @@ export interface RangeRepairsOptions {
 }
 
 /**
- * The advice for the operator, for each reason why a repair is blocked. The most relevant reason comes first. Only the advice for `noCopy`
- * may suggest accepting the loss of records.
+ * Maps each reason for a blocked repair to advice for the operator. The reasons are in order of priority. Only the advice for `noCopy` may
+ * suggest that the operator accept data loss.
  */
 const remedies = {
   filledDisk: 'Free some space, or raise the quota of the data directory',
@@ -156,8 +156,8 @@ export class RangeRepairs {
     const isUsable = log?.topicId === topic.id && log.failure === undefined;
     let copy = isUsable ? await readCopy(log, wanted) : undefined;
     if (copy === undefined && wanted.isCommitted) {
-      // Skip the quarantined logs that have `keptFor` set. Their records have diverged from the partition's current log, so they cannot
-      // repair it.
+      // Skip quarantined logs that have diverged from the partition's current log (`keptFor` is set). Their records are useless for a
+      // repair.
       const quarantined = logDirectory.quarantine.items.filter(({ partition, keptFor }) => partition === name && keptFor === undefined);
       const failed = isUsable ? [] : [`${logDirectory.path}/${name}`];
       copy = await logDirectory.damagedLogs.searchFiles([...failed, ...quarantined.map(({ path }) => path)], wanted);
@@ -293,8 +293,8 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // If whole segments are missing and they are large, a follower copies the entire log again instead of repairing the range. A repair
-    // would rewrite one segment many times, and that segment could exceed 2 GiB.
+    // If large segments are missing entirely, a follower replicates the whole log again instead of repairing it. A repair would put all
+    // missing batches into one segment, which would be rewritten many times and could exceed 2 GiB.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {
@@ -310,8 +310,8 @@ export class RangeRepairs {
     };
     const askBucket = async () => {
       for await (const copy of copies.readBucket({ topicId, partition, ...missing()[0]!, endOffset: range.endOffset })) {
-        // If the partition has several replicas, assume that compaction has removed tombstones from the bucket's batches. Those batches may
-        // have been uploaded from a replica that had compacted more than this replica.
+        // If the partition has several replicas, assume that the batches in the bucket lack tombstones. They may come from another replica,
+        // where compaction was further ahead.
         accept('the bucket', { ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
         if (missing().length === 0) return;
       }

@@ -54,8 +54,8 @@ export async function readLog<Options extends FileReadOptions>(
   const { highWatermark, lastStableOffset } = log;
   const isReadCommitted = isolationLevel === 'read_committed';
   const upTo = readableUpTo(log, isolationLevel);
-  // For a follower, do not try to fill `maxBytes`. A follower fetches again immediately, and a single block from the cache of recent
-  // batches can be sent without copying it.
+  // For a follower, do not try to fill `maxBytes`, because it fetches again immediately. This lets the broker send a single block from the
+  // cache of recent batches without copying it.
   const fillsMaxBytes = isolationLevel !== 'all';
   const request = {
     fetchOffset,

@@ -55,8 +55,8 @@ type PartitionResponse = FetchResponse['responses'][number]['partitions'][number
 const newPartitionsDelayMs = 2;
 const noRecords = Buffer.alloc(0);
 /**
- * The longest backoff of a partition, as a multiple of replica.fetch.backoff.ms. With a constant backoff, followers would request thousands
- * of partitions ten times a second while the leader is still opening them.
+ * The longest backoff of a partition, as a multiple of replica.fetch.backoff.ms. The backoff grows because the leader may still be opening
+ * thousands of partitions. With a constant backoff, followers would request them all ten times a second.
  */
 const maxBackoffFactor = 8;
 /**
@@ -102,7 +102,7 @@ export class ReplicaFetcher {
 
   /** Starts to fetch a partition from this leader immediately, even if another fetch is waiting for its response. */
   add(partition: Partition): void {
-    // Local retention changes the log start offset, which must be sent to the leader.
+    // Watch the log, because local retention can change the log start offset, and the leader must learn the new offset.
     if (!this.#partitions.has(partition))
       this.#partitions.set(
         partition,
@@ -179,8 +179,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Sends a fetch and applies the response. If partitions are added in the meantime, sends another request in the same session, which makes
-   * the leader respond to the waiting fetch immediately.
+   * Sends a fetch and applies the response. If partitions are added while the fetch waits, sends another request in the same session. The
+   * leader then responds to the waiting fetch immediately.
    * @returns true if the leader has responded without an error
    */
   async #fetch(): Promise<boolean> {

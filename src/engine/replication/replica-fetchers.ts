@@ -25,8 +25,8 @@ export class ReplicaFetchers {
       await open();
     } finally {
       const { scheduler } = this.#options.clock;
-      // While this loop yields to the event loop, the remaining partitions stay in `deferred`. In that time, their leaders can change, and
-      // the partitions can be removed.
+      // The remaining partitions stay in `deferred` while this loop yields to the event loop. In the meantime, they may get a new leader or
+      // be removed.
       for (const partition of deferred) {
         deferred.delete(partition);
         this.fetchFromLeader(partition);

@@ -80,8 +80,8 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   /** The value of unclean.leader.election.enable for a topic. */
   readonly allowsUncleanLeaders: (topic: string, image: MetadataImage) => boolean;
   /**
-   * Whether the metadata image contains the registration of this broker process. Earlier images must be skipped. They contain old leader
-   * epochs, and deleted topics whose names may now be used by new topics. Default: always true.
+   * Whether the metadata image contains the registration of this broker process. Earlier images must be skipped, because they contain old
+   * leader epochs. They may also contain deleted topics whose names were reused. Default: always true.
    */
   readonly isCurrentIncarnation?: (image: MetadataImage) => boolean;
   /** Called after a violated invariant or an unexpected error while applying metadata. The broker must stop. */
@@ -132,7 +132,10 @@ export class ReplicaManager {
    * The replicas that became the leader although a segment of their log is missing. Contains only partitions that have several replicas.
    */
   readonly #withMissingOffsets = new Set<Partition>();
-  /** The replicas that are damaged, or that the metadata lists as damaged, with the monotonic time at which they were added. */
+  /**
+   * Maps each damaged replica to the monotonic time at which it was added here. Also contains replicas that only the metadata lists as
+   * damaged.
+   */
   readonly #damaged = new Map<Partition, number>();
   /** Monotonic time of the last fetch response from any leader. */
   #lastFetchedAt = Number.NEGATIVE_INFINITY;
@@ -194,7 +197,10 @@ export class ReplicaManager {
     return false;
   }
 
-  /** Names the partitions whose leader lacks committed records that another replica may have; undefined if there is none. */
+  /**
+   * Describes the partitions whose leader lacks committed records. Another replica may still have these records. Undefined if there is no
+   * such partition.
+   */
   describeRecordsMissingOnLeaders(): string | undefined {
     const followed = [...this.partitions.offline.values()]
       .filter(({ failure }) => failure instanceof CommittedRecordsMissingError)
@@ -225,8 +231,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Lists the replicas that were damaged or repaired, if the metadata does not show this change yet. A leader with a damaged log is listed
-   * only after it has had time to repair the log.
+   * Lists the replicas that were damaged or repaired, but whose change is not in the metadata yet. A damaged leader is listed only after it
+   * has had time to repair its log.
    */
   describeDamageChanges(): { topicId: string; partition: number; isDamaged: boolean }[] {
     const { clock, logDirectory, nodeId } = this.#options;
@@ -286,8 +292,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Starts to hand over the partitions that this broker leads, before a shutdown. Waits for each partition until a controlled shutdown
-   * would lose no record, or until no in-sync follower fetches any more. Waits at most `timeoutMs` in total. Afterwards, partitions that
+   * Starts to hand over the partitions that this broker leads, before a shutdown. Waits until a controlled shutdown would lose no records,
+   * but at most `timeoutMs`. Does not wait for a partition whose in-sync followers have all stopped fetching. Afterwards, partitions that
    * have other replicas reject writes.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
@@ -505,7 +511,7 @@ export class ReplicaManager {
   }
 
   /**
-   * Makes a replica the leader or a follower according to the latest metadata image, which may be newer than the change that is being
+   * Makes a replica the leader or a follower, according to the latest metadata image. That image may be newer than the change that is being
    * applied (P11).
    */
   async #updateRole(partition: Partition): Promise<void> {
@@ -575,8 +581,8 @@ export class ReplicaManager {
     // Skip a log that this process has not opened, and let `removeDeletedTopics` handle it. The metadata may have been rolled back, and may
     // never have contained this replica.
     if (open === undefined && failure === undefined) return;
-    // Quarantine the log if its records were never compared with the leader's log. The leader may lack these records. The new replicas are
-    // copies of the leader, so they may lack the records too.
+    // Quarantine the log if it was never compared with the leader's log. The leader may lack some of its records, and so may the new
+    // replicas, which copy the leader.
     if (open?.hasUncomparedRecords) {
       const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
       this.#assignments.stopReporting(open.topicId, open.index);
@@ -621,7 +627,7 @@ export class ReplicaManager {
 
   /**
    * Retries opening the partitions that failed because the disk was full (S6), or because their directory name was in use. Also retries
-   * replicas that have committed records that the leader lacks, if the topic now allows unclean leader elections.
+   * replicas that went offline because the leader lacks committed records, if the topic now allows unclean leader elections.
    */
   #reopenPartitions(): void {
     const image = this.#image;

@@ -176,7 +176,7 @@ async function startLeaderWithCorruptLog({ duringFlush = false } = {}) {
 }
 
 describe('corrupt replica logs (S3)', () => {
-  test('a log that is corrupt at startup is reported to the controller, and kept until the metadata contains the directory id LOST for the replica', async () => {
+  test('a log that is corrupt at startup is reported to the controller, and kept until the metadata marks the replica as LOST', async () => {
     const { host, metadata, manager, peers } = await startWithCorruptLog();
     metadata.commit(
       ...replicatedTopicRecords('orders', ordersId, [2, nodeId, 3], { directories: [otherDirectories[0]!, own, otherDirectories[1]!] }),
@@ -188,7 +188,7 @@ describe('corrupt replica logs (S3)', () => {
     expect(host.directory.failedPartitions()).toHaveLength(1);
   });
 
-  test('the corrupt log of a replica outside the ISR and ELR is replaced when the metadata contains the directory id LOST for the replica', async () => {
+  test('a corrupt log outside the ISR and ELR is replaced once the metadata marks the replica as LOST', async () => {
     const { host, metadata, manager, peers } = await startWithCorruptLog();
     metadata.commit(
       ...replicatedTopicRecords('orders', ordersId, [2, nodeId, 3], { directories: [otherDirectories[0]!, own, otherDirectories[1]!] }),
@@ -249,7 +249,7 @@ describe('corrupt replica logs (S3)', () => {
   test.each([
     { duringFlush: false },
     { duringFlush: true },
-  ])('a replica goes offline and is reported to the controller when its open log turns out to be corrupt (flush at the same time: $duringFlush)', async (how) => {
+  ])('a replica goes offline and is reported if its open log turns out to be corrupt (during a flush: $duringFlush)', async (how) => {
     const { manager, peers, reading } = await startLeaderWithCorruptLog(how);
 
     expect(reading.errorName).toBe('KAFKA_STORAGE_ERROR');

@@ -20,8 +20,8 @@ export interface TieredRange {
 /** Reads records from the bucket. All methods throw KafkaError KAFKA_STORAGE_ERROR if it is unreachable or damaged. */
 export interface TieredStorage {
   /**
-   * Reads without waiting. If the records are not ready, returns a promise that resolves when a retry is worthwhile. Returns undefined if
-   * the range has no more batches.
+   * Reads without waiting. If the records are not available yet, returns a promise that resolves when the caller should retry. Returns
+   * undefined if the range has no more batches.
    */
   read(range: TieredRange, options: ReadOptions): Pick<ReadResult, 'records' | 'abortedTransactions'> | Promise<void> | undefined;
   offsetForTimestamp(range: TieredRange, timestamp: bigint): Promise<TimestampedOffset | undefined>;
@@ -112,9 +112,9 @@ export class TieredLog {
   }
 
   /**
-   * Whether a follower must restart its log at this replica's local start offset. This is the case if the follower needs records that only
-   * the bucket has. It is also the case if the follower's records before that offset diverge from those in the bucket. The leader epochs of
-   * the local log cannot show such a divergence.
+   * Whether a follower must restart its log at this replica's local start offset. True if the follower needs records that only the bucket
+   * has. Also true if the follower's records diverge from those in the bucket. The leader epochs of the local log cannot detect such a
+   * divergence.
    */
   isMovedFor(fetchOffset: bigint, lastFetchedEpoch: number): boolean {
     const { range } = this;
@@ -157,8 +157,8 @@ export class TieredLog {
   }
 
   /**
-   * Finds the offset for a timestamp in the bucket or in the local log. Searches the local log first, because local retention can delete
-   * local records during the search. The search in the bucket then still finds these records.
+   * Finds the offset for a timestamp in the bucket or in the local log. Searches the local log first. If local retention deletes records
+   * during that search, the later search in the bucket still finds them.
    */
   async offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
     const { log, storage } = this.#options;

@@ -145,8 +145,8 @@ export class TransactionalAppends {
     { adds }: TransactionVerification,
     existing: ProducerVerification | undefined,
   ): void {
-    // Skip the check for a producer that the log already knows, because the log checks the sequence itself. The lowest rejected sequence of
-    // such a producer may belong to a late batch, which the producer never retries.
+    // Skip the check if the log already knows this producer, because the log then checks the sequence itself. The check could also be
+    // wrong: the lowest rejected sequence may belong to a late batch that the producer never retries.
     if (this.#log.producers.get(producerId) !== undefined) return;
     // With transaction.version 2, each transaction has its own producer epoch, so its first batch in a partition has sequence 0.
     const expectedSequence = adds ? 0 : existing?.lowestSequence;

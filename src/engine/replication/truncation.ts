@@ -2,8 +2,8 @@ import { KafkaError } from '#protocol';
 import type { ReplicaLog } from '#storage';
 
 /**
- * The response of the leader to a fetch with a diverging log: the largest epoch in the leader's log that is not above the requested epoch,
- * and its end offset.
+ * The leader's response to a follower whose log has diverged. It contains the leader's largest epoch that is not above the requested epoch,
+ * and the end offset of that epoch.
  */
 export interface EpochEnd {
   readonly epoch: number;
@@ -54,10 +54,9 @@ export function findDivergingEpoch(replica: ComparedReplica, lastFetchedEpoch: n
 }
 
 /**
- * Finds the offset to which a follower truncates its log after it has diverged from the leader's log. The leader's response contains a
- * leader epoch and the end offset of that epoch. If the follower has records of this epoch, it truncates to the epoch's end offset in the
- * leader's log or in its own log, whichever is lower. If the follower has no records of this epoch, it truncates only the records of later
- * epochs. If the logs still diverge, the response to the next fetch causes another truncation (KIP-101, KIP-279).
+ * Finds the offset to which a diverged follower truncates its log. The leader's response contains a leader epoch and its end offset. If the
+ * follower has this epoch too, it truncates to the lower of the two end offsets. Otherwise it truncates only the records of later epochs.
+ * If the logs still diverge, the next fetch causes another truncation (KIP-101, KIP-279).
  * @returns an offset not above the log end offset
  */
 export function truncationOffset(log: Pick<ReplicaLog, 'endOffsetForEpoch' | 'logEndOffset'>, { epoch, endOffset }: EpochEnd): bigint {

@@ -38,7 +38,10 @@ const clientRoles = {
 /** The error message for a host that {@link parseAclHost} rejects. */
 export const aclHostRule = 'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8';
 
-/** Returns the host of an ACL, or undefined for a host name. An ACL with a host name would match no client, so it could not deny anything. */
+/**
+ * Parses the host of an ACL. Returns undefined for a host name, because a host name matches no client. A DENY ACL with a host name would
+ * deny nothing.
+ */
 export function parseAclHost(text: string): string | undefined {
   // Remove the prefix `::ffff:` of an IPv4-mapped address, because the broker also removes it from the addresses of its clients.
   const host = text.replace(/^::ffff:(?=\d+\.)/i, '');

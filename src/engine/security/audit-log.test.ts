@@ -121,7 +121,7 @@ test('the count of a repeated denial is written by a timer, even if no further d
   ]);
 });
 
-test('a denied client that retries for ten minutes causes few audit lines, which count all denials once the broker stops', async () => {
+test('a denied client that retries for ten minutes causes few audit lines, and after shutdown their counts cover all denials', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 1_200; i++) {
@@ -134,7 +134,7 @@ test('a denied client that retries for ten minutes causes few audit lines, which
   expect(lines().reduce((sum, { repeated = 1 }) => sum + repeated, 0)).toBe(1_200);
 });
 
-test('a flood of denials from one client is only counted, and does not suppress audit lines about other clients or changes', async () => {
+test('a flood of denials from one client is only counted, and other clients and changes are still logged', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 3_000; i++) audit.denial({ ...denial, resourceType: 'group', resourceName: `${i}`.padEnd(32_000, 'x') });

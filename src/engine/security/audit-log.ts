@@ -7,7 +7,7 @@ import type { DecidingRule, Denial } from './standard-authorizer.ts';
 /** A client, as audit lines name it. */
 export interface AuditedClient {
   readonly principal: Principal;
-  /** The host from which the client connects. */
+  /** IP address of the client. Undefined for requests that this broker sends to itself. */
   readonly host: string | undefined;
 }
 
@@ -18,8 +18,8 @@ const maxChangesLength = 2_000;
 
 /**
  * Logs who logged in, who joined the cluster, who changed the cluster, and who was denied access. The lines have the field `log: audit`.
- * They never contain passwords, keys, tokens or config values. Repeated events are merged into summary lines only if they had no effect:
- * see {@link DenialSummaries}.
+ * They never contain passwords, keys, tokens or config values. Only denials are merged into summary lines when they repeat: see {@link
+ * DenialSummaries}.
  */
 export class AuditLog {
   readonly #clock: Clock;
@@ -27,9 +27,7 @@ export class AuditLog {
   readonly #fields: object;
   /** Denied requests and rejected changes, by user and network. */
   readonly #denials: DenialSummaries;
-  /**
-   * Failed logins and joins, by network. Their limit of audit lines is lower than that of denied requests, because anybody can cause them.
-   */
+  /** Failed logins and joins, by network. Anybody can cause them, so they get fewer audit lines than denied requests. */
   readonly #failedLogins: DenialSummaries;
 
   /** @param options.fields fields of all lines, such as the id of the broker */
@@ -122,7 +120,7 @@ export class AuditLog {
   }
 }
 
-/** Copies the start of a long text, so that the rest is not kept in memory. */
+/** Truncates a long text. The result is a copy, so that it does not keep the whole text in memory. */
 function shorten(text: string): string {
   return text.length <= maxNameLength ? text : Buffer.from(`${text.slice(0, maxNameLength)}...`).toString();
 }

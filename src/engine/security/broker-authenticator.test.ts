@@ -102,7 +102,7 @@ test('a broker with ACLs accepts other brokers without a login only from known a
   await expect(unknown.connectTo(broker)).rejects.toThrow('add the address to controller.quorum.voters or --peers');
 });
 
-test('a broker with ACLs accepts a known peer that asserts the address of another of the peer’s listeners', async () => {
+test('a broker with ACLs accepts a known peer even if the peer asserts the address of a different listener', async () => {
   const peer = await startBroker(1, { advertised: { host: 'inter-broker', port: 9092 } });
   const broker = await startBroker(3, { requiresKnownAddress: true, peers: [peer.address] });
 

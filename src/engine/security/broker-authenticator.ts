@@ -48,14 +48,14 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * Whether a connecting broker must have an address in `peers`, in the metadata or in the voter set. Applies only to brokers that are
-   * authenticated by a call-back alone. This is needed with ACLs. Otherwise, any client that can listen on some address could act as a
-   * broker and get full access.
+   * Whether a connecting broker must have an address in `peers`, in the metadata or in the voter set. Applies only if a call-back is the
+   * only proof of the broker's identity. A cluster with ACLs needs this restriction. Otherwise, any client that can listen on a port could
+   * act as a broker and get full access.
    */
   readonly requiresKnownAddress?: boolean;
   /**
-   * Whether to accept an asserted identity without a call-back, on a listener without logins. A controller-only node may be unable to call
-   * a broker back, because it has neither the certificates nor the settings of the brokers' listeners. Default: false.
+   * Whether to accept an asserted identity without a call-back, on a listener without logins. This is for controller-only nodes, which may
+   * be unable to call a broker back. They lack the certificates and settings of the brokers' listeners. Default: false.
    */
   needsNoCallBack?(brokerId: number, connection: ClientConnection): boolean;
   /** The addresses of a broker in the metadata and in the voter set. */
@@ -85,8 +85,8 @@ export interface RequiredLogin {
    */
   accept(user: Principal): Principal;
   /**
-   * Finds a known broker address at which a broker confirms the asserted identity. The confirmation does not authenticate the connection.
-   * It only separates the login of a real broker from the password guesses of an unauthenticated client on the same machine.
+   * Finds a known broker address at which a broker confirms the asserted identity. This does not authenticate the connection. It only gives
+   * a real broker its own login queue, so that password guesses from the same machine cannot block its login.
    */
   findSender(): Promise<Address | undefined>;
 }
@@ -105,8 +105,8 @@ export class BrokerAuthenticator {
   readonly #options: BrokerAuthenticatorOptions;
   readonly #questions: IdentityQuestions;
   /**
-   * Asks peers for their broker ids. These requests have their own queue, because this broker needs their results to answer the call-backs
-   * of other brokers.
+   * Asks peers for their broker ids. These requests are queued separately from call-backs, because this broker needs the ids to answer
+   * call-backs.
    */
   readonly #idQuestions: IdentityQuestions;
   /** Connections that have selected the inter-broker SASL mechanism. */
@@ -182,16 +182,16 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Whether this broker has sent the secret with this hash to the given receiver. The receiver matters, because every program to which a
-   * broker connects gets a secret, and could replay that secret to another broker.
+   * Whether this broker has sent the secret with this hash to the given receiver. Checking the receiver prevents replays. Any program that
+   * this broker connects to gets a secret, and could present it to another broker.
    */
   async #hasSent(secretHash: string, { brokerId, address }: BrokerName): Promise<boolean> {
     const { addressesOf, credentials, peers } = this.#options;
     const sentTo = credentials.receiverOf(secretHash);
     if (sentTo === undefined) return false;
     if ([address, ...addressesOf(brokerId)].some((known) => isSameAddress(known, sentTo))) return true;
-    // An address in `peers` may be an alias, a forwarded port or a controller listener. Trust the broker id that the broker at this address
-    // reports, because the operator has configured the address.
+    // Ask the broker at this address for its id, because an address in `peers` may be an alias, a forwarded port or a controller listener.
+    // Trust the answer, because the operator has configured the address.
     if (!peers.some((peer) => isSameAddress(peer, sentTo))) return false;
     const { answer } = await this.#idQuestions.ask({ id: 'anyone', address: sentTo });
     return answer?.brokerId === brokerId;
@@ -209,8 +209,9 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Whether the connection has the certificate of a broker. @throws KafkaError SASL_AUTHENTICATION_FAILED if a TLS connection has no such
-   * certificate and the cluster has its own CA, because nothing else can then prove the identity
+   * Whether the connection has the certificate of a broker.
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA and a TLS connection lacks such a certificate. Nothing else
+   * can prove the identity in that case
    */
   #hasBrokerCertificate({ brokerId }: AssertedIdentity, connection: ClientConnection): boolean {
     const { certificateUser, listener, peerCertificate } = connection;
@@ -222,9 +223,9 @@ export class BrokerAuthenticator {
     }
     if (peerCertificate === undefined || !isForServers(peerCertificate)) return false;
     if (!usesSasl(listener)) return certificateUser !== undefined && this.#hasFullAccess(certificateUser);
-    // On a SASL listener, accept a certificate only if this broker has no login of its own for the listener. Apache Kafka ignores
-    // certificates on SASL listeners, and does not start without such a login. Do not apply the principal mapping rules, because they could
-    // map the certificate to a user with a password.
+    // On a SASL listener, accept a certificate only if this broker has no login configured for the listener. Apache Kafka always has such a
+    // login, and ignores certificates on SASL listeners. Do not apply the principal mapping rules, because they could map the certificate
+    // to a user with a password.
     return !credentials.logins.has(listener.name) && superUsers?.has(`User:${peerCertificate.distinguishedName}`) === true;
   }
 
@@ -308,9 +309,9 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Verifies an asserted identity by a call-back to the broker's IP address instead of its host name. Kubernetes may publish the name only
-   * after the broker is ready, but the broker cannot become ready without the other brokers. This fallback grants no new access: without
-   * `requiresKnownAddress`, the broker could have asserted the IP address directly.
+   * Verifies an asserted identity by a call-back to the broker's IP address instead of its host name. Kubernetes may publish the host name
+   * only once the broker is ready, and the broker needs its peers to become ready. This fallback grants no extra access. Without
+   * `requiresKnownAddress`, the broker could also assert the IP address directly.
    */
   async #confirmsWithoutName({ listensOn, secret }: AssertedIdentity, peer: Peer, remote: Address): Promise<boolean> {
     // Use the IP address only for a broker that is already a member of the cluster. A new broker with a mistyped host name must not join,

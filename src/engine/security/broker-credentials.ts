@@ -40,7 +40,7 @@ export class BrokerCredentials implements SaslClient {
 
   /**
    * Sets the address at which other brokers can ask this broker to confirm its identity. Call this before the first connection.
-   * @param listensOn the fallback address, which other brokers use while the advertised host name does not resolve
+   * @param listensOn the address that other brokers use instead while the advertised host name does not resolve
    */
   advertise(address: Address, listensOn = address): void {
     this.#listensOn = listensOn;
@@ -64,7 +64,10 @@ export class BrokerCredentials implements SaslClient {
     };
   }
 
-  /** The address for which this broker has created the secret with this hash; undefined if it has not created the secret. */
+  /**
+   * Finds a secret by its hash, and returns the address for which the secret was created. Undefined if this broker did not create the
+   * secret.
+   */
   receiverOf(secretHash: string): Address | undefined {
     return this.#receivers.get(secretHash);
   }
@@ -99,8 +102,8 @@ export class BrokerCredentials implements SaslClient {
     const { listener } = decodeLoginRequest(response);
     const login = this.logins.get(listener);
     if (login === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker has no login for the listener ${listener}`);
-    // Check on this side that the connection uses TLS, because the peer chooses the listener name. An impostor could otherwise ask for the
-    // password of a TLS listener over a plaintext connection.
+    // Check locally that the connection uses TLS, instead of trusting the listener name from the peer. Otherwise an impostor could request
+    // the password of a TLS listener over a plaintext connection.
     if (login.needsTls && !usesTls)
       throw new KafkaError('SASL_AUTHENTICATION_FAILED', `this broker sends its login for the listener ${listener} only over TLS`);
     return login;

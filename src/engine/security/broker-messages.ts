@@ -27,8 +27,8 @@ export interface LoginRequest {
 }
 
 /**
- * The request of a call-back. Asks the broker at an address which of the listed secrets it has sent to `receiver`. The request contains
- * only hashes of the secrets.
+ * A call-back request. It lists hashes of secrets, and asks a broker which of these secrets it has sent to `receiver`. The secrets
+ * themselves are not in the request.
  */
 export interface IdentityQuestion {
   /** The broker that has received the secrets and now sends this request. */

@@ -93,7 +93,7 @@ export class DenialSummaries {
       }
       repetitions.denial.write(repetitions.count);
       // Count summary lines against the client's limit too. Otherwise, a client could cause unlimited lines by repeating thousands of
-      // different denials. Cap the count, so that the client is soon below its limit again.
+      // different denials. Cap the line count, so that the client gets back below its limit soon after a flood.
       const usage = this.#usageOf(repetitions.client);
       usage.lines = Math.min(usage.lines + 1, 2 * this.#options.burst);
       repetitions.count = 0;

@@ -55,8 +55,8 @@ export class IdentityQuestions {
   }
 
   /**
-   * @param peer set its broker id only if the address is known to belong to that broker. The reason is that each id has its own queue, and
-   * clients can assert any id.
+   * @param peer set its broker id only if the address is known to belong to that broker. Each id gets its own queue, so a client could
+   * otherwise create many queues by asserting different ids.
    * @param secretHash omit it to ask only for the id of the broker
    * @param via an IP address to connect to instead of the address of `peer`. A certificate must still have the name of `peer`.
    */

@@ -43,8 +43,8 @@ export async function createScramUpsertion(
 }
 
 /**
- * Whether the user has a stored credential that does not match this password. @param mechanisms the mechanisms whose credentials are
- * checked; all by default
+ * Whether any stored credential of the user differs from this password.
+ * @param mechanisms the mechanisms whose credentials are checked; all by default
  */
 export async function hasOtherPassword(
   credentials: ScramCredentialsImage,

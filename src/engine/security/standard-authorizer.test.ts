@@ -128,7 +128,7 @@ describe('a client may write to at least one topic (KIP-679)', () => {
     { acls: ['allow User:alice write topic ord*', 'deny User:* write topic *'], isAllowed: false, because: 'all topics are denied' },
     { acls: ['allow User:alice write topic *', 'deny User:* write topic a*'], isAllowed: true, because: 'other topics are left' },
     { acls: ['allow User:alice read topic *'], isAllowed: false, because: 'only READ is allowed' },
-  ])('$isAllowed with $acls, because $because', ({ acls, isAllowed }) => {
+  ])('mayOnAny returns $isAllowed with $acls, because $because', ({ acls, isAllowed }) => {
     expect(authorizer(acls).mayOnAny(alice, host, 'write', 'topic')).toBe(isAllowed);
   });
 

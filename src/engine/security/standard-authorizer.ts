@@ -164,12 +164,12 @@ export class StandardAuthorizer implements Authorizer {
   }
 
   /**
-   * Whether the client may perform the operation on at least one resource of this type. This needs an ALLOW ACL whose resources are not all
-   * covered by a DENY ACL. As in Kafka's `authorizeByResourceType`, implied operations do not count.
+   * Whether the client may perform the operation on at least one resource of this type. This needs an ALLOW ACL for some resource that no
+   * DENY ACL covers. As in Kafka's `authorizeByResourceType`, implied operations do not count.
    */
   #findAny(client: ClientDecisions, operation: AclOperation, resourceType: AclResourceType): boolean {
-    // Check an arbitrary resource name first. It is allowed for super users, if an ACL allows `*`, and if resources without ACLs are open
-    // to everyone (allow.everyone.if.no.acl.found).
+    // Check an arbitrary resource name first. This covers three cases: super users, an ACL that allows `*`, and
+    // allow.everyone.if.no.acl.found.
     if (this.#allows(this.#findRule(client, operation, resourceType, 'hardcode'))) return true;
     const allows: AccessControlEntry[] = [];
     const denied = { literal: new Set<string>(), prefixed: new Set<string>() };
@@ -193,7 +193,10 @@ class ClientDecisions {
   readonly isSuperUser: boolean;
   readonly #principal: string;
   readonly #host: string;
-  /** Decisions by resource name: the lower 16 bits are allowed operations, the upper 16 bits denied ones. */
+  /**
+   * Cached decisions by resource name, as bit masks. The lower 16 bits are the allowed operations, and the upper 16 bits are the denied
+   * operations.
+   */
   readonly #topics = new Map<string, number>();
   readonly #others = new Map<AclResourceType, Map<string, number>>();
   readonly onAny = new Map<string, boolean>();

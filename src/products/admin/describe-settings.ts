@@ -11,8 +11,8 @@ export async function describeSettings(cluster: Cluster, owner: SettingsOwner): 
 }
 
 /**
- * Returns the schema settings that a topic has not set, because the brokers of this program omit them from their response. Recognizes these
- * brokers by the topic setting `flush.mode`, which Apache Kafka lacks.
+ * Returns the defaults of the schema settings that a topic has not set. The brokers of this program omit these settings from their
+ * response. Returns nothing for Apache Kafka, which is recognized by its lack of the topic setting `flush.mode`.
  */
 function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
   const names = new Set(settings.map(({ name }) => name));

@@ -8,7 +8,7 @@ export type GoalRequest = Partial<RequestInput<typeof alterClusterGoals>>;
 /** The moves that all goals need together, and the load of each broker before and after them. */
 export type GoalPlan = Omit<ResponseOf<typeof alterClusterGoals>, 'errorCode' | 'errorMessage'>;
 
-/** The goals that are not reached yet, their obstacles, and the running moves. */
+/** The unfinished goals, the obstacles that block them, and the running partition moves. */
 export type GoalProgress = Omit<ResponseOf<typeof describeClusterGoals>, 'errorCode' | 'errorMessage'>;
 
 /**

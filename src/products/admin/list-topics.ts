@@ -25,8 +25,8 @@ export interface ListedTopic {
 const findLeadersMs = 500;
 
 /**
- * True for the topics that our tools call internal, and hide by default: Kafka's internal topics, and the topic of the schema registry. In
- * Kafka's protocol, `_schemas` is an ordinary topic.
+ * Whether our tools treat a topic as internal, and hide it by default. This applies to Kafka's internal topics and to the schema registry's
+ * topic `_schemas`, although the Kafka protocol does not mark `_schemas` as internal.
  */
 export function isSystemTopic(name: string): boolean {
   return isInternalTopic(name) || name === schemasTopic;

@@ -8,8 +8,8 @@ const controllerTimeoutMs = 1_000;
 type Replicas = Pick<KnownPartition, 'partition' | 'replicas' | 'isr'>;
 
 /**
- * The running reassignments of a cluster. In a Metadata response, a replica that is being added looks the same as a replica that has fallen
- * behind.
+ * The running reassignments of a cluster. They are needed to tell a newly added replica from a lagging replica, because both look the same
+ * in a Metadata response.
  */
 export interface Moves {
   /** The brokers to which a move copies the partition. */

@@ -7,7 +7,7 @@ const timeoutMs = 3_000;
 
 /**
  * Finds the brokers that were started without --peers, in a cluster of several brokers. Skips a broker whose settings are unknown. Call
- * this only if the cluster supports goals. Other clusters run Apache Kafka, which has no --peers.
+ * this only if the cluster supports goals. A cluster without goals runs Apache Kafka, which has no --peers.
  */
 export async function findPeerWarnings(anyCluster: Cluster): Promise<{ problem: string; advice: string }[]> {
   const cluster = new ClusterWithTimeouts(anyCluster, 0, timeoutMs);

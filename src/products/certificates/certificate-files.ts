@@ -36,8 +36,8 @@ export interface CertifiedBroker {
   readonly advertisedPort: number | undefined;
   readonly properties: ReadonlyMap<string, string>;
   /**
-   * The hosts that the broker's settings name. The certificate must contain these hosts. It may lack the other addresses of the machine,
-   * because those change with each container.
+   * The hosts from the broker's settings, which the certificate must contain. Other addresses of the machine are optional, because they
+   * change with each container.
    */
   readonly namedHosts: readonly string[];
 }
@@ -100,7 +100,7 @@ export class BrokerCertificateFiles {
 
   /**
    * Logs an error if this broker is not ready and a peer has a certificate from an unknown CA. This broker has then probably missed a CA
-   * rotation, which its TLS errors do not show.
+   * rotation. The TLS errors alone do not reveal that cause.
    */
   async #reportReplacedAuthority(broker: Broker, { log }: Platform): Promise<void> {
     if (this.cluster === undefined || (await broker.whenReady(peerCheckDelayMs))) return;

@@ -9,13 +9,13 @@ const passwordBytes = 18;
 /** The first user of a cluster, before it is created. */
 export interface NewAdmin extends Credentials {
   /**
-   * Whether to create the admin only if the cluster has no users. Set if the broker may be joining an existing cluster, which must not get
-   * another admin.
+   * If true, the admin is created only if the cluster has no users. Set if the broker may be joining an existing cluster, which must not
+   * get a second admin.
    */
   readonly onlyIfNoUsers?: boolean;
   /**
-   * Whether only the voter with the lowest id creates the admin. Set if several brokers start at the same time, and each has chosen a
-   * different password.
+   * If true, only the voter with the lowest id creates the admin. Set if several brokers start at the same time, each with a different
+   * admin password.
    */
   readonly onlyOnFirstVoter?: boolean;
 }

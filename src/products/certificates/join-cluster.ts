@@ -24,8 +24,8 @@ export interface JoinOptions {
 }
 
 /**
- * Joins a secure cluster. Creates a key, and gets a certificate for it and the addresses of the brokers. Also gets a broker id if this
- * broker has none. A broker that has joined before keeps its settings.
+ * Joins a secure cluster. Creates a private key, and gets a certificate and the addresses of the other brokers from the cluster. Also gets
+ * a broker id if this broker has none. A broker that has joined before keeps its settings.
  * @throws UserError
  */
 export async function joinCluster(invitation: Invitation, options: JoinOptions, platform: Platform): Promise<SecurityFiles> {

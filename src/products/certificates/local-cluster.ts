@@ -3,8 +3,8 @@ import type { SecurityFiles } from '#security';
 import { createSecurityFiles, openSecurityFiles } from './create-security-files.ts';
 
 /**
- * Gives all brokers of `up` the same CA. Once a cluster has been started with `--secure`, it stays secure, including the brokers that a
- * larger `--count` adds.
+ * Gives all brokers of `up` the same CA. A cluster that was once started with `--secure` stays secure. This also applies to brokers that
+ * are added later with a larger `--count`.
  * @returns the files of the first secure broker; undefined for a cluster without security
  */
 export async function secureCluster(

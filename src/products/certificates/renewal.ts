@@ -5,8 +5,9 @@ import { openSharedFiles } from './create-security-files.ts';
 import type { Invitation } from './join-cluster.ts';
 
 /**
- * Whether a broker that has joined before must use the given join token. This is true if its certificate is not currently valid, or if the
- * token names a newer CA. Otherwise the token is ignored, so that the same command can restart the broker.
+ * Whether a broker must use the given join token although it has joined before. This is true if the token names a newer CA. It is also true
+ * if the broker's certificate is not currently valid, and the broker lacks the CA key to renew it. Otherwise the token is ignored, so that
+ * the same command can restart the broker.
  */
 export function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
   return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
@@ -47,8 +48,8 @@ export async function prepareCertificate(
 }
 
 /**
- * Updates the files of a broker that has missed a CA rotation from the directory in `KAFKA_LITE_CA`. A cluster that uses this directory
- * cannot create a join token for the broker.
+ * If this broker has missed a CA rotation, copies the new files from the directory in `KAFKA_LITE_CA`. A join token is no alternative,
+ * because a cluster that uses this directory cannot create one.
  */
 async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, environment: Environment): Promise<void> {
   try {

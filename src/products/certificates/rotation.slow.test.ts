@@ -89,7 +89,7 @@ function connectionOf(files: SecurityFiles) {
 test.each<{ key: KeyPlace; holders: number[] }>([
   { key: 'broker 2', holders: [2] },
   { key: 'a directory', holders: [] },
-])('if the CA key is in $key, a CA rotation can stop after any request without locking anybody out', { timeout: 60_000 }, async ({
+])('if the CA key is in $key, interrupting a CA rotation after any request locks nobody out', { timeout: 60_000 }, async ({
   key,
   holders,
 }) => {
@@ -178,7 +178,7 @@ test('if two CA rotations run at the same time, the second rotation fails', asyn
   await expect(second.trustNewAuthority()).rejects.toThrow('another command has changed the CAs');
 });
 
-test('a broker rejects rotation steps that would cut it off from the cluster or make it trust a retired CA again', async () => {
+test('a broker rejects a rotation step if it would then be cut off from the cluster, or trust a retired CA again', async () => {
   const cluster = await TestCluster.create('broker 2');
   const broker = cluster.brokers.get(1)!;
   const alter = (step: string, certificates = '') =>

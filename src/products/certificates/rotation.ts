@@ -58,12 +58,12 @@ export class Rotation {
     return this.#target !== undefined;
   }
 
-  /** Whether a broker still sends the cross-signed certificate, in which the old CA signs the new CA. */
+  /** Whether any broker still sends the cross-signed certificate: the new CA's certificate, signed by the old CA. */
   get isCrossSigned(): boolean {
     return this.#states.some(({ isCrossSigned }) => isCrossSigned);
   }
 
-  /** Whether clients that trust only the old CA would reject the new certificates, because nobody can cross-sign the new CA. */
+  /** Whether the rotation would lock out clients that trust only the old CA. This happens if nobody can cross-sign the new CA. */
   async wouldLockOutClients(): Promise<boolean> {
     const { directory } = this.#options;
     if (this.#states.every(({ issuerId }) => issuerId === this.#target!.id)) return false;

@@ -11,8 +11,8 @@ import { promptPassword } from './prompt-password.ts';
 /** The environment variable that names the client settings file if a command has no --command-config. */
 const fileVariable = 'KAFKA_LITE_COMMAND_CONFIG';
 /**
- * Environment variables with client settings. They apply only if KAFKA_SECURITY_PROTOCOL is set, because a broker's container sets some of
- * the same variables for the broker.
+ * Environment variables with client settings. They apply only if KAFKA_SECURITY_PROTOCOL is set, because in a broker's container some of
+ * these variables configure the broker instead.
  */
 const settingsByVariable: Readonly<Record<string, string>> = {
   KAFKA_SECURITY_PROTOCOL: 'security.protocol',
@@ -122,8 +122,8 @@ export function loginHint(disk: Disk): string {
 }
 
 /**
- * Returns a hint that points to the admin's client settings, if a secure broker has its data in the default directory. Returns ''
- * otherwise.
+ * If a secure broker has its data in the default directory, returns a hint with the path of the admin's client settings. Otherwise, returns
+ * ''.
  */
 export function secureBrokerHint(disk: Disk): string {
   const file = findAdminSettings(disk);

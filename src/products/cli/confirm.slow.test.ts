@@ -81,7 +81,7 @@ test.each([
   expect(await run(check)).toEqual({ ...before, code: 0 });
 });
 
-test('after confirmation, topic empty deletes the records that it counted, but not a record that arrived during the prompt', {
+test('`topic empty` deletes the records that existed before its confirmation prompt, but not those that arrive later', {
   timeout: 60_000,
 }, async () => {
   await run('topic create late --partitions=1');

@@ -4,7 +4,7 @@ import { CliError } from './cli-error.ts';
 import { exitCodes } from './exit-codes.ts';
 import { printNotice } from './print.ts';
 
-/** Maximum number of things to delete that the prompt lists. More lines would push the start of the prompt off the screen. */
+/** Maximum number of items that the confirmation prompt lists. More lines would push the start of the prompt off the screen. */
 const maxListedLosses = 20;
 
 export interface ConfirmFlags {
@@ -33,8 +33,8 @@ export async function confirmLoss(
 }
 
 /**
- * Asks the user to accept a consequence that the name of the command does not imply. Unlike {@link confirmLoss}, this function makes a
- * script fail unless it passes --yes.
+ * Asks the user to accept a consequence that is not obvious from the name of the command. Unlike with {@link confirmLoss}, a script must
+ * pass --yes, or the command fails.
  * @param consequence a sentence that describes the consequence. It is used in the error if there is no terminal
  * @throws CliError unless the user answers yes
  */

@@ -35,7 +35,7 @@ export function hasUnfinishedRestore(disk: Disk, directory: string): boolean {
   return explainUnfinishedRestore(disk, directory) !== undefined;
 }
 
-/** Returns the ids of the brokers that have data in subdirectories, as `up` creates them. */
+/** Returns the ids of the brokers that have data under `parent`. `up` creates one subdirectory there for each broker. */
 export function idsWithData(disk: Disk, parent: string): number[] {
   if (disk.stat(parent)?.kind !== 'directory') return [];
   return disk

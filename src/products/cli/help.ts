@@ -4,8 +4,8 @@ import { connectionFlags, connectionHeading } from './common/command-help.ts';
 import { exitCodesHelp } from './exit-codes.ts';
 
 /**
- * The commands under each heading of --help, in display order. Hidden commands must be listed too. Otherwise, their heading would be shown
- * first.
+ * The commands under each heading of --help, in display order. List hidden commands too, because an unlisted command would move its heading
+ * to the top.
  */
 const commandsByHeading: Readonly<Record<string, readonly string[]>> = {
   'Start here:': ['up', 'down', 'topic', 'produce', 'consume', 'group', 'doctor'],

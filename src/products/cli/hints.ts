@@ -2,8 +2,8 @@ import { commandLine, hideSecret } from '#util';
 import { optionValues } from './own-command.ts';
 
 /**
- * The text of a hint, or a function that builds the text from the user's input. The function gets the argument that follows the matched
- * command words, and a function that returns flag values.
+ * The text of a hint, or a function that builds the text from the user's input. `name` is the argument after the matched command words, and
+ * `valuesOf` returns the values of flags.
  */
 type Advice = string | ((name: string, valuesOf: ValuesOf) => string);
 /** Returns the values of the flags with secrets hidden, or the placeholder if there are no values. */
@@ -18,9 +18,9 @@ const bootstrapAdvice = 'Name the brokers with --bootstrap-server, as in: -b HOS
 const loginAdvice = 'Put TLS and login settings into a file of Kafka client properties, and use --command-config=FILE.';
 
 /**
- * Hints for users of rpk, kcat and Kafka's tools. A hint is shown only after the parser has rejected a command line. The key of a hint is a
- * pattern for that command line: the first words of a command, a flag, or both. A `|` separates alternatives, and the first matching key
- * wins. A flag with `=TEXT` matches only a value that starts with TEXT.
+ * Hints for users of rpk, kcat and Kafka's tools. A hint is shown only after the parser has rejected a command line. Each key is a pattern
+ * for the command line, and the first matching key wins. A pattern has the first words of a command, a flag, or both. A `|` separates
+ * alternatives. A flag with `=TEXT` matches only a value that starts with TEXT.
  */
 export const hints: Readonly<Record<string, Advice>> = {
   // rpk's commands

@@ -167,7 +167,7 @@ describe('the --json flag of all commands', { timeout: 60_000 }, () => {
     expect(JSON.parse(output)).toMatchObject(response!);
   });
 
-  test('topic empty rejects a compacted topic, and suggests commands that work instead', async () => {
+  test('`topic empty` rejects a compacted topic, and suggests commands that work instead', async () => {
     await runInProcess(['topic', 'create', 'prices', '--config=cleanup.policy=compact', '--config=segment.bytes=1GiB']);
 
     const { code, errors } = await runInProcess(['topic', 'empty', 'prices']);

@@ -139,8 +139,8 @@ function suggestNameArgument(command: string, [action = '', ...rest]: readonly s
 }
 
 /**
- * Returns an error for commands such as `config set broker num.partitions=7`, where the broker id is missing, and for
- * `config set orders retention.ms=7`, where the kind is missing.
+ * Returns an error message for an incomplete `config` command. For example, `config set broker num.partitions=7` lacks the broker id, and
+ * `config set orders retention.ms=7` lacks the word `topic`.
  */
 function missingNameMessage([command, action = '', kind = '', setting = '']: readonly string[]): string | undefined {
   if (command !== 'config') return undefined;

@@ -36,8 +36,8 @@ const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * A placeholder that brokers append to the commands that they suggest, because brokers do not know how the user connects. The CLI replaces
- * the placeholder.
+ * A placeholder for the connection flags. Brokers append it to the commands that they suggest, because they do not know how the user
+ * connects. The CLI replaces it.
  */
 export const unknownAddress = '--bootstrap-server=HOST:PORT';
 
@@ -57,8 +57,8 @@ export function forgetInvocation(): void {
 }
 
 /**
- * Returns the user's command line with a new value for one flag. Advice must show the whole command, not only the flag: a user who types
- * `npm start --flag` would pass the flag to npm.
+ * Returns the user's command line with a new value for one flag. Advice shows the whole command, because a user might otherwise type `npm
+ * start --flag`, which passes the flag to npm.
  */
 export function repeatCommandWith(flag: string, value: number): string {
   const args = invocation?.args ?? [];
@@ -78,7 +78,7 @@ export function nameTypedCommand(message: string, typed: string = typedCommand()
   });
 }
 
-/** Flags of other tools that only choose an action or a connection, or skip a question. */
+/** Flags of other tools that a suggested command can safely omit. They only select an action or a connection, or skip a confirmation. */
 const neutralFlags = [
   '--add',
   '--delete',
@@ -92,8 +92,8 @@ const neutralFlags = [
 ];
 
 /**
- * Guards against a dangerous suggestion. If a suggested command deletes or grants something, but lacks a flag that the user has typed,
- * suggests its --help instead. The missing flag may have limited the effect, for example with `--dry-run` or by selecting one partition.
+ * Guards against dangerous suggestions. A command that deletes or grants something is dangerous if it lacks a flag that the user has typed,
+ * such as `--dry-run`. That flag may have limited the effect. In this case, suggests the command's --help instead.
  */
 export function guardTranslation(message: string, args: readonly string[]): string {
   return message.replace(suggestedCommand, (command, rest: string) => {
@@ -112,8 +112,8 @@ function connectionFlagsFor(words: readonly string[]): string[] {
   if (optionValues(words, '--data', '--bucket').length > 0) return [];
   const { program, args } = invocation;
   const connection = connectionOf(args);
-  // Suggest the placeholder HOST:PORT if the user has selected a cluster without its address, for example with --data. The default address
-  // may belong to another cluster.
+  // If the user has selected a cluster without giving its address, for example with --data, suggest the placeholder HOST:PORT. The default
+  // address may belong to another cluster.
   const isIndirect =
     ['up', 'broker', 'graduate', 'adopt'].includes(args[0] ?? '') || optionValues(args, '--data', '--zookeeper', '--profile').length > 0;
   if (isIndirect && connection.size === 0) connection.set('--bootstrap-server', 'HOST:PORT');
@@ -128,7 +128,10 @@ function connectionOf(args: readonly string[]): Map<string, string> {
   return new Map(entries.flatMap(([flag, others]) => optionValues(args, flag, ...others).map((value) => [flag, value] as const)));
 }
 
-/** Finds the values of an option in unparsed arguments: `--name VALUE`, `--name=VALUE` or `-nVALUE`. `-X=key` finds `-X key=VALUE`. */
+/**
+ * Finds the values of an option in unparsed arguments: `--name VALUE`, `--name=VALUE` or `-nVALUE`. The special name `-X=key` matches the
+ * arguments `-X key=VALUE`.
+ */
 export function optionValues(args: readonly string[], ...names: readonly string[]): string[] {
   return beforeSeparator(args).flatMap((arg, at) => {
     const next = args[at + 1] ?? '--';

@@ -1,7 +1,7 @@
 import { Command as BaseCommand } from 'commander';
 import type { ExitCode } from './exit-codes.ts';
 
-/** The code of a command. It gets the arguments of the command, followed by its flags. */
+/** The handler of a command. It gets the arguments of the command, followed by its flags. */
 type Handler = (...args: never[]) => ExitCode | Promise<ExitCode>;
 
 /** Commander's method that reports an unknown option. It is missing from commander's types. */
@@ -9,7 +9,7 @@ interface WithUnknownOption {
   unknownOption(flag: string): void;
 }
 
-/** Commander's command, with code that is loaded on demand and returns an exit code. */
+/** Extends commander's Command with a handler that is loaded on demand and returns an exit code. */
 export class Command extends BaseCommand {
   readonly #done: (code: ExitCode) => void;
 
@@ -23,7 +23,9 @@ export class Command extends BaseCommand {
     return new Command(name, this.#done);
   }
 
-  /** Sets the code of this command. `load` imports it only when the command runs, so that --help and other commands start fast. */
+  /**
+   * Sets the handler of this command. `load` imports the handler only when the command runs, so that --help and other commands start fast.
+   */
   runs(load: () => Promise<Handler>): this {
     // Commander passes the command itself last.
     return this.action(async (...args) => this.#done(await (await load())(...(args.slice(0, -1) as never[]))));

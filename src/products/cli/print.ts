@@ -11,8 +11,8 @@ export function print(text: string): void {
 }
 
 /**
- * Prints a value as one line of JSON. Uses JSON escapes for all characters except printable ASCII, because the escapes that {@link print}
- * would add are not valid JSON.
+ * Prints a value as one line of JSON. Escapes every character that is not printable ASCII. Otherwise, {@link print} would add its own
+ * escapes, which are not valid JSON.
  */
 export function printJson(value: unknown): void {
   print(`${JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`);

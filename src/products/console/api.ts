@@ -64,7 +64,7 @@ export function useLoad<T>(
 }
 
 /**
- * The state of a dialog that can change the data of its page; undefined while the dialog is closed.
+ * Holds the state of a dialog that can change the page's data. The state is undefined while the dialog is closed.
  * @param reload called when the dialog closes
  */
 export function useDialog<State>(reload: () => void): [state: State | undefined, open: (state: State) => void, close: () => void] {

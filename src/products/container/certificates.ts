@@ -25,8 +25,8 @@ export function fillCertificates(setUp: SetUp): void {
 }
 
 /**
- * Fills in `ssl.client.auth` from Bitnami's variables. The value `required` is copied even if no listener uses TLS, so that the broker
- * warns that the setting has no effect.
+ * Fills in `ssl.client.auth` from Bitnami's variables. Copies the value `required` even if no listener uses TLS. The broker then warns that
+ * the setting has no effect.
  */
 function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
   const pattern = /^KAFKA_TLS_(?:(.+)_)?CLIENT_AUTH$/;

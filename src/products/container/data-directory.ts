@@ -21,8 +21,8 @@ export function fillDataDirectory(setUp: SetUp): void {
 }
 
 /**
- * Chooses the data volume. Prefers a volume that the user has mounted at the data path of another Kafka image. But if /data already has
- * data of `broker` or `up`, keeps using /data.
+ * Chooses the data volume. Prefers a volume that is mounted at the data path of another Kafka image. Keeps using /data if only /data
+ * contains broker data.
  */
 function findVolume(disk: Disk): string {
   // Ignore a mount at /tmp, because it is meant for temporary files.

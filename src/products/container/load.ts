@@ -9,7 +9,7 @@ import type { ZooKeeperBroker } from './zookeeper.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
 /**
- * How long a broker that refuses to start still waits to register in ZooKeeper. The other brokers of its Compose file then see the
+ * How long a broker tries to register in ZooKeeper before it exits with a startup error. The other brokers of its Compose file then see the
  * registration, and stop too.
  */
 const zooKeeperTimeoutMs = 10_000;

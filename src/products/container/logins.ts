@@ -123,8 +123,8 @@ function fillFromJaasFile(setUp: SetUp, listeners: readonly SaslListener[], isOp
       setUp.notes.push(`${path}: ignoring ${module} for the listener ${listener.name}.`);
     for (const mechanism of listener.mechanisms) {
       if (listener.find(mechanism, 'sasl.jaas.config') !== undefined) continue;
-      // If this mechanism has no login module, use the user name and password of the first module. In Java, too, the broker's own login can
-      // come from the module of another mechanism.
+      // If this mechanism has no login module, take the user name and password from the first module. Apache Kafka can also take a broker's
+      // own login from another mechanism's module.
       const login = [...(entries[0]?.options ?? [])].filter(([name]) => name === 'username' || name === 'password');
       const options = entries.find(({ module }) => module === moduleOf(mechanism))?.options ?? login;
       if (entries.length > 0) setUp.fill(listener.settingName(mechanism, 'sasl.jaas.config'), formatJaas(mechanism, options), path);
@@ -143,7 +143,7 @@ function readBitnamiUsers(setUp: SetUp): Map<string, string> {
 
 /**
  * @param storesUsers whether the client logins are stored as users of the cluster. If so, PLAIN checks the stored passwords, and the logins
- * are not copied to the JAAS settings. Such a copy would still work after the user was removed or the password was changed
+ * are not copied to the JAAS settings. A copied login would keep working after the user is removed or the password changes
  */
 function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: ReadonlyMap<string, string>, storesUsers: boolean): void {
   const isController = splitList(setUp.get('controller.listener.names')).includes(listener.name);
@@ -152,8 +152,8 @@ function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: Readon
   const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
   const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
   const login = password === undefined ? [] : Object.entries({ username, password });
-  // Keep the client users that are super users in the JAAS settings, if this broker logs in as a client user. Other brokers may then log in
-  // as other client users, and brokers must be able to log in before any user is stored.
+  // If this broker logs in as one of the client users, other brokers may do the same. So keep the super users in the JAAS settings: brokers
+  // must be able to log in before any user is stored.
   const brokers = password !== undefined && clients.get(username) === password ? splitList(setUp.get('super.users'), ';') : [];
   const inSettings = isController ? [] : [...clients].filter(([name]) => !storesUsers || brokers.includes(`User:${name}`));
   const users = inSettings.map(([name, secret]) => [`user_${name}`, secret] as const);
@@ -175,8 +175,9 @@ function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string
 }
 
 /**
- * Whether brokers use this listener and SCRAM mechanism to log in to each other, in a set-up for ZooKeeper. There, a broker works only
- * after a script has written the broker's user to ZooKeeper. Without that user, nobody could log in to create the other users.
+ * Whether the brokers' own login would be stored in ZooKeeper. This is the case if a set-up for ZooKeeper uses this listener and SCRAM
+ * mechanism between brokers. Such a set-up relies on a script that writes the brokers' user to ZooKeeper. Without that user, nobody could
+ * log in to create the other users.
  */
 function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
   return (

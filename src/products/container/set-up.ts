@@ -37,8 +37,8 @@ export class SetUp {
   }
 
   /**
-   * Whether the set-up was written for Bitnami's image. The prefix `KAFKA_CFG_` counts as a sign only on essential settings, such as the
-   * listeners. Other images ignore the prefix, so a working set-up for another image may still use it on minor settings.
+   * Whether the set-up was written for Bitnami's image. Checks for the prefix `KAFKA_CFG_` only on essential settings, such as the
+   * listeners. A set-up for another image may use the prefix on minor settings, which that image ignores.
    */
   get isForBitnami(): boolean {
     const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];

@@ -116,8 +116,8 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
 }
 
 /**
- * Warns that the system properties in KAFKA_OPTS are ignored, if KAFKA_OPTS also names a JAAS file. Without a JAAS file, a different
- * warning says that the whole variable is ignored.
+ * If KAFKA_OPTS names a JAAS file, warns that its other system properties are ignored. Without a JAAS file, a different warning says that
+ * the whole variable is ignored.
  */
 function warnAboutJavaProperties(setUp: SetUp): void {
   const options = setUp.variable('KAFKA_OPTS') ?? '';

@@ -5,7 +5,7 @@ import { isBeforeBrokerStart, markBrokerStart, reportHealth } from './status.ts'
 test.each([
   { last: undefined, health: 'ready\n' },
   { last: { status: 'catching-up', why: 'catching up' }, health: 'catching up\n' },
-])('a broker prints the line that Testcontainers waits for once it serves requests, and reports $health', async ({ last, health }) => {
+])('once a broker serves requests, it prints the ready message for Testcontainers and reports $health', async ({ last, health }) => {
   const disk = memoryDisk();
   disk.makeDirectory('/dev/shm');
   const read = () => readTextIfExists(disk, '/dev/shm/kafka-lite-cluster.health.7');

@@ -36,12 +36,12 @@ export class ZooKeeperPresence {
   /** Ends the current session, and resolves when its connection is closed. */
   #endSession: (() => Promise<void>) | undefined;
   #hasLeft = false;
-  /** The nodes that ZooKeeper had when this broker first asked. */
+  /** The znodes that already existed when this broker first listed ZooKeeper's root. */
   #earlier: { readonly nodes: ReadonlySet<string>; readonly expireAtMs: number } | undefined;
 
   /**
-   * @param connect the value of `zookeeper.connect`. Brokers with different chroot paths in this value belong to different clusters
-   * @param name identifies this broker. It is the broker's id or, without an id, its address, which may change at a restart
+   * @param connect the value of `zookeeper.connect`. Brokers with different chroot paths belong to different clusters
+   * @param name the broker's id. A broker without an id uses its address, which may change at a restart
    * @param address the address of the inter-broker listener, if this broker wants to join the other brokers
    */
   constructor(platform: Pick<Platform, 'network' | 'clock'>, connect: string, name: string, address?: string) {

@@ -27,9 +27,9 @@ export interface ZooKeeperBroker {
 }
 
 /**
- * Refuses to start a broker whose settings expect other brokers, because it would form a separate cluster. load.ts still starts the broker
- * if ZooKeeper lists the other brokers. A container sees only its own settings, so the broker starts if its settings show no sign of other
- * brokers. Call this only for a broker without configured peers.
+ * Checks a broker that has no configured peers. If its settings suggest that other brokers exist, records a startup error, because the
+ * broker would form a separate cluster. load.ts ignores this error if it finds the other brokers in ZooKeeper. A container sees only its
+ * own settings, so a broker whose settings show no other brokers passes the check.
  * @returns undefined if the broker has no ZooKeeper address
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {

@@ -131,7 +131,8 @@ export class ClientActivity {
   }
 
   /**
-   * Called when a broker starts. The connections to its previous incarnation are lost, and their clients could not reconnect before now.
+   * Called when a broker starts. Marks the connections to its previous incarnation as lost. Their reconnect timeout starts now, because
+   * clients could not reconnect earlier.
    */
   noteStart(broker: number): void {
     for (const client of this.#clients.values())
@@ -145,8 +146,8 @@ export class ClientActivity {
     const client = member?.client ?? clients.find(({ joiningGroup }) => joiningGroup === groupId);
     const presence = client === undefined ? 'gone' : this.#presenceOf(client);
     if (presence !== 'gone' || member === undefined) return presence;
-    // A closed connection does not prove that the client has stopped, so look for later activity with the same client id. librdkafka closes
-    // the connection to its coordinator by itself after a broker has failed.
+    // Look for later activity with the same client id, because a closed connection does not prove that the client has stopped. For example,
+    // librdkafka closes its coordinator connection after a broker failure.
     const isSignOfLife = ({ clientId, connectedAt, fetchedAt }: Client) =>
       clientId === member.client.clientId && [connectedAt, ...fetchedAt.values()].some((moment) => moment > member.seenAt);
     return this.#present().some(isSignOfLife) ? 'lost' : 'gone';
@@ -171,9 +172,9 @@ export class ClientActivity {
   }
 
   /**
-   * Guesses whether a member does not fetch a partition because the member has paused it. True if the member knows its start offset in that
-   * partition, and keeps fetching other partitions. A single fetch is not enough, because the application may look up the offsets before
-   * its client library does.
+   * Guesses whether a member has paused a partition that it does not fetch. True if the member knows its start offset in that partition,
+   * and keeps fetching other partitions. One fetch is not enough: the offset lookup may have come from the application, while the client
+   * library has yet to do its own lookup.
    * @param assigned all partitions of the member
    */
   hasPaused(memberId: string, partition: string, assigned: readonly string[], isCommitted: boolean): boolean {

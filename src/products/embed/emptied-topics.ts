@@ -10,10 +10,9 @@ import { retryUntil } from './wait-until.ts';
 const deletionTimeoutMs = 5_000;
 
 /**
- * The topics that the last reset has emptied instead of deleting them, because clients use them.
- * A consumer may not have read all deleted records. After OFFSET_OUT_OF_RANGE, the consumer would either stop, or jump to the end and miss
- * the next test's first records. So the brokers return no error for such a fetch. They return the records after the deleted range, as if
- * compaction had removed that range.
+ * The topics that the last reset has emptied instead of deleted, because clients use them. A lagging consumer may fetch an offset that the
+ * reset has deleted. OFFSET_OUT_OF_RANGE would make it stop, or jump to the end and miss the next test's first records. So the brokers skip
+ * the deleted range without an error, as if compaction had removed it.
  */
 export class EmptiedTopics {
   /** Names of the emptied topics that are not listed in the cluster's options. A test may create these topics as if they did not exist. */

@@ -40,8 +40,8 @@ export async function untilMarkersWritten(
 }
 
 /**
- * Lists the transactions whose markers are not written yet. The list also has an entry for each broker that is still loading a coordinator,
- * because the transactions of that broker are unknown.
+ * Lists the transactions whose markers are not written yet. If a broker is still loading a coordinator, its transactions are unknown, so
+ * the list contains its error message instead.
  */
 async function listEndingTransactions(cluster: DirectCluster): Promise<string[]> {
   const listOf = async ({ id }: { id: number }) => {

@@ -44,8 +44,8 @@ async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, gr
     );
   const unfetched = owned.find(({ fetchers }) => fetchers === 0);
   if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
-  // A Fetch request identifies its sender only by the client id, and members of different groups often share a client id. So require a
-  // fetch from every member with that client id, unless one of them has paused the partition.
+  // Require one fetch per member that has this client id, unless one of these members has paused the partition. A Fetch request identifies
+  // its sender only by the client id, which members of different groups often share.
   const all = (await describeAllGroups(cluster)).filter(({ type }) => type !== 'share').flatMap(ownersIn);
   const connected = Map.groupBy(
     all.filter(({ groupId, memberId }) => clients.presenceOf(groupId, memberId) !== 'gone'),
@@ -74,8 +74,8 @@ export async function explainLag(
   only: string | undefined,
 ): Promise<string | undefined> {
   const { group, offsets } = await describeGroupWithLag(cluster, groupId);
-  // Wait until the rebalance ends. During a rebalance, members report no assigned partitions. So the topics that the group reads but has
-  // not committed are unknown.
+  // Wait until the rebalance ends, because members report no assignment during a rebalance. Without the assignment, a topic that has no
+  // committed offset would be missed.
   if (only === undefined && group.state !== 'Stable' && group.state !== 'Empty') return `state ${group.state}`;
   const known = offsets.filter(({ topic }) => only === undefined || topic === only);
   if (known.length === 0) return 'no committed offsets';

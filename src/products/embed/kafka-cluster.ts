@@ -160,8 +160,8 @@ export class KafkaCluster implements AsyncDisposable {
   async createTopics(topics: Topics): Promise<void> {
     const described = readOptions({ topics }, { subjects: this.#description.schemas.map(({ name }) => name) }).topics;
     const { direct, emptied } = this.#parts;
-    // Allow creating a topic that should no longer exist: the last reset has only emptied it instead of deleting it, because a client uses
-    // it.
+    // The last reset has emptied the topics that clients use, instead of deleting them. Let the test create these topics as if they did not
+    // exist.
     const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
     const reused = leftOver.filter((topic) => hasShapeOf(direct.image.topics.byName(topic.name)!, topic));
     const replaced = leftOver.filter((topic) => !reused.includes(topic));

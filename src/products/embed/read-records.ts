@@ -121,8 +121,8 @@ class TopicRecordReader {
     for (const [position, outcome] of await readPartitions(this.#cluster, this.#positions, settings)) {
       if (outcome.type === 'failure') this.#errors.set(position, outcome.error.message);
       else if (outcome.type === 'batches') await this.#add(position, outcome.fetched);
-      // Move the position only if the log was truncated. Otherwise keep the requested offset, because a test may wait for an offset that
-      // does not exist yet.
+      // After a gap, move the position only if the log was truncated. Otherwise keep the requested offset, because a test may wait for an
+      // offset that does not exist yet.
       else if (outcome.gap.reason === 'truncated') position.offset = outcome.gap.to;
     }
   }
@@ -138,7 +138,7 @@ class TopicRecordReader {
   }
 
   async #add(position: LogPosition, fetched: FetchedPartition): Promise<void> {
-    // Advance to the log start offset, because brokers skip the records that a cluster reset has deleted without reporting a gap.
+    // Advance to the log start offset. Brokers report no gap for the records that a cluster reset has deleted.
     if (position.offset < fetched.logStartOffset) position.offset = fetched.logStartOffset;
     for (const { records, nextOffset } of await decodeBatches(this.#cluster, fetched, position.offset)) {
       const { topic, partition } = position;

@@ -97,7 +97,7 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
     (topic) => inUse.has(topic.name) && (!declared.has(topic.name) || hasShapeOf(topic, declared.get(topic.name)!)),
   );
   const keptNames = new Set(kept.map(({ name }) => name));
-  // Also delete declared topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
+  // Include the declared topics that do not exist yet. A client may auto-create them before the DeleteTopics request arrives.
   const deleted = [...new Set([...existing.map(({ name }) => name), ...declared.keys()])].filter((name) => !keptNames.has(name));
   const { restored = [], created = [] } = Object.groupBy(description.topics, ({ name }) => (keptNames.has(name) ? 'restored' : 'created'));
   await Promise.all([
@@ -135,8 +135,8 @@ async function removeDynamicConfigs(cluster: DirectCluster, brokers: readonly Em
   const resources = ['', ...brokers.map(({ id }) => String(id))].flatMap((resourceName) => {
     const stored = configs.of('broker', resourceName);
     const wanted = new Map<string, string | null>([...stored.keys()].map((name) => [name, null]));
-    // Store the configured min.insync.replicas again instead of deleting it. This setting takes effect only when it is stored as a
-    // cluster-wide config.
+    // Restore the configured min.insync.replicas instead of deleting it, because this setting takes effect only as a stored cluster-wide
+    // config.
     if (resourceName === '') wanted.set('min.insync.replicas', brokers[0]!.properties.get('min.insync.replicas') ?? null);
     const entries = [...wanted]
       .filter(([name, value]) => value !== (stored.get(name) ?? null))

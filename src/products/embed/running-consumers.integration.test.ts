@@ -76,7 +76,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await expect(cluster.waitFor.group('bill', 'stable', { timeout: 1 })).rejects.toThrow('group bill does not exist, only billing');
   });
 
-  test('a reset keeps a running consumer and the id and offsets of its topic, but other topics restart at offset 0', async () => {
+  test('a reset keeps a running consumer, and its topic keeps its id and offsets, while other topics restart at offset 0', async () => {
     const { seen } = await consume('billing', 'bills');
     const before = [await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']];
     for (const topic of ['bills', 'orders']) await cluster.produce(topic, { value: 'old', partition: 0 });
@@ -295,7 +295,7 @@ test.each<{ minBytes: number; config: Record<string, boolean>; isEarly: boolean 
   { minBytes: 1, config: {}, isEarly: true },
   { minBytes: 2, config: {}, isEarly: false },
   { minBytes: 1, config: { 'test.timing.enable': false }, isEarly: false },
-])('whether an empty fetch for $minBytes bytes with $config returns early: $isEarly', async ({ minBytes, config, isEarly }) => {
+])('an empty fetch with minBytes $minBytes and the settings $config returns early: $isEarly', async ({ minBytes, config, isEarly }) => {
   await using cluster = await startCluster({ topics: ['orders'], config });
   using client = connect(cluster);
   const topicId = (await client.send(metadata, { topics: [{ name: 'orders' }] })).topics[0]!.topicId;

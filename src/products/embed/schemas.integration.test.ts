@@ -43,7 +43,9 @@ test('after a reset, every broker has only the initial schemas, and decodes a re
   expect(await readValues(cluster, 'a')).toEqual(['{"id":1152921504606846976}']);
 });
 
-test('a snapshot contains the schemas, and a start from it with the same options writes nothing', { timeout: 60_000 }, async () => {
+test('a snapshot contains the schemas, so a cluster that starts from it with the same options writes nothing', {
+  timeout: 60_000,
+}, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-schemas-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const options = {

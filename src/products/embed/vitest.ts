@@ -43,8 +43,8 @@ export default globalSetup();
 
 /** Starts one cluster for a test file before the first test, resets it between tests, and closes it after the last. */
 export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
-  // Raise the test timeout for files that call `explore`, which runs a test many times. Vitest's default of 5 s is enough for only one run,
-  // and the timeout cannot change after a test has started. Each run of `explore` has its own limits.
+  // Raise the test timeout if the test file calls `explore`, which runs a test many times. Vitest's default of 5 s is enough for only one
+  // run. The timeout must be set here, because it cannot change after a test has started. Each run still has its own limits.
   const { testPath } = expect.getState();
   if (testPath !== undefined && new NodeDisk().readFile(testPath).includes('.explore(')) vi.setConfig({ testTimeout: exploreTimeoutMs });
   return useClusterWith({ beforeAll, beforeEach: beforeEachTest, afterAll }, options);
@@ -52,8 +52,8 @@ export function useCluster(options: UseClusterOptions = {}): KafkaCluster {
 
 const beforeEachTest: TestHooks['beforeEach'] = (action) => {
   /**
-   * Track the current attempt of each test. Vitest reuses the task object when it retries or repeats a test, although the earlier attempt
-   * has ended.
+   * Track the current attempt of each test. The task object does not identify an attempt, because Vitest reuses it when it retries or
+   * repeats a test.
    */
   const attempts = new WeakMap<object, object>();
   beforeEach(({ task, onTestFailed }) => {

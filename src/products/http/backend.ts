@@ -28,15 +28,14 @@ export interface ClusterAccess {
   /** Sends Kafka requests with the permissions of the HTTP client, as long as the client's login is valid. */
   readonly cluster: Cluster;
   /**
-   * Sends the Kafka requests that serve several HTTP clients at once, such as a batch with records from several clients. These requests
-   * have the permissions of the broker, so the caller must authorize each client for each batch. In a gateway, only clients with the same
-   * login share this object.
+   * Sends Kafka requests on behalf of several HTTP clients at once, such as a batch with records from several clients. These requests use
+   * the broker's permissions, so the caller must authorize each client for each batch. In a gateway, only clients with the same login share
+   * this object.
    */
   readonly sharedCluster: Cluster;
   /**
-   * Whether the session with the cluster is active. In a broker, this is the broker's session with the controller. In a gateway, it is the
-   * session of the client's login. Without a session, the server may not know the latest records, so it ends its streams and their clients
-   * reconnect.
+   * Whether the session with the cluster is active. A broker checks its session with the controller. A gateway checks the session of the
+   * client's login. Without a session, the server may miss the latest records. It then ends its streams, and their clients reconnect.
    */
   hasSession(): boolean;
 }
@@ -63,8 +62,8 @@ export interface BrokerInfo {
     storeContext(topic: string, context: string): Promise<boolean>;
   };
   /**
-   * Returns the permissions of a client. They authorize the actions that are not sent as Kafka requests through the client's own {@link
-   * Cluster}.
+   * Returns the permissions of a client. Use them to authorize actions that bypass the client's own {@link Cluster}, and so are not
+   * authorized as Kafka requests.
    */
   rightsOf(client: CallerIdentity): ClientRights;
   /**

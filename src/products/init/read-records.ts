@@ -68,8 +68,8 @@ function parseRecord(toJson: () => string, place: Place, { partitions, configs, 
       return place.report(undefined, 'a record of a compacted topic needs a key', 'Add key');
     const lacking = (['key', 'value'] as const).find((part) => json?.[part] !== undefined && !hasSchema[part]);
     if (lacking !== undefined) return place.report(undefined, `the ${lacking} was decoded with a schema`, 'Add this schema to schemas');
-    // An exported record is written with its original bytes. The exception is a key or value that names the schema with which it was
-    // decoded: it is encoded again.
+    // For an exported record, use the original bytes of the key and value. But if the export has decoded a key or value with a schema,
+    // encode it again.
     const [givenKey, givenValue] = [json?.key, json?.value].map((given) =>
       sourceOffset === undefined || given?.schema ? given : undefined,
     );

@@ -30,14 +30,14 @@ const maxSeedingMs = 300_000;
  */
 export async function seedTopic(cluster: Cluster, { name, records, place }: DescribedTopic, isEmptied = false): Promise<boolean> {
   if (records.length === 0) return true;
-  // Retry if a conditional append fails, which means that another broker has written further seed records. Those records count as written
-  // only when they are committed.
+  // Retry if a conditional append fails. The failure means that another broker has appended seed records, but those records may not be
+  // committed yet.
   return retry(cluster.clock, { backoff: backoffs.request, timeoutMs: maxSeedingMs, isRetriable: isBehindOtherWriter }, async () => {
     const topic = await lookUpTopic(cluster, name);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
     const ends = isEmptied ? topic.partitions.map(() => 0) : await readOffsets(cluster, topic, latestTimestamp);
-    // Compare the record count of the whole topic, not of each partition, because keys map to different partitions once partitions have
-    // been added.
+    // Compare the total record count of the topic, not the count of each partition. Adding partitions changes the partition to which a key
+    // maps.
     if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
     const count = topic.partitions.length;
     const byPartition = Map.groupBy(

@@ -11,7 +11,7 @@ export const contentTypes: Readonly<Record<MetricsFormat, string>> = {
 };
 
 /**
- * Number of series that one call to prom-client formats. The number is limited, because prom-client cannot yield to the event loop. One
+ * Number of series that one call to prom-client formats. Larger chunks would block the event loop, because prom-client cannot yield. One
  * call per series would format the HELP line each time.
  */
 const seriesPerChunk = 500;

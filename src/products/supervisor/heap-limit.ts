@@ -6,8 +6,8 @@ import { ownCommand } from './own-command.ts';
 /** Share of a broker's memory for V8's heap. Buffers with requests and records are outside the heap. */
 const heapShare = 0.5;
 /**
- * A broker with little memory gets a larger heap than `heapShare` gives: up to `megabytes`, as long as `restMegabytes` remain outside the
- * heap. Compiled code alone can take 70 MB of the heap.
+ * Exception to `heapShare` for brokers with little memory. Their heap may grow to `megabytes`, as long as `restMegabytes` remain outside
+ * the heap. The reason is that compiled code alone can take 70 MB of the heap.
  */
 const smallHeap = { megabytes: 112, restMegabytes: 80 };
 /** Share of a broker's memory for each of the two semi-spaces of V8's young generation. V8 soon uses all of this memory. */
@@ -18,8 +18,8 @@ const semiSpaceShare = 1 / 64;
  */
 const maxSemiSpaceMegabytes = 8;
 /**
- * Keep V8's default heap limit if it is at most this share of the broker's memory. That limit includes the young generation. In this case,
- * restarting the process with another limit would only delay the start.
+ * Keep V8's default heap limit, which includes the young generation, if it is at most this share of the broker's memory. Restarting the
+ * process with another limit would then only delay the start.
  */
 const maxDefaultHeapShare = 2 / 3;
 

@@ -4,7 +4,7 @@ import { DifferenceCheck } from './difference-check.ts';
 const row = { here: 'Refused.', kafka: 'Accepted.', because: 'Security: it is unsafe.', where: [/^write: errorCode "INVALID_RECORD"/] };
 const refused = { where: 'write: errorCode', ours: '"INVALID_RECORD"', kafka: '"NONE"' };
 
-test('a documented difference is reported as wrong until it is observed, and does not excuse any other difference', () => {
+test('the check reports a documented difference that was never observed, and an observed difference that is not documented', () => {
   const check = new DifferenceCheck([row]);
 
   expect(check.observe([{ ...refused, where: 'read: errorCode' }])).toEqual(['read: errorCode "INVALID_RECORD" / "NONE"']);
@@ -13,7 +13,7 @@ test('a documented difference is reported as wrong until it is observed, and doe
   expect(check.findWrongRows()).toEqual([]);
 });
 
-test('a documented difference is reported if our broker rejects what Kafka accepts, unless for data safety or security', () => {
+test('the check reports a documented difference in which our broker is stricter, unless the reason is data safety or security', () => {
   const check = new DifferenceCheck([{ ...row, because: 'It looks like a mistake.' }]);
 
   check.observe([refused]);

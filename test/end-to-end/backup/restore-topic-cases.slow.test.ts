@@ -108,7 +108,7 @@ test('a tiered topic is restored as an ordinary topic if the cluster has no buck
   expect(warnings[0]).toContain('remote.storage.enable');
 });
 
-test('a restore leaves an empty target topic unchanged if a producer writes to it just before the restore reserves it', async () => {
+test('a restore fails and changes nothing if a producer writes to the empty target topic just before it is reserved', async () => {
   await createTopic(cluster, { name: 'raced', partitions: 1 });
   await kafka.refresh();
   const racing = intercept(async (_, request, send) => {

@@ -119,7 +119,7 @@ test('a topic that was deleted by mistake comes back with the same offsets, tran
   expect(appended!.baseOffset).toBe('3');
 });
 
-test('if a producer has recreated a deleted topic, the new topic stays, and the deleted one is restored beside it', async () => {
+test('if a producer has recreated a deleted topic, the new topic stays, and the old topic is restored under another name', async () => {
   const write = async (value: string) => {
     await client.createTopic('bills', 1);
     await (await connectProducer()).send({ topic: 'bills', messages: messagesOf(0, value) });

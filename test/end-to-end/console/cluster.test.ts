@@ -30,7 +30,7 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     await cluster?.ended;
   });
 
-  test('a developer stops the broker that serves the page while a client writes, sees its partitions move, and restarts it', async () => {
+  test("while a client writes, a user stops the console's own broker, sees its partitions move, and restarts the broker", async () => {
     const page = await browser.open(`${urls[0]}/console/cluster`);
     let written = 0;
     let isWriting = true;

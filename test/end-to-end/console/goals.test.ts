@@ -25,7 +25,7 @@ describe.skipIf(!hasChromium)('goals in the console', { timeout: 120_000 }, () =
     await cluster?.destroy();
   });
 
-  test('an operator starts and cancels a replication increase, and retires the broker serving the page, with fewer replicas', async () => {
+  test("an operator starts and cancels a replication factor increase, then retires the console's own broker", async () => {
     await api.createTopic({ name: 'payments', partitions: 1, replicationFactor: 3 });
     const page = await browser.open(`http://${cluster.address(3)}/console/topics/orders/settings`);
     page.setDefaultTimeout(timeout);

@@ -99,7 +99,7 @@ test.skipIf(!hasChromium)(
   },
 );
 
-test.skipIf(!hasChromium)('a group that has never committed has an unknown lag, and is in the overview', async () => {
+test.skipIf(!hasChromium)('the overview lists a group that has never committed an offset, and shows its lag as unknown', async () => {
   const kafka = new Kafka({ clientId: 'newcomer', brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING });
   const newcomer = kafka.consumer({ groupId: 'newcomer', maxWaitTimeInMs: 500 });
   await newcomer.subscribe({ topic: 'orders', fromBeginning: true });

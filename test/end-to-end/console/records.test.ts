@@ -91,7 +91,7 @@ test.skipIf(!hasChromium)('a record has its own URL, and links to its neighbors'
   await panel.waitFor({ state: 'detached' });
 });
 
-test.skipIf(!hasChromium)('next to an open record, the list keeps its Time column and its button labels', async () => {
+test.skipIf(!hasChromium)('while a record is open, the record list still shows its Time column and its button labels', async () => {
   await createTopic('narrow');
   await client.writeRecords({ topic: 'narrow', partition: 1, records: [{ key: 'margaret', value: 'word '.repeat(30) }] });
 

@@ -36,7 +36,7 @@ test.skipIf(!hasChromium)('/docs has the colors and the font of the console, and
 describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => {
   const timeout = 40_000;
 
-  test('a browser that opens the address of a new cluster gets its name, health and first steps', async () => {
+  test("the address of a new cluster opens the overview, with the cluster's name, its health and the first steps", async () => {
     const page = await browser.open(cluster.url(1, '/'));
 
     await page.getByRole('heading', { name: 'Staging' }).waitFor();
@@ -49,7 +49,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     await page.close();
   });
 
-  test('the overview shows traffic from before it was opened and lagging groups, and loads less than 100 KB of code', async () => {
+  test('the overview shows earlier traffic and lagging groups, and loads less than 100 KB of code', async () => {
     const api = createClient(cluster.url(1));
     for (const [topic, count] of [['clicks', 500] as const, ['orders', 20] as const]) {
       await api.createTopic({ name: topic, partitions: 3, replicationFactor: 3 });

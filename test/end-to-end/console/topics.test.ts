@@ -101,7 +101,7 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await expectNoProblems(page);
   });
 
-  test('the list shows the rate of a topic before the page has measured it', async () => {
+  test("the topic list shows a rate from the broker's history until the page has measured the rate itself", async () => {
     const page = await browser.open('about:blank');
     // The page measures the rate from these totals.
     await page.route(/totals=true/, () => {});

@@ -56,7 +56,7 @@ async function readRecords(topic: string): Promise<Pick<KafkaRecord, 'key' | 'va
     .sort((a, b) => (JSON.stringify(a.key) < JSON.stringify(b.key) ? -1 : 1));
 }
 
-test.skipIf(!hasChromium)('the form writes copies of a record, and reports invalid JSON first', async () => {
+test.skipIf(!hasChromium)('the form rejects invalid JSON, and writes several copies of a valid record', async () => {
   await createTopic('copies');
   const page = await openRecords('copies');
   await page.getByRole('button', { name: 'Send record' }).click();

@@ -277,7 +277,7 @@ describe('access', () => {
     expect(await request('DELETE', '/v1/users/alice')).toMatchObject({ status: 404, body: { detail: 'User "alice" does not exist.' } });
   });
 
-  test('ACLs are created, found by the names they apply to, and deleted', async () => {
+  test('ACLs can be created, looked up by a matching resource name, and deleted', async () => {
     const given = { resourceType: 'topic', resourceName: 'orders-', patternType: 'prefixed', principal: 'alice', operation: 'read' };
     const acl = { ...given, principal: 'User:alice', host: '*', permission: 'allow' };
 

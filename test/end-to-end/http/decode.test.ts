@@ -36,7 +36,7 @@ test('decodeData uses the schema that a prefix or a header names, and explains e
   ]);
 });
 
-test('an uploaded .proto file decodes data as the chosen message type, unless the data has a schema id and message indexes', async () => {
+test('an uploaded .proto file decodes data as the chosen message type, unless message indexes in the data select another type', async () => {
   const text = 'syntax = "proto3"; import "missing.proto"; message A { int32 a = 1; } message B { int32 b = 1; }';
 
   const response = await client.decodeData({
@@ -48,7 +48,7 @@ test('an uploaded .proto file decodes data as the chosen message type, unless th
   expect(response).toEqual({ messages: ['A', 'B'], results: [{ json: '{"b":7}' }, { json: '{"a":7}' }] });
 });
 
-test('an uploaded Avro schema decodes data with a schema id prefix, and data whose first bytes only resemble such a prefix', async () => {
+test('an uploaded Avro schema decodes data with a schema id prefix, and also data that only seems to have this prefix', async () => {
   const schema = { type: 'AVRO', text: '{"type":"fixed","name":"Id","size":5}' } as const;
 
   const { results } = await client.decodeData({ topic: 'orders', schema, data: dataOf('00 00000005 0102030405', '00 00000005') });

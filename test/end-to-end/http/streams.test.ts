@@ -144,7 +144,7 @@ describe('expiry and forged state', () => {
     expect(responses[0]!.partitionResponses[0]).toMatchObject({ errorCode: 'NONE', baseOffset: BigInt(offset) });
   }
 
-  test('reading an expired stream keeps its topic, and PUT and DELETE remove it', async () => {
+  test('GET leaves the topic of an expired stream in place, but PUT and DELETE remove the topic', async () => {
     await send('PUT', 'replaced', { 'stream-ttl': '0', body: 'old' });
     await send('PUT', 'expired', { 'stream-expires-at': '2020-01-01T00:00:00Z' });
 

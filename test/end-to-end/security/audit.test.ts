@@ -151,7 +151,7 @@ test('an HTTP login is logged once per connection and credential', async () => {
   expect(JSON.stringify(lines)).not.toMatch(/hunter2|forged/);
 });
 
-test('only a rejected ticket is logged as a failed ticket login, even if the parameter name is percent-encoded', async () => {
+test('a rejected ticket is logged as a failed ticket login, even as a percent-encoded parameter; a wrong password is not', async () => {
   const lines = await linesDuring(async () => {
     await send(urlOf(2, '/v1/topics?ticket=1'), { auth: 'carol:wrong' });
     await send(urlOf(2, '/v1/records?topic=watched&%74icket=1'), {});
@@ -219,7 +219,7 @@ test('each audited API writes a line for a typical request', async () => {
   expect(JSON.stringify(lines)).not.toContain('undefined');
 });
 
-test('a broker with ACLs prints every change, even after its log was turned off', async () => {
+test('a broker with ACLs prints an audit line for every change, even after its root logger was set to OFF', async () => {
   const configs = ['authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users=User:ANONYMOUS'];
   const processes = await BrokerProcesses.start(1, { args: configs.flatMap((config) => ['--config', config]) });
   const client = new BrokerClient({ ...nodePlatform(), clientId: 'test' });

@@ -114,7 +114,7 @@ test('an asserted identity that a call-back has proven on a PLAINTEXT listener i
   expect(await assertIdentityOn(broker!.BROKERS, identity)).toContain('requires a login');
 });
 
-test("a program at a peer's address cannot authenticate by replaying a broker's asserted identity to that broker", async () => {
+test("an impostor at a peer's address cannot authenticate by sending a broker's asserted identity back to that broker", async () => {
   const impostor = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => login('BROKERS', 'PLAIN'), { peers: [impostor.address] });
   await expect.poll(() => impostor.received.length).toBeGreaterThan(0);
@@ -123,7 +123,7 @@ test("a program at a peer's address cannot authenticate by replaying a broker's 
   expect(await assertIdentityOn(broker!.BROKERS, Buffer.from(JSON.stringify(identity)))).toContain('requires a login');
 });
 
-test('security.allow.plaintext does not remove the login from a listener without TLS', async () => {
+test('a SASL_PLAINTEXT listener still requires a login with security.allow.plaintext=true', async () => {
   const unknownBroker = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => ({ 'security.allow.plaintext': 'true' }));
 
@@ -134,7 +134,7 @@ describe('on an inter-broker listener with logins and ACLs', () => {
   const settings = { ...acls, ...login('BROKERS', 'PLAIN', 'broker', 'user_alice="secret"'), 'connections.max.reauth.ms': '60000' };
   const start = async () => (await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => settings))[0]!.BROKERS;
 
-  test('an asserted identity needs the password of a broker', async () => {
+  test('an asserted identity is accepted only together with the user name and password of a broker', async () => {
     const [address, unknownBroker] = [await start(), await listenAsBroker()];
 
     expect(await fetchAs(unknownBroker.credentials('broker', 'secret'), address)).toBe('NONE');
@@ -150,13 +150,13 @@ describe('on an inter-broker listener with logins and ACLs', () => {
     await expect(client.send(address, fetch, followerFetch)).rejects.toThrow('closed the connection');
   });
 
-  test('a user cannot become a broker when it logs in again', async () => {
+  test("a user's connection cannot become a broker connection by re-authenticating", async () => {
     const client = createClient({ sasl: plainClient('alice', 'secret') });
 
     expect((await client.send(await start(), saslHandshake, { mechanism })).errorCode).toBe('UNSUPPORTED_SASL_MECHANISM');
   });
 
-  test('an asserted identity after version 0 of SaslHandshake needs a login too', async () => {
+  test('an asserted identity also needs a login if the client uses version 0 of SaslHandshake', async () => {
     const [address, client] = [await start(), createClient()];
     const authBytes = (await (await listenAsBroker()).credentials().start(address).next(undefined))!;
     await client.send(address, saslHandshake, { mechanism }, { maxVersion: 0 });

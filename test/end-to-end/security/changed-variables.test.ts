@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../support/ports.ts';
 import { runCommand, temporaryDirectory } from '../cluster.ts';
 
-test('a restart does not recreate a removed user, adds a new user, and warns about environment variables without effect', {
+test('a restart adds a new user, does not recreate a removed user, and warns about environment variables that have no effect', {
   timeout: 90_000,
 }, async () => {
   const cwd = temporaryDirectory();

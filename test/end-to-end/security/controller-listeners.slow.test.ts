@@ -58,7 +58,9 @@ test.each([
   expect(await probeUnauthenticated(vote)).toEqual(row.expected);
 });
 
-test('a controller listener does not bypass logins if the broker has another open listener', { timeout: 120_000 }, async () => {
+test('the controller listener serves no unauthenticated client, even if another listener of the broker needs no login', {
+  timeout: 120_000,
+}, async () => {
   const [vote, inside, open] = (await freePorts(3)) as [number, number, number];
   const KAFKA_LISTENERS = `VOTE://localhost:${vote},INSIDE://localhost:${inside},OPEN://localhost:${open}`;
   await run(['broker', '--memory', '--id=1'], { ...sharedVariables(vote, 'SASL_PLAINTEXT'), KAFKA_LISTENERS }).until('running', {

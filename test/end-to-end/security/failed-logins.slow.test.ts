@@ -76,7 +76,7 @@ test.each([
   expect(outcomes.filter((outcome) => outcome === 'wrong').length).toBeLessThanOrEqual(10 + (performance.now() - startedAt) / 250);
 });
 
-test('an HTTP connection and a ticket that have logged in are not delayed by password guessing', async () => {
+test('password guessing does not delay an HTTP connection that has already logged in, or a request with a ticket', async () => {
   const { port } = await startBroker();
   const alice = { port, user: 'alice', password: 'secret' };
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -101,7 +101,7 @@ test('an HTTP connection and a ticket that have logged in are not delayed by pas
   expect(pages.map(({ status }) => status)).toEqual(Array(10).fill(200));
 });
 
-test('attackers at five addresses behind a gateway do not lock out its other clients, not even the same user', async () => {
+test('password guessing from five addresses behind a gateway locks out no other client, not even the attacked user', async () => {
   const broker = await startBroker();
   const gateway = await Gateway.start({
     platform: nodePlatform(),

@@ -50,7 +50,7 @@ test('a Produce request that exceeds the memory limit fails, later requests succ
   expect(await (await start(Number(advised))).write(12)).toHaveLength(12);
 });
 
-test('a request with more elements than the memory allows loses its connection, and the log names the setting', async () => {
+test('if a request has too many array elements to fit in memory, its connection is closed, and the log names the setting', async () => {
   const { address, lines } = await start();
   const fetchFrom = (count: number) => {
     const partitions = Array.from({ length: count }, (_, partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: 1 }));

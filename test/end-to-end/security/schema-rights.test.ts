@@ -109,7 +109,7 @@ test('a user with only WRITE cannot create a context, but can register in one th
   expect((await send('admin', '/v1/topics/own/config')).text).not.toContain('.new');
 });
 
-test('a topic keeps the context of its first subject when the default context gets a schema with the same id', async () => {
+test('a topic keeps its schema context even if the default context later gets a schema with the same id', async () => {
   const id = 1_000;
   const importSchema = async (subject: string, schema: object) => {
     await admin.put(`/mode/${subject}`, { mode: 'IMPORT' });

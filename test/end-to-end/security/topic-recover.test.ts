@@ -13,7 +13,7 @@ test.each([
     outcome: { elect: 1, elected: false },
     changes: ['salvage the corrupt log', 'elect broker 1 as the unclean leader'],
   },
-])('topic recover of a damaged $damage needs DESCRIBE for the dry run and ALTER for its audited changes', async ({
+])('`topic recover` for a damaged $damage needs DESCRIBE for a dry run and ALTER for changes, which are audited', async ({
   damage,
   finding,
   outcome,

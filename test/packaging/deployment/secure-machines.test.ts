@@ -41,7 +41,7 @@ describe.runIf(canMakeNamespaces)('a secure cluster on three simulated machines'
     return stdout.trim();
   };
 
-  test('one command starts the first broker, one adds each further broker, and a client on a fourth machine needs one file', async () => {
+  test('each broker of a secure cluster starts with one command, and a client on a fourth machine needs only one file', async () => {
     await startOn('machine-1', start).until('Broker 1 running', { timeoutMs: 60_000 });
     await runOn('machine-1', printToken);
     expect(await runOn('machine-1', 'cat join-token')).toMatch(/^10\.0\.0\.1:9092#/);

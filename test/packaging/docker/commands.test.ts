@@ -21,7 +21,11 @@ function shell({ name }: Container, script: string): Promise<string> {
 test.each([
   { command: 'up', other: 'broker', path: '/data' },
   { command: 'broker', other: 'up', path: '/var/lib/kafka/data' },
-])('`$command` keeps its records in $path as any user, and `$other` refuses that volume', async ({ command, other, path }) => {
+])('`$command` stores its records in the volume at $path under any user id, and `$other` refuses to use that volume', async ({
+  command,
+  other,
+  path,
+}) => {
   const options = { environment: insecure, flags: [`--volume=${await createTemporary('volume')}:${path}`, '--user=4321:4321'] };
   const first = await startHealthy({ ...options, command: [command] });
   await shell(first, write);

@@ -46,7 +46,7 @@ test('an init container that starts before the broker waits for it, and the usua
   expect((await broker.exec('sh', '-c', 'cat /proc/[0-9]*/maps')).stdout).toMatch(/kafka-lite-cluster\/node_modules\/\S*crc32\S*\.node/);
 });
 
-test("Bitnami's scripts start a broker as user 1001, and the health check needs no login, and notices a broker that hangs", async () => {
+test("Bitnami's scripts start a broker as user 1001; the health check needs no login and detects a hanging broker", async () => {
   const scripts = '/opt/bitnami/scripts/kafka';
   const broker = await Container.run({
     flags: [hostname, '--user=1001', `--entrypoint=${scripts}/entrypoint.sh`],
@@ -63,7 +63,7 @@ test("Bitnami's scripts start a broker as user 1001, and the health check needs 
   await expect.poll(() => broker.exec(healthcheck)).toMatchObject({ code: 0 });
 });
 
-test('users that tools add before kafka-server-start can log in with the credentials from a JAAS file', async () => {
+test("users that Kafka's tools add before `kafka-server-start` runs can log in with the credentials from a JAAS file", async () => {
   const script = `set -e
     kafka-storage.sh format -t any -c server.properties --add-scram 'SCRAM-SHA-512=[name=app,password="s=1"]'
     kafka-configs --zookeeper zookeeper:2181 --alter --user shop --add-config 'SCRAM-SHA-512=[password=long]'

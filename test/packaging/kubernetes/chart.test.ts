@@ -59,7 +59,7 @@ test('with existing Secrets, the chart generates nothing, and each run gives the
   }
 });
 
-test('each broker advertises its node port and has its rack, and more brokers do not change the pod template', async () => {
+test('each broker advertises its node port and gets its rack, and adding brokers does not change the pod template', async () => {
   const [one, four] = await Promise.all([render(`${everything},replicas=1,racks={a}`), render(`${everything},replicas=4,racks={a,b,c,d}`)]);
 
   expect(four('Service').find(({ metadata }) => metadata.name === 'kafka-3-external').spec.ports).toMatchObject([{ nodePort: 30_095 }]);

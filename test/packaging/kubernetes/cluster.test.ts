@@ -104,7 +104,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expect(kubelet.logs).not.toMatch(/^(note|warning): (?!the advertised host)/m);
   });
 
-  test('runs without root on a read-only file system, in a namespace that refuses other pods', async () => {
+  test('brokers run as non-root on a read-only file system, in a namespace that rejects root pods', async () => {
     const { spec } = (await plane.get<Pod>('pods/kafka-0'))!;
     const asRoot = { metadata: { name: 'root' }, spec: { ...spec, securityContext: { ...spec.securityContext, runAsUser: 0 } } };
 
@@ -154,7 +154,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     expect(await get('/v1/topics/orders/records')).toContain('AUTHORIZATION_FAILED');
   });
 
-  test('a gateway serves users with a login, in the release and in a release without brokers', async () => {
+  test("a gateway serves logged-in users, whether it is in the brokers' Helm release or in a separate release", async () => {
     writeFileSync(join(folder, 'client.properties'), 'security.protocol=SASL_SSL\nssl.truststore.location=/etc/gateway/client/ca.crt\n');
 
     await shell(`${installGateway}kubectl rollout status deployment/kafka-gateway`);
@@ -169,7 +169,7 @@ describe('a release with the default values', { timeout: timeoutMs }, () => {
     await shell('helm uninstall kafka-http');
   });
 
-  test('while a broker is replaced, the others stay ready, cannot be evicted, and wait before they stop', async () => {
+  test('while a broker is replaced, the other brokers stay ready, cannot be evicted, and delay their own shutdown', async () => {
     kubelet.held.add('kafka-1');
     await shell(replace);
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'kafka-2' } };

@@ -40,7 +40,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-test("the README's test finds its bug with the packed package", { timeout: 130_000 }, async () => {
+test("the README's example test detects the bug in the example when it runs with the packed package", { timeout: 130_000 }, async () => {
   writeFileSync(join(project, 'readme.test.ts'), codeBlocksOf('README.md').find(({ language }) => language === 'ts')!.code);
 
   const args = [join('node_modules', 'vitest', 'vitest.mjs'), 'run'];

@@ -95,7 +95,7 @@ test('a group member continues at the log start offset if the record at the comm
   expect(notes).toContain('orders-0: offset 0 was deleted, continuing at the log start offset 2.');
 });
 
-test('a group member reports a committed offset as beyond the log end if it is, instead of reporting deleted records', async () => {
+test('a group member warns that its committed offset is beyond the log end, and does not report deleted records', async () => {
   cluster.offsets.set('readers', new Map([['orders-0', 100n]]));
   startConsumer();
 

@@ -130,7 +130,8 @@ export class GroupConsumer {
     this.#readProblems.observe(outcomes.values());
     for (const [position, outcome] of outcomes) {
       if (outcome.type !== 'gap') continue;
-      // An offset out of range is reset as with auto.offset.reset=earliest, so that the group skips no record.
+      // If the offset is out of range, continue at the log start offset, like auto.offset.reset=earliest. This way the group skips no
+      // record.
       const { gap, logStartOffset } = outcome;
       position.offset = logStartOffset ?? position.offset;
       const next = logStartOffset === undefined ? 'there' : `at the log start offset ${logStartOffset}`;

@@ -12,21 +12,21 @@ export const normalLagMs = 10_000;
  */
 export const minStallMs = 30_000;
 /**
- * Time without a commit after which a partition counts as stalled, if its consumer is busy with a backlog in another partition. This is
- * longer than the normal threshold, because a consumer reads its partitions one after another.
+ * Stall threshold for a partition whose consumer is busy with a backlog in another partition. It is longer than the normal threshold,
+ * because a consumer reads its partitions one after another.
  */
 const minSingleStallMs = 120_000;
 const minRestarts = 3;
 /**
- * Longest time since the last restart for which a consumer still counts as restarting. Kubernetes waits up to five minutes before it
- * restarts a container again.
+ * A consumer counts as restarting only if its last restart was within this time. Kubernetes waits up to five minutes between restarts of a
+ * container.
  */
 const maxRestartGapMs = 6 * 60_000;
 /** The speed of a consumer is measured over at least this time. */
 const minTrendMs = 20_000;
 /**
- * A consumer has a backlog if, at each commit, it would need at least this time to consume the unread records. A healthy consumer leaves
- * unread only the records that arrive before the next offset sample.
+ * Minimum size of a backlog, measured as the time needed to consume the unread records. A consumer has a backlog only if it is this far
+ * behind at every commit. A healthy consumer is behind by at most one sample interval.
  */
 const minBacklogMs = 15_000;
 const equalSpeedRatio = 0.9;
@@ -81,8 +81,8 @@ type Class = Pick<PartitionState, 'cause' | 'consumed' | 'produced'>;
 function classify(group: GroupFacts, facts: PartitionFacts, position: GroupPosition | undefined, isOwnerBusy: boolean): Class | undefined {
   if (!facts.isSubscribed) return group.members === 0 ? undefined : { cause: 'not-subscribed' };
   if (facts.unassignedMs >= 0) return undefined;
-  // Check that the committed offset has not moved since the last sample, from which `facts` comes. Exclude share groups, because there a
-  // single slow record keeps the start offset from moving.
+  // `facts` comes from the last sample, so check that the committed offset has not moved since then. Exclude share groups, because a single
+  // slow record can hold back their start offset.
   const isAtRest = group.type !== 'share' && (!facts.isCommitted || facts.offset === position?.currentOffset);
   if (isAtRest && keepsRestarting(facts)) return { cause: 'stuck' };
   const limitMs = Math.max(isOwnerBusy ? minSingleStallMs : minStallMs, ...facts.commits.map(({ busyMs }) => 2 * busyMs));
@@ -130,8 +130,8 @@ export function hasEqualSpeeds({ cause, consumed, produced }: Class): boolean {
 }
 
 /**
- * Returns the produce rate in records per second. This is the average of the samples, excluding the largest sample, which may be a single
- * burst. If the last two samples are both above that average, returns the lower of the two.
+ * Returns the produce rate in records per second: the average of the samples. The largest sample is left out, because it may be a single
+ * burst. If the last two samples both exceed the average, returns the lower of those two samples instead.
  */
 function inputOf({ inputs }: PartitionFacts): number {
   if (inputs.length < 2) return inputs[0] ?? 0;

@@ -51,8 +51,8 @@ export interface GroupBehind {
 }
 
 /**
- * Finds the groups that are behind. The group with the most lag comes first, then the others by urgency.
- * @returns also the number of groups whose coordinator did not respond
+ * Finds the groups that are behind. The group with the most lag comes first, and the others follow in order of urgency.
+ * @returns these groups, and the number of groups whose coordinator did not respond
  */
 export async function findGroupsBehind(
   cluster: Cluster,

@@ -26,8 +26,8 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   const afterCommit = offsets.filter(hasWaitingRecords).map((position) => {
     const { topic, partition, currentOffset, lag, lagMs } = position;
     const facts = known.get(nameOf(position));
-    // Ignore the record's age until the first sample interval has passed. The members may have no backlog, and just be reading new records
-    // that have old timestamps.
+    // Ignore the record's age during the first sample interval. An old timestamp does not prove a backlog, because new records can have old
+    // timestamps.
     const isNew = members !== 0 && history !== undefined && (facts?.inputs.length ?? 0) === 0;
     const ageMs = isNew ? null : lagMs;
     const waitedMs = facts === undefined ? (ageMs ?? 0) : waitOf(firstUnreadOf(position, facts), ageMs, facts, sampleAgeMs);
@@ -46,8 +46,8 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
 }
 
 /**
- * Returns the first unread offset, skipping transaction markers. For a share group, also adds the number of records completed after the
- * start offset, because a single slow record keeps the start offset from moving.
+ * Returns the first unread offset, skipping transaction markers. For a share group, the result is the start offset plus the number of
+ * completed records after it. The start offset alone would mislead, because a single slow record holds it back.
  */
 function firstUnreadOf({ currentOffset, firstUnreadOffset, logEndOffset, lag }: GroupPosition, facts: PartitionFacts): bigint {
   const afterMarkers = firstUnreadOffset ?? (facts.offset === currentOffset ? facts.emptyUpTo : 0n);
@@ -69,8 +69,8 @@ function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionF
 }
 
 /**
- * Whether the consumer may be healthy and just commit rarely. True if it recently caught up with a single commit after a long interval.
- * Also true if it has no known commit yet, but is fetching beyond the group's offset.
+ * Whether the consumer may be a healthy one that commits rarely. True if it recently caught up with a single commit after a long interval.
+ * If no commit is known yet, true if the consumer is fetching beyond the group's offset.
  */
 function mayCommitRarely({ commits, fetch, offset }: PartitionFacts): boolean {
   if (commits.length === 0) return fetch !== null && fetch.ageMs < awayAfterMs && fetch.offset > offset;

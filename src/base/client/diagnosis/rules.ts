@@ -18,7 +18,7 @@ import { behindAfterMs, findLatePartitions, type LatePartition } from './late-pa
 const retentionShare = 0.8;
 const minRebalances = 4;
 /**
- * Number of rebalances from which they are reported even though the group is not behind. The number is high, because a rolling restart
+ * Rebalances are reported once there are this many, even if the group is not behind. The threshold is high, because a rolling restart
  * causes two rebalances per member.
  */
 const minHarmlessRebalances = 10;
@@ -34,7 +34,7 @@ const maxNamedTopics = 5;
 type Finding = Omit<LagCause, 'cause' | 'level'> & Partial<Pick<LagCause, 'level'>>;
 
 interface Situation extends GroupFacts {
-  /** The partitions with committed offsets in which records wait for a subscriber, the longest wait first. */
+  /** The partitions that have a committed offset and unread records, sorted by longest wait first. */
   readonly waiting: readonly GroupPosition[];
   /** The partitions in which records have waited too long for a subscriber, the longest wait first. */
   readonly late: readonly LatePartition[];
@@ -42,7 +42,10 @@ interface Situation extends GroupFacts {
   factsOf(position: GroupPosition): PartitionFacts | undefined;
 }
 
-/** @param states the partitions that were classified with the cause of the rule */
+/**
+ * A rule that checks a group for one cause of lag.
+ * @param states the partitions that were classified with this cause
+ */
 type Rule = (group: Situation, states: readonly PartitionState[]) => Finding | undefined;
 
 const rules: Record<LagCause['cause'], Rule> = {
@@ -87,8 +90,8 @@ export function judgeGroup(facts: GroupFacts): Verdict {
   const hasUnreachableRecords = causes.some(
     ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
   );
-  // A group also counts as behind if it is stuck in a rebalance and has neither committed offsets nor assignments. Its partitions are
-  // unknown, but it certainly reads none of them.
+  // A group that is stuck in a rebalance also counts as behind, even without committed offsets or assignments. Its partitions are unknown,
+  // but it certainly reads none of them.
   const cannotStart = facts.offsets.length === 0 && awaitedMembersOf(facts, behindAfterMs).length > 0;
   return { isBehind: late.length > 0 || hasUnreachableRecords || cannotStart, causes };
 }
@@ -100,8 +103,8 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
   const offsets = facts.offsets.filter(isWanted);
   const waiting = offsets.filter(hasWaitingRecords).sort(longestWaitFirst);
   const topic = waiting[0]?.topic;
-  // Do not give the usual advice to delete an empty group if this group tracks the resending of dead letters. Without its offsets, the next
-  // resend would write all dead letters again.
+  // This group stores which dead letters were already resent, so omit the usual advice to delete an empty group. Without the group's
+  // offsets, the next resend would write all dead letters again.
   if (topic !== undefined && facts.groupId === resendGroupOf(topic))
     return [
       {
@@ -200,8 +203,8 @@ function findExpiringRecords(facts: Situation): Finding | undefined {
 }
 
 /**
- * Whether the group has recently consumed at least as many records as are waiting. Age alone misleads, because a new record can have an old
- * timestamp.
+ * Whether the group keeps up: it has recently consumed at least as many records as are now waiting. The age of the waiting records does not
+ * show this, because a new record can have an old timestamp.
  */
 function keepsUp({ factsOf }: Situation, position: GroupPosition): boolean {
   const facts = factsOf(position);
@@ -302,8 +305,8 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
   const isBehind = late.length > 0;
   if (ages.length < minRebalances) return undefined;
   const [oldestMs, newestMs] = [ages[0]!, ages.at(-1)!];
-  // Report only rebalances that are spread over time. A start followed by one failover is not a recurring problem, however many rebalances
-  // each of the two events causes.
+  // Report only rebalances that are spread over time. A startup and one later failover can cause many rebalances, but are not a recurring
+  // problem.
   const isPattern = ages.slice(1).every((ageMs, index) => ages[index]! - ageMs <= (2 / 3) * (oldestMs - newestMs));
   if (ages.length < minHarmlessRebalances && !(isBehind && isPattern)) return undefined;
   const recentGapMs = (ages.at(-minRebalances)! - newestMs) / (minRebalances - 1);

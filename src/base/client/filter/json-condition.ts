@@ -31,7 +31,7 @@ export function parseJsonCondition(text: string): JsonCondition {
   return { path, operator, ...parseOperand(operand) };
 }
 
-/** Text in double quotes is not a number. */
+/** Parses the operand of a condition. An operand in double quotes is always text, never a number. */
 function parseOperand(operand: string): Pick<JsonCondition, 'operand' | 'number'> {
   if (/^".*"$/s.test(operand)) return { operand: operand.slice(1, -1), number: undefined };
   return { operand, number: parseNumber(operand) };
@@ -173,8 +173,8 @@ function isOrdered(order: number, operator: '<' | '<=' | '>' | '>='): boolean {
 const plainText = /[ !#-.0-[\]-~]+/g;
 
 /**
- * Returns a substring of the operand that the raw JSON must contain to meet the condition. The exception is JSON with escape sequences such
- * as `\u0041`, which may meet the condition without containing the substring.
+ * Returns a substring of the operand that the raw JSON of a matching record must contain. A record with escape sequences such as `\u0041`
+ * is an exception: it can match without containing the substring.
  */
 export function findTextOfOperand({ operator, operand, number }: JsonCondition): string | undefined {
   if (operator !== '=' && operator !== '~') return undefined;
@@ -194,7 +194,7 @@ export function findTextOfOperand({ operator, operand, number }: JsonCondition):
 export function findTextOfPath({ path, operator }: JsonCondition): string | undefined {
   // A record without the property also meets this condition.
   if (operator === '!=') return undefined;
-  // Arrays have these properties, although their JSON does not contain the names.
+  // Skip `length` and numeric indexes, because they do not appear in the JSON text of an array.
   const names = path.filter((step) => typeof step === 'string' && !/^(length|\d+)$/.test(step));
   return longestMatch(names.join('"'), plainText);
 }

@@ -30,7 +30,8 @@ export interface RecordFilter {
   /** Query parameters of the filter. */
   readonly query: FilterQuery;
   /**
-   * @param decoded the JSON that the filter sees instead of the bytes
+   * Whether a record meets all conditions.
+   * @param decoded the decoded key and value, which are checked instead of the raw bytes
    * @throws KafkaError MESSAGE_TOO_LARGE if the value has too many JSON values for `where`
    */
   matches(record: LogRecord, decoded?: DecodedRecord): boolean;
@@ -83,8 +84,8 @@ export function createRecordFilter(query: FilterQuery): RecordFilter | undefined
       const shown = decoded === undefined ? record : withJson(record, decoded);
       return conditions.every((isMet) => isMet(shown, decoded));
     },
-    // Search for a JSON property name only if the filter has no other text. Most records of a topic contain the name, so few of them could
-    // be skipped.
+    // Use a JSON property name as the required text only as a last resort. Most records of a topic contain the name, so it rules out few
+    // records.
     requiredText: requireBytes(keyBytes) ?? longestOf([...texts, ...operands]) ?? longestOf(paths),
   };
 }
@@ -111,7 +112,9 @@ function longestOf(texts: readonly string[]): RequiredText | undefined {
   return requireBytes(Buffer.from(longest), escapeStart);
 }
 
-/** A decoded key that is a string matches with and without its quotes. */
+/**
+ * Creates a condition that compares the record key with `text`. If the key decodes to a JSON string, `text` may include or omit the quotes.
+ */
 function hasKey(text: string): Condition {
   const expected = Buffer.from(text);
   return ({ key }, decoded) => {

@@ -9,8 +9,8 @@ export interface Lag extends TopicPartition {
   /** High watermark of the partition, which Kafka's tools show as LOG-END-OFFSET. */
   readonly logEndOffset: bigint | null;
   /**
-   * Number of offsets between the committed offset and the log end offset, but 0 if none of them has a record to read. So the lag is
-   * positive if and only if records are waiting. Null without a committed offset.
+   * Number of offsets between the committed offset and the log end offset. The lag is 0 if that range contains no record to read, so a
+   * positive lag always means that records are waiting. Null without a committed offset.
    */
   readonly lag: bigint | null;
   /**
@@ -26,8 +26,8 @@ export interface Lag extends TopicPartition {
   /** The first offset of the oldest open transaction, or the log end offset. */
   readonly lastStableOffset: bigint | null;
   /**
-   * Whether the group has read all records before an open transaction, but none of that transaction. Without a committed offset, this is
-   * known only if the partition starts with the transaction.
+   * Whether the group's next record belongs to an open transaction. For a group without a committed offset, true only if the partition
+   * starts with that transaction.
    */
   readonly waitsForTransaction: boolean;
 }

@@ -97,7 +97,10 @@ export function sumOfLags(lags: readonly Lag[]): GroupLag {
   return { lag: sum, lagSeconds: isUnknown ? null : maxLagMs! / 1000 };
 }
 
-/** Computes the lag of many groups, to sort them. If a partition cannot be read within 1 s, its transaction markers count as lag. */
+/**
+ * Computes the lag of many groups, so that the groups can be sorted by lag. If a partition cannot be read within 1 s, its transaction
+ * markers count as lag.
+ */
 export async function countUnreadRecords(cluster: Cluster, groups: readonly GroupState[]): Promise<ReadonlyMap<string, bigint | null>> {
   const committed = await committedOffsetsOfGroups(cluster, groups);
   const positions = await positionsByGroup(cluster, [...committed.keys()], [...committed.values()].flat(), { timeLimitMs: 1_000 });

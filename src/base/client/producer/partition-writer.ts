@@ -57,9 +57,9 @@ export interface PartitionWriterOptions {
   /** Producer id and epoch for the first batch. */
   readonly identity?: ProducerIdentity | undefined;
   /**
-   * Allocates a new producer id, and stops trying at the monotonic time `until`. Undefined for transactional producers, because their
-   * producer id belongs to the transactional id. If both this function and {@link identity} are undefined, batches have no sequence number.
-   * A write with an unknown outcome is then not retried.
+   * Allocates a new producer id, retrying until the monotonic time `until`. Undefined for transactional producers, whose producer id is
+   * tied to the transactional id. If {@link identity} is also undefined, batches have no sequence number, and a write with an unknown
+   * outcome is not retried.
    */
   readonly newIdentity?: ((until: number) => Promise<ProducerIdentity>) | undefined;
 }

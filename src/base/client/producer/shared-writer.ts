@@ -31,7 +31,7 @@ export interface WriteSeries {
 }
 
 export interface SharedWriteOptions {
-  /** Estimated size of the records. By default, it is computed. */
+  /** Estimated size of the records in bytes. If omitted, it is computed from the records. */
   readonly bytes?: number;
   readonly series?: WriteSeries | undefined;
   /** See {@link PartitionWriter.write}. */
@@ -182,8 +182,7 @@ export class SharedWriter<Topic extends { readonly id: string }> {
         valid.push(write);
         continue;
       }
-      // First send the valid earlier writes of the same `WriteSeries`. Once the `WriteSeries` is marked as failed, all its unsent writes
-      // fail.
+      // Send the earlier, valid writes of this `WriteSeries` before marking it as failed. Otherwise, those writes would fail too.
       if (valid.some((earlier) => earlier.series === series)) await this.#write(partitionWrites, valid.splice(0));
       series.failure ??= new KafkaError(error.errorName, 'not written, because an earlier record for the partition is invalid');
       const relative = own.map(({ batchIndex, message }) => ({ batchIndex: batchIndex - start, message }));

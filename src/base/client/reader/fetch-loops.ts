@@ -23,8 +23,8 @@ export class FetchLoops<Position extends LogPosition> {
   readonly #options: FetchLoopsOptions<Position>;
   readonly #positions = new Set<Position>();
   /**
-   * Positions that a fetch loop is currently reading. No other loop reads from these positions, even after a leader change, so no batch is
-   * read twice.
+   * Positions with a fetch in progress. No other loop may fetch them, even after a leader change. This prevents a batch from being read
+   * twice.
    */
   readonly #inFlight = new Set<Position>();
   readonly #leadersWithLoop = new Set<number>();

@@ -2,10 +2,10 @@ import type { BoundedPartition, ScanRecords } from './scan.ts';
 
 /** The records at the end of a partition that were read so far. */
 interface PartitionEnd extends BoundedPartition {
-  /** Offset from which the records were read. */
+  /** Lowest offset that has been read so far. */
   from: bigint;
   records: ReadTimestamp[];
-  /** How many records of this partition were selected as being among the newest records of all partitions. */
+  /** How many of the selected newest records come from this partition. */
   selected: number;
 }
 
@@ -13,8 +13,8 @@ interface ReadTimestamp {
   readonly owner: PartitionEnd;
   readonly offset: bigint;
   /**
-   * The lowest timestamp of this record and all later records in its partition. With this value, timestamps never decrease within a
-   * partition.
+   * The record's timestamp, or the lowest timestamp of a later record in the partition if that is lower. This adjustment keeps the
+   * timestamps of a partition in ascending order.
    */
   timestamp: number;
 }
@@ -29,7 +29,7 @@ export async function findNewestRecords(scan: ScanRecords, partitions: readonly 
   const firstStep = BigInt(Math.ceil((2 * count) / partitions.length));
   for (;;) {
     const oldest = selectNewest(ends, count);
-    // Earlier records of a partition matter only if they can be newer than the oldest selected record.
+    // Read further back in a partition only if its earlier records could be newer than the oldest selected record.
     const incomplete = ends.filter(
       ({ from, start, records, selected }) =>
         from > start && selected === records.length && (records.length === 0 || records[0]!.timestamp > oldest),

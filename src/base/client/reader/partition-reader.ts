@@ -79,7 +79,8 @@ export type ReadOutcome =
       readonly type: 'gap';
       readonly gap: LogGap;
       /**
-       * Set only if the fetch offset was out of range. In that case, the leader cannot tell at which offset a truncated log has diverged.
+       * The log start offset. Set only if the fetch offset was out of range, in which case the offset at which a truncated log diverged is
+       * unknown.
        */
       readonly logStartOffset?: bigint;
     }
@@ -171,8 +172,8 @@ async function readFromLeader(
     const outcome = failure(error, `broker ${leader}`);
     return positions.map(() => outcome);
   }
-  // Check whether the whole response is empty. If any partition has records, another partition may be empty only because the response has
-  // reached its size limit.
+  // Check whether the whole response is empty. One empty partition proves nothing, because the records of other partitions may have used up
+  // the size limit.
   const isEmpty = responses.every(({ records }) => records === null || records.length === 0);
   return Promise.all(positions.map((position, index) => interpret(cluster, position, responses[index]!, isEmpty, settings)));
 }
@@ -209,8 +210,8 @@ async function fetchFrom(
       topicId,
       partitions: group.map((position) => ({
         partition: position.partition,
-        // Send the higher of two leader epochs: the epoch in the metadata, and the epoch of the records already read. The metadata may be
-        // older than these records. With the higher epoch, a stale leader returns an error instead of reporting the records as truncated.
+        // Send the higher of two leader epochs: the epoch in the metadata, or the epoch of the last record read. The metadata may be older
+        // than that record. Given the higher epoch, a stale leader returns an error instead of wrongly reporting a truncation.
         currentLeaderEpoch: Math.max(knownPartitionOf(cluster, position)!.leaderEpoch, position.leaderEpoch),
         fetchOffset: position.offset,
         lastFetchedEpoch: position.leaderEpoch,
@@ -228,7 +229,7 @@ async function fetchFrom(
     await waitUpTo(cluster.clock, maxWaitMs, response, signal);
     signal?.throwIfAborted();
   }
-  // Watch only one partition for a new leader, because a hung broker loses the leadership of all its partitions.
+  // Watch for a leader change in only one partition. That is enough, because a hung broker loses the leadership of all its partitions.
   const link = createLeaderLink(cluster, { name: first.topic, id: first.topicId }, first.partition);
   const { errorCode, responses } = await awaitLeaderResponse(link, leadership, response, timeoutMs);
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, `fetch from broker ${leader} failed: ${errorSentence(errorCode)}`);
@@ -282,7 +283,7 @@ function interpret(
  */
 async function moveIntoRange(cluster: Cluster, position: LogPosition): Promise<ReadOutcome> {
   const { offset } = position;
-  // A ListOffsets request can contain a partition only once.
+  // Send two requests, because a ListOffsets request can contain a partition only once.
   const find = async (timestamp: bigint) => (await findOffsetsOrThrow(cluster, [position], timestamp))[0]!.offset;
   const [start, end] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
   position.leaderEpoch = -1;

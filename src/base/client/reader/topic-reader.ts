@@ -110,7 +110,7 @@ export class TopicReader {
         Object.assign(position, positionAfterFetch(position, outcome.fetched));
       } else if (outcome.type === 'gap') {
         const { gap, logStartOffset } = outcome;
-        // Lower the end offset to the end of the truncated log, because the log may never reach the previous end offset again.
+        // After a truncation, stop reading at the new end of the log. The log may never grow back to the requested end offset.
         if (gap.reason === 'truncated' && until !== undefined) position.until = offset;
         const next = gap.reason === 'deleted' ? `at the log start offset ${offset}` : 'there';
         this.#options.note(`${describeGap(gap, logStartOffset !== undefined)}, continuing ${next}.`);

@@ -34,7 +34,7 @@ const sourceNames: Readonly<Record<number, string>> = {
   7: 'client metrics',
   8: 'group',
 };
-/** For each kind of resource, the source name that means that a value was set directly on that topic, broker or group. */
+/** The source name of a value that was set directly on a topic, broker or group, by kind of resource. */
 const ownSources = { topic: 'topic', broker: 'broker', group: 'group' } as const;
 
 export interface Setting {
@@ -120,8 +120,8 @@ export async function alterSettings(
 }
 
 /**
- * Sends a request that changes settings. Apache Kafka requires that a change to one broker's settings is sent to that broker. A kafka-lite
- * broker may reject such a request with NOT_CONTROLLER, because its controller handles the changes for all brokers.
+ * Sends a request that changes settings. A change for one broker goes to that broker first, as Apache Kafka requires. A kafka-lite broker
+ * may respond with NOT_CONTROLLER, and the request is then sent to the controller.
  */
 async function sendChange(
   cluster: Cluster,

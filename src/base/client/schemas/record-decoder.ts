@@ -8,11 +8,11 @@ import { BoundedMap, TokenBucket } from '#util';
 import type { PayloadRunner } from '../thread/payload-runner.ts';
 import { type FoundSchema, namesSchema, type RecordBytes, type RecordSchemas } from './decode-record.ts';
 
-/** How long a reader reuses the schema that it used last, before it checks the schema cache and the user's permissions again. */
+/** How long a reader reuses its most recent schema without checking the schema cache and the user's permissions again. */
 const reuseMs = 1_000;
 /**
- * Rate limit for registry lookups that find no schema. It is needed because binary data without a schema, such as int64 keys, can appear to
- * have a new schema id in each record.
+ * Rate limit for registry lookups that find no schema. Plain binary data, such as int64 keys, can look like a different schema id in every
+ * record. Each of these ids would cause a lookup.
  */
 const missesPerSecond = 1;
 const missBurstSeconds = 50;
@@ -159,8 +159,8 @@ export class RecordDecoder {
       this.#codecs = await this.#access.codecs();
       const codec = await this.#codecs.find(id, await this.#access.contextOf(topic));
       const found = await this.#authorize(topic, id, codec);
-      // A schema that the reader may not see counts towards the rate limit like a missing schema. The reader must not be able to tell the
-      // two cases apart.
+      // If the reader may not see a schema, count the lookup towards the rate limit as if the schema were missing. Otherwise, the reader
+      // could find out that the schema exists.
       if ('error' in found) misses.take(1, missesPerSecond, clock.monotonic());
       return found;
     } catch (error) {

@@ -153,8 +153,8 @@ export class RecordEncoder {
     const isRequired = !isEmptyChoice(choice) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
-    // Write without a schema only if the subject does not exist. An existing subject may be an alias of a subject that the writer may not
-    // read. Writing plain JSON would then break the topic's readers.
+    // Write without a schema only if the subject does not exist. If it exists but cannot be read, fail, because plain JSON would break the
+    // topic's readers. This can happen if the subject is an alias of a subject that the writer may not read.
     if (codec === undefined && !isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
@@ -192,7 +192,7 @@ function checkContext(codec: Codec, topic: string, context: string): Codec {
   throw new RegistryError('INVALID_SUBJECT', `${problem}. Use a subject of that context, or set ${topicContextConfig} for the topic.`);
 }
 
-/** Returns the Protobuf message name of a decoded record if this schema also defines that message; otherwise undefined. */
+/** Returns the Protobuf message name in `name` if the codec's schema defines that message; otherwise undefined. */
 function knownMessage({ schema }: Codec, name: SchemaName | undefined): string | undefined {
   return name?.message !== undefined && schema.recordNames.includes(name.message) ? name.message : undefined;
 }

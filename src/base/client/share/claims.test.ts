@@ -48,7 +48,7 @@ test.each([
   await expect(acknowledgeClaim(cluster, 'packers', claim, 'accept')).rejects.toMatchObject({ errorName: error });
 });
 
-test('a claim omits locked records that exceed its memory limit, so that a worker cannot accept records it never got', async () => {
+test('a claim omits records beyond its memory limit, so that the worker cannot accept records that it never received', async () => {
   const cluster = clusterWithOrders();
   const topics = [...(await readMetadata(cluster, ['orders'])).topics.values()];
   const records = buildRecordBatch({ records: Array(5).fill({ value: Buffer.alloc(1_500_000) }), compression: 'zstd' });

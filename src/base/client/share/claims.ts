@@ -13,8 +13,8 @@ import { type ShareFetchLimits, ShareSession } from './share-session.ts';
 const pollDelays = { initialMs: 50, maxMs: 500 };
 const maxLostRenewals = 5;
 /**
- * Maximum memory for the decoded records of one claim. Locked records beyond this limit are left out of the claim, and return to the queue
- * when the claim ends.
+ * Maximum memory for the decoded records of one claim. If the broker has locked more records than fit, the rest are left out of the claim.
+ * They return to the queue when the claim ends.
  */
 const maxClaimBytes = 4 * 1024 * 1024;
 
@@ -221,9 +221,9 @@ function acknowledgementBatchesOf(range: ClaimedRange, outcomeOf: OutcomeOf) {
 }
 
 /**
- * Creates a share session for each leader, with brokers and partitions in random order. Each claim opens new sessions, and a broker always
- * starts with the first partition of a new session. So with a fixed order, a backlog in the first partition would starve the other
- * partitions.
+ * Creates a share session for each leader, with brokers and partitions in random order. A fixed order would let a backlog in the first
+ * partition starve the others. This is because each claim opens new sessions, and a broker serves the first partition of a new session
+ * first.
  */
 function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
   const shuffled = topics

@@ -26,7 +26,7 @@ export async function prepareShareGroup(
     const request = { groupId, memberId, memberEpoch, subscribedTopicNames };
     const { response } = await sendToCoordinator(cluster, groupId, shareGroupHeartbeat, request, (each) => each);
     const { errorCode, errorMessage } = response;
-    // If the response to the first attempt was lost, the member has already left.
+    // UNKNOWN_MEMBER_ID is a success for a leave request. An earlier attempt may have removed the member, although its response was lost.
     const hasLeft = memberEpoch === leaveEpoch && errorCode === 'UNKNOWN_MEMBER_ID';
     if (errorCode !== 'NONE' && !hasLeft)
       throw new KafkaError(errorCode, errorMessage || `share group ${groupId}: ${errorSentence(errorCode)}`);

@@ -16,8 +16,8 @@ const maxInlineMs = 4;
  */
 const maxInlineBytes = 32 * 1024;
 /**
- * Maximum input size for validating Avro and Protobuf on the event loop. This is higher than for other tasks, because validation skips over
- * text.
+ * Maximum size of an Avro or Protobuf payload that is validated on the event loop. The limit is higher than for other tasks, because
+ * validation skips strings without decoding them.
  */
 const maxSkippedBytes = 1024 * 1024;
 

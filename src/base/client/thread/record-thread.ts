@@ -32,8 +32,8 @@ export interface ThreadRequest<Kind extends keyof ThreadTasks> {
   /** Size of the input. */
   readonly bytes: number;
   /**
-   * Creates the task. Called only when the task is about to run, so that only one copy of an input exists. The buffers in `transferred` are
-   * moved to the thread.
+   * Creates the task. The call is delayed until the task is about to run, so that queued tasks hold no second copy of their input. The
+   * buffers in `transferred` are moved to the thread.
    */
   create(): { readonly task: ThreadTasks[Kind]['task']; readonly transferred: readonly ArrayBuffer[] };
 }

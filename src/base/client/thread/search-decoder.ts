@@ -7,7 +7,7 @@ import type { DecodedRecord } from '#text';
 import { decodeRecord, recordParts } from '../schemas/decode-record.ts';
 import { parseOnce, type SentSchema } from './sent-schemas.ts';
 
-/** Maximum number of unknown schema ids that one search task reports. The limit applies to keys and to values. */
+/** Maximum number of unknown schema ids that one search task reports. Keys and values are counted separately. */
 export const maxUnknownIds = 100;
 /** CPU time after which a search task stops decoding, so that other users' searches can run. */
 const maxDecodingMs = 200;
@@ -17,10 +17,10 @@ export interface UnknownSchema {
   readonly id: SchemaId;
 }
 
-/** A schema that the client that requested the search is allowed to read. */
+/** A schema that the searching client is allowed to read. */
 export interface SearchSchema extends UnknownSchema, SentSchema {}
 
-/** Decodes the records of one search task. Collects the schema ids for which the task was not given a schema. */
+/** Decodes the records of one search task. If the task lacks the schema for a record, the decoder collects the schema id. */
 export class SearchDecoder {
   readonly #schemas = { key: new Map<SchemaId, ParsedSchema>(), value: new Map<SchemaId, ParsedSchema>() };
   readonly #unknown = { key: new Set<SchemaId>(), value: new Set<SchemaId>() };
@@ -39,7 +39,7 @@ export class SearchDecoder {
     return recordParts.flatMap((part) => Array.from(this.#unknown[part], (id) => ({ part, id })));
   }
 
-  /** Whether the task should stop after the record that was decoded last. */
+  /** Whether the task has used up its CPU time for decoding, and should stop after the current record. */
   get isOverdue(): boolean {
     if (!this.#hasDecoded) return false;
     const { user, system } = process.threadCpuUsage(this.#startedAt);

@@ -17,7 +17,10 @@ const maxNiceness = 19;
  * Garbage is collected after a search that has processed more than this many bytes. Otherwise, V8 would keep about 100 MB of large buffers.
  */
 const maxGarbageBytes = 8 * 1024 * 1024;
-/** Number of messages that this thread handles at normal priority, so that the first matches appear soon. */
+/**
+ * Number of messages that this thread handles before it lowers its priority. Starting at normal priority makes the first matches appear
+ * sooner.
+ */
 let messagesBeforeLowPriority = 200;
 
 // The main thread sends the next message only after it has received the response. An unexpected error ends this thread and fails the

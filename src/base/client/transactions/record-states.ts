@@ -30,8 +30,8 @@ interface Transaction {
   last: bigint;
   state: RecordState | undefined;
   /**
-   * `state` applies to the producer's batches before this offset. Set only if the state was found by reading ahead to the transaction
-   * marker.
+   * Offset at which the transaction ends. `state` applies only to the producer's batches before this offset. Set only if the transaction
+   * marker was found by reading ahead.
    */
   end?: bigint;
 }
@@ -87,7 +87,8 @@ export class RecordStates {
         (found) => found.producerId === each.producerId && found.first <= each.first && each.last < found.end!,
       )?.state;
 
-    // Before the last stable offset, a read_committed fetch lists the aborted transactions.
+    // For transactions that start below the last stable offset, fetch again with read_committed. That response lists the aborted
+    // transactions.
     const stable = unresolved().filter(({ first }) => first < fetched.lastStableOffset);
     if (stable.length > 0) {
       const again = await this.#fetch(position, position.offset, 'read_committed', fetched.records!.length);
@@ -104,8 +105,8 @@ export class RecordStates {
     const firstOffsets = new Map(open!.value.map(({ producerId, firstOffset }) => [producerId, firstOffset]));
     for (const each of unresolved()) if ((firstOffsets.get(each.producerId) ?? end) <= each.last) each.state = 'open';
 
-    // The remaining transactions have ended, but they are beyond the last stable offset, because an older transaction is still open. Only
-    // their markers show whether they were committed.
+    // The remaining transactions have ended, but an older open transaction keeps the last stable offset below them. So only their markers
+    // show whether they were committed.
     await this.#findMarkers(position, unresolved(), end);
   }
 

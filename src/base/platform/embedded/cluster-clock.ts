@@ -74,8 +74,8 @@ export class ClusterClock implements Clock {
 }
 
 /**
- * A timer that uses the monotonic time of a {@link ClusterClock}. That time stops while the process is stalled, so after a stall the
- * underlying host timer fires too early. In this case, a new host timer is started for the remaining time.
+ * A timer that runs on the monotonic time of a {@link ClusterClock}. That time stops during a stall, but the host's time does not. If the
+ * host timer therefore fires too early, it is restarted for the remaining time.
  */
 class ClusterTimer implements Timer {
   readonly #clock: Clock;

@@ -50,8 +50,8 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
   #onData: ((bytes: Buffer) => void) | undefined;
 
   /**
-   * @param inner for an incoming connection, the accepted connection. For an outgoing connection, the server's address and a function that
-   * connects to this address
+   * @param inner the accepted connection if this connection is incoming. If it is outgoing, the server's address and a function that
+   * connects to it
    */
   constructor(
     owner: ConnectionOwner,

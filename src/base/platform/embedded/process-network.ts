@@ -34,8 +34,8 @@ export class ProcessNetwork implements Network {
   /** Sockets that the HTTP or TLS server has taken over with detach(). */
   readonly #sockets = new Set<Socket>();
   /**
-   * Functions to call when a network partition ends. Each function calls `onConnection` with a connection that was accepted during the
-   * partition.
+   * Callbacks to run when the network partition ends. Each callback passes one connection that was accepted during the partition to
+   * `onConnection`.
    */
   #accepted: (() => void)[] = [];
   #cut: ConnectionPredicate | undefined;
@@ -109,8 +109,8 @@ export class ProcessNetwork implements Network {
   }
 
   /**
-   * Waits until no simulated network partition affects incoming connections, and then waits for the simulated network delay. The HTTP
-   * server must call this method, because it uses detached sockets, which bypass the simulated partitions and delays.
+   * Waits until incoming connections are no longer cut by a simulated network partition, and then waits for the simulated delay. The HTTP
+   * server must call this method, because its detached sockets bypass the simulation.
    */
   async waitUntilReachable(): Promise<void> {
     if (this.#isCut(undefined)) await new Promise<void>((resolve) => this.#whenHealed.push(resolve));

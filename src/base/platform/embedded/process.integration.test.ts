@@ -48,7 +48,7 @@ test('after a process is killed, its timers and disk callbacks no longer run, an
   ).toBe('silence');
 });
 
-test("a killed process holds its directory lock until its running write ends, so it cannot overwrite the next process's data", async () => {
+test("a killed process keeps its directory lock until its last write ends, so the write cannot damage the next run's data", async () => {
   const { process, disk } = startProcess();
   const write = Promise.withResolvers<void>();
   const open = disk.open.bind(disk);

@@ -71,7 +71,8 @@ export class BackgroundThread<Task, Result> {
   }
 
   #launch(): RunningThread<Result> {
-    // Reset these flags, because they would override the limits of the thread. The main thread has already read them at its start.
+    // Reset these V8 flags, because they would override the new thread's heap limits. This does not affect the main thread, which read them
+    // at startup.
     if (maxHeapMegabytes !== undefined) for (const flag of ['max-old-space-size', 'max-semi-space-size'] as const) setV8Flag(flag, 0);
     const resourceLimits =
       maxHeapMegabytes === undefined ? {} : { maxOldGenerationSizeMb: maxHeapMegabytes, maxYoungGenerationSizeMb: maxHeapMegabytes / 8 };

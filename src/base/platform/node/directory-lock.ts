@@ -31,8 +31,8 @@ export function lockDirectory(directory: string): DiskLock {
   try {
     const holder = readLockHolder(holderPath);
     isCopyOfLocked = isHolderOfAnother(holder, identity);
-    // If `.lock-holder` names this process although the kernel lock was free, a worker thread has exited without releasing the directory
-    // lock.
+    // If the kernel lock was free but `.lock-holder` names this process, the file is stale. A worker thread has exited without releasing
+    // the directory lock.
     const isOwnWorker = lock !== undefined && holder?.pid === process.pid;
     if (holder && isHolderAlive(holder, directory) && !isOwnWorker) throw createLockedError(directory, holder);
     writeLockHolder(holderPath, { ...self, lockedFile: lock === undefined ? null : identityOf(`${directory}/.lock`) });
@@ -70,9 +70,9 @@ export function inspectDirectoryLock(directory: string): { holder: string | unde
 }
 
 /**
- * Whether the process named in `.lock-holder` is still using the directory, although the kernel lock is free. Without /proc, as on Windows
- * and macOS, a new process with the same id cannot be told apart from the holder. But if the holder had a kernel lock on the current
- * `.lock` file, the free lock proves that the holder has exited.
+ * Whether the process named in `.lock-holder` is still using the directory. Call this when the kernel lock is free. Windows and macOS have
+ * no /proc, so a reused process id looks like the holder there. However, if the holder had locked the current `.lock` file, the free lock
+ * proves that it has exited.
  */
 function isHolderAlive(holder: LockHolder, directory: string): boolean {
   const path = `${directory}/.lock`;
@@ -99,10 +99,7 @@ function identityOf(directory: string): string {
   });
 }
 
-/**
- * Whether the lock holder has locked a different directory than this one. Compares only the inodes, because a device number may change when
- * the machine restarts.
- */
+/** Whether the holder's lock is for a different directory. Compares only the inodes, because device numbers may change after a reboot. */
 function isHolderOfAnother(holder: LockHolder | undefined, identity: string): boolean {
   return typeof holder?.directory === 'string' && holder.directory.split(':')[1] !== identity.split(':')[1];
 }

@@ -32,7 +32,7 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
   /** Number of operations that are running in Node's thread pool, and use the descriptor. */
   #runningOperations = 0;
   #isDeleted = false;
-  /** The error from closing the descriptor while the file had unsynced writes, if any. The next sync fails with this error. */
+  /** Set if closing the descriptor failed while the file had unsynced writes. The next sync fails with this error. */
   #closeError: DiskError | undefined;
   #writeThroughFile: NodeDiskFile | undefined;
 
@@ -92,9 +92,9 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor('write', async (descriptor) => {
-      // Drop a write that was still queued when close() was called, because other code may be using the file by now. A dropped O_DSYNC
-      // write fails, because its caller expects durable data. Other writes are dropped silently, because an error would take the data
-      // directory offline whenever a segment is deleted.
+      // Drop writes that were still queued at close(), because other code may be using the file by now. An O_DSYNC write throws, because
+      // its caller expects durable data. Other writes are dropped silently. If they threw, deleting a segment could take the data directory
+      // offline.
       if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
       if (this.#closed) return;
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;

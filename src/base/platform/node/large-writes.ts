@@ -8,8 +8,8 @@ import { setImmediate } from './optimizations/real-timers.ts';
  */
 const maxPieceBytes = 256 * 1024;
 /**
- * When the socket's send buffer is full, this many bytes of the file are sent with a normal write instead of zero-copy. The callback of
- * that write signals when the socket can take more data.
+ * Number of file bytes to send with a normal write when the socket's send buffer is full. Unlike zero-copy, a normal write has a callback
+ * that signals when the socket can take more data.
  */
 const readBytes = 16 * 1024;
 
@@ -114,8 +114,8 @@ export class LargeWrites {
   };
 
   /**
-   * Sends the next piece of a file. At this point the socket has no unsent bytes: a response always starts with a buffer, and {@link
-   * #onSent} was already called for that buffer.
+   * Sends the next piece of a file. The socket has no unsent bytes at this point. Every response starts with a buffer, and {@link #onSent}
+   * has already confirmed that this buffer was sent.
    */
   #sendFromFile(file: FileRange): void {
     try {

@@ -27,8 +27,8 @@ export interface ReopenableFile {
   /** Called when the file was renamed. */
   moveTo(path: string): void;
   /**
-   * Called before the file is deleted. Opens the descriptor and keeps it open, so that the content stays readable. The descriptor is closed
-   * only when this object is closed or `OpenFiles.abandon` is called.
+   * Keeps the descriptor open, so that the file stays readable after it is deleted. Called before the deletion. Only closing this object or
+   * calling `OpenFiles.abandon` closes the descriptor.
    */
   keepDescriptor(): void;
   /** Called if the operating system cannot delete the file while it is open. After this call, this object must never reopen its path. */
@@ -39,14 +39,13 @@ export interface ReopenableFile {
 const retryDelayMs = 10;
 /** Number of idle descriptors to close when the operating system has no descriptors left. */
 const closedAtOnce = 16;
-/** Maximum number of files with unsynced writes to skip when searching for a descriptor to close. */
+/** The search for a descriptor to close skips files with unsynced writes, but at most this many. */
 const maxSkippedFiles = 64;
 
 /**
- * Limits how many file descriptors the open files use. Above the limit, closes the descriptors of files that were not used recently.
- * Callers do not notice this, because such a file gets a new descriptor when it is used again.
- * Files with unsynced writes are closed last. Closing them is safe on Linux: if the kernel fails to write their pages, the next fsync of
- * the file reports the error, even with another descriptor.
+ * Limits the number of file descriptors that open files use. Above the limit, closes the descriptors of files that were not used recently.
+ * Such a file is reopened transparently on its next use. Files with unsynced writes are closed last. Closing them is safe on Linux, where
+ * the next fsync reports a failed writeback even on a new descriptor.
  */
 export class OpenFiles {
   /** Limits the number of concurrent reads and syncs, because each of them holds a descriptor until it ends. */

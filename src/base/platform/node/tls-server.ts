@@ -36,8 +36,8 @@ export class TlsServer {
   /** Starts a handshake. If the caller has already read bytes from the client, it must first put them back with `socket.unshift`. */
   accept(socket: Socket, handshake: Handshake): void {
     this.#handshakes.set(socket, handshake);
-    // Forbid half-open connections during the handshake, because a client that closes its side at this point has abandoned the handshake.
-    // After the handshake, a client that closes its side may still wait for responses.
+    // Forbid half-open connections during the handshake: a client that closes its side now has abandoned the handshake. Later, such a
+    // client may still be waiting for responses.
     socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }

@@ -19,8 +19,8 @@ export interface ConnectionOwner {
    */
   readonly owner: EventOwner;
   /**
-   * Owner of the events that the host's kernel handles on behalf of this process. The scheduler defers these events while the process is
-   * paused, but still runs them after the process has ended.
+   * Owner of the events that the host's kernel handles for this process. The scheduler defers these events while the process is paused. It
+   * still runs them after the process has ended.
    */
   readonly kernel: EventOwner;
   readonly connections: Set<SimulatedConnection>;

@@ -82,8 +82,8 @@ export class SimulatedDiskFile implements PlatformFile {
   async writeInBackground(buffers: readonly Uint8Array[], position: number, { isWriteThrough = false } = {}): Promise<void> {
     this.#assertUsable('write');
     if (this.#isAbandoned) return;
-    // Reject a write-through write (O_DSYNC) if the file has earlier unsynced writes. A real disk would sync only the new bytes. The
-    // simulated disk would sync the earlier writes too, which would hide the caller's bug.
+    // Reject an O_DSYNC write if the file has earlier unsynced writes. A real disk would sync only the new bytes. The simulated disk would
+    // sync the earlier writes too, and so hide the caller's bug.
     if (isWriteThrough && this.#hasUnsyncedWrites) throw new Error(`a write through ${this.path} follows changes that were not synced`);
     await this.#inBackground('read', () => {
       this.#assertAlive();
@@ -165,8 +165,7 @@ export class SimulatedDiskFile implements PlatformFile {
   }
 
   /**
-   * Converts the error of a failed sync, so that the caller never sees ENOSPC. ENOSPC would suggest that the write can be retried, which is
-   * not true after a failed sync.
+   * Converts ENOSPC from a failed sync to EIO. ENOSPC would suggest that the write can be retried, which is not true after a failed sync.
    */
   #asWriteError(error: unknown): unknown {
     return error instanceof DiskError && error.isDiskFull ? createDiskError('EIO', this.path, 'write') : error;

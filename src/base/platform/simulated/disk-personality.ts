@@ -9,7 +9,7 @@ export interface DiskPersonality {
   /** Whether a file that is open read-only can be synced. If not, this fails with EPERM. */
   readonly syncsReadOnlyFiles: boolean;
   /**
-   * Probability that an attempt to open, rename or delete a file finds it held open by a virus scanner. The next few attempts then fail.
+   * Probability that a virus scanner has a file open when a process tries to open, rename or delete it. The next few attempts then fail.
    */
   readonly scanProbability: number;
   /** Added to the delay of each sync. */
@@ -31,8 +31,8 @@ const linux: DiskPersonality = {
 /** The file system rules that a simulated disk can follow, by operating system. */
 export const diskPersonalities = {
   linux,
-  // These rules are stricter than real Windows is for files that Node has opened, because Node opens files with FILE_SHARE_DELETE. Other
-  // programs do not use this flag.
+  // These rules are stricter than real Windows, which allows renaming and deleting files that were opened with FILE_SHARE_DELETE. Node uses
+  // this flag, but other programs do not.
   windows: {
     ignoresCase: true,
     invalidNames: /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)|[<>:"\\|?*\x00-\x1f]|[. ]$/i,

@@ -58,8 +58,8 @@ export class SimulatedDisk extends RetryingDisk {
   }
 
   /**
-   * Makes the next operation fail. After a failed sync of a file, its unsynced changes can still be read, but later syncs succeed without
-   * making them durable, as on Linux. Only a process that writes the same bytes again can sync them.
+   * Makes the next operation fail. A failed sync behaves as on Linux: the unsynced changes stay readable, but later syncs skip them and
+   * still succeed. To make these bytes durable, a process must write them again.
    * @param code error code of the operating system, such as EIO or ENOSPC
    */
   failNext(operation: DiskOperation, code: string, scope?: FaultScope): void {

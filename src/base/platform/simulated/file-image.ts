@@ -41,8 +41,8 @@ export class FileImage {
   /** Pages that are only on the disk, because the page cache has evicted them. */
   readonly #evictedPages = new Set<number>();
   /**
-   * A copy of the file without the changes whose sync has failed; see {@link loseChanges}. All later changes and syncs also apply to this
-   * copy, and a crash restores it. Undefined if no sync has failed.
+   * A copy of the file that lacks the changes lost in a failed sync; see {@link loseChanges}. Later changes and syncs are applied to the
+   * copy too. After a crash, the copy replaces the file. Undefined if no sync has failed.
    */
   #withoutLost: FileImage | undefined;
 
@@ -89,9 +89,9 @@ export class FileImage {
   }
 
   /**
-   * Simulates a failed sync: the changes up to the sequence number `sequence` stay in the page cache, but are never written to the disk.
-   * Linux marks pages as clean even if it could not write them, so later syncs succeed without writing them ("fsyncgate"). Bytes that are
-   * written again can be synced. On a real disk, that sync would also save the rest of each rewritten page.
+   * Simulates a failed sync. The changes up to `sequence` stay in the page cache, but never reach the disk. Later syncs succeed without
+   * writing them, because Linux marks pages as clean even after a write error ("fsyncgate"). Bytes that are written again can be synced.
+   * Unlike on a real disk, that sync does not save the rest of their pages.
    */
   loseChanges(sequence: number): void {
     this.#withoutLost ??= this.#copy();

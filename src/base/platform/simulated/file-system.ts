@@ -109,7 +109,7 @@ export class SimulatedFileSystem implements FileSystem {
       throw createDiskError('ENOTDIR', from, doing);
     }
     this.#assertValidName(target.name, from, doing);
-    // An open but idle source file does not prevent the rename, because the real disk closes the descriptors of idle files before a rename.
+    // Allow renaming a file that is open but idle, because the real disk closes the descriptors of idle files before a rename.
     if (this.isInUse(from) || this.#openFilesAt(to).length > 0) throw createDiskError('EPERM', from, doing);
     this.#throwIfScanning(from, doing);
     this.#edit([

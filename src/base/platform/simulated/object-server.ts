@@ -18,8 +18,8 @@ export class SimulatedObjectServer {
   /** The hosts that cannot reach the server. */
   readonly unreachableFrom = new Set<string>();
   /**
-   * Injected faults. `probability` is how often writes and deletions fail. `maxLateMs` is how long after its timeout a delayed request can
-   * still take effect. The sender of that request may have crashed by then.
+   * Injected faults. `probability` is the failure rate of writes and deletions. A delayed request can take effect up to `maxLateMs` after
+   * its timeout, even if its sender has crashed.
    */
   faults: { readonly probability: number; readonly maxLateMs: number } | undefined;
   /** An injected fault. With 'full', all writes fail. With 'refused', the store rejects the credentials, so all requests fail. */
@@ -135,8 +135,8 @@ export class SimulatedObjectServer {
   #drawFailure(host: string, isChange: boolean): (typeof failures)[number] | undefined {
     if (this.reliableHosts.has(host)) return undefined;
     if (this.unreachableFrom.has(host)) return 'lost request';
-    // Make reads fail ten times less often than writes and deletions. A client does many reads after each failure. With equal failure
-    // rates, the client would rarely get as far as its next write or deletion.
+    // Make reads fail ten times less often than writes and deletions. After each failure, a client does many reads. With equal failure
+    // rates, it would rarely reach its next write or deletion.
     return this.#random.chance((this.faults?.probability ?? 0) / (isChange ? 1 : 10))
       ? failures[this.#random.below(failures.length)]
       : undefined;

@@ -2,8 +2,8 @@ import { createDiskError } from '../create-disk-error.ts';
 import type { SeededRandom } from './random.ts';
 
 /**
- * A simulated virus scanner. It opens files at random, so that operations on these files fail for a while. A scan lasts for a number of
- * failed attempts rather than for a time, so the scanner also works without a clock.
+ * A simulated virus scanner. It opens files at random, so that operations on these files fail for a while. The length of a scan is measured
+ * in failed attempts, so the scanner needs no clock.
  */
 export class VirusScanner {
   readonly #random: SeededRandom;
@@ -28,8 +28,8 @@ export class VirusScanner {
   }
 
   /**
-   * Randomly chooses how many attempts fail because of a scan. The numbers correspond to a few milliseconds for most scans, and up to a
-   * second for one scan in ten.
+   * Randomly chooses how many attempts fail because of a scan. Most scans last the equivalent of a few milliseconds. One scan in ten lasts
+   * up to a second.
    */
   #drawFailures(): number {
     if (!this.#random.chance(this.#probability)) return 0;

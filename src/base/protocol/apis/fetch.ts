@@ -96,8 +96,8 @@ export const fetch = defineApi({
         lastStableOffset: int64({ default: -1n, ignorable: true }),
         logStartOffset: int64({ versions: '5+', default: -1n, ignorable: true }),
         /**
-         * Set if the follower's log diverges from the leader's log, so that the follower truncates its log. Contains the latest leader
-         * epoch that both logs may have in common, and the end offset of this epoch in the leader's log.
+         * Set if the follower's log diverges from the leader's log. The follower must then truncate its log. Contains the latest leader
+         * epoch that both logs may share, and that epoch's end offset on the leader.
          */
         divergingEpoch: struct({ epoch: int32({ default: -1 }), endOffset: int64({ default: -1n }) }, { versions: '12+', tag: 0 }),
         currentLeader: struct({ leaderId: int32({ default: -1 }), leaderEpoch: int32({ default: -1 }) }, { versions: '12+', tag: 1 }),

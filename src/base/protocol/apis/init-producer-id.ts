@@ -15,8 +15,8 @@ export const initProducerId = defineApi({
     transactionalId: string('transactionalId', { nullable: '0+' }),
     transactionTimeoutMs: int32(),
     /**
-     * The producer's current id, or -1 for a new producer. A producer sends its current id after an error, and the coordinator then
-     * increases the producer's epoch (KIP-360). The request fails if another producer has already fenced this producer.
+     * The producer's current id, or -1 for a new producer. After an error, a producer sends its current id to get a higher epoch (KIP-360).
+     * The request fails if the producer was already fenced.
      */
     producerId: int64({ versions: '3+', default: -1n }),
     producerEpoch: int16({ versions: '3+', default: -1 }),

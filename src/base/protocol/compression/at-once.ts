@@ -8,8 +8,8 @@ import { type Chunks, chunkBytes, type DecoderOutput, type Encoder, noBytes } fr
 import type { MemoryLease } from './memory.ts';
 
 /**
- * Decodes the input in one call with an output limit. If the output does not fit, doubles the limit and tries again. This way, the memory
- * is reserved in the memory budget before it is used.
+ * Decodes the input in one call with an output limit. If the output does not fit, doubles the limit and tries again. The limit lets each
+ * attempt reserve its memory in the memory budget first.
  * @throws MalformedDataError; KafkaError MESSAGE_TOO_LARGE
  */
 export function* decodeAtOnce(codec: string, output: DecoderOutput, decode: (limit: { maxOutputLength: number }) => Buffer): Chunks {

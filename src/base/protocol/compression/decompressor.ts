@@ -78,8 +78,8 @@ export class Decompressor implements MemoryMeter {
   }
 
   /**
-   * Returns the next `count` unread bytes in a buffer that stays valid after later reads. For large data, hands over the internal buffer
-   * instead of copying it, because a copy would double the memory use.
+   * Returns the next `count` unread bytes in a buffer that stays valid after later reads. For large data, the caller gets the internal
+   * buffer itself, because a copy would double the memory use.
    */
   keep(count: number): Buffer {
     const bytes = this.bytes.subarray(this.at, this.at + count);
@@ -117,8 +117,8 @@ export class Decompressor implements MemoryMeter {
   }
 
   /**
-   * Appends a chunk after the first `keptBytes` bytes of the buffer `#joined`. The buffer grows only as data arrives, because a length that
-   * the input declares may be wrong.
+   * Appends a chunk after the first `keptBytes` bytes of the buffer `#joined`. The buffer grows only as data arrives, because the lengths
+   * in the input cannot be trusted.
    */
   #join(chunk: Buffer, keptBytes: number, count: number): void {
     const size = keptBytes + chunk.length;

@@ -32,9 +32,9 @@ export type Chunks = Generator<Buffer, void, void>;
 export const noBytes: Buffer = Buffer.alloc(0);
 
 /**
- * Minimum window size that memory accounting assumes for a decoder. A decoder's output counts against the memory budget until it reaches
- * the window size. With this minimum, a long decompression always counts as a large reservation. The budget limits large reservations, so
- * room remains for short decompressions.
+ * Minimum window size of a decoder, for memory accounting. A decoder's output counts against the memory budget, up to the window size. This
+ * minimum makes each long decompression count as a large reservation. The budget limits large reservations separately, which leaves room
+ * for short decompressions.
  */
 const minWindowBytes = 2 * 1024 * 1024;
 
@@ -79,17 +79,14 @@ export class DecoderOutput {
   }
 
   /**
-   * Declares the decoder's window size: how many bytes of earlier output it keeps. A window uses memory only as it fills. So {@link count}
-   * adds that memory to the budget gradually, as output is produced.
+   * Declares the decoder's window size: how many bytes of earlier output it keeps. A window uses memory only as it fills, so {@link count}
+   * charges it to the memory budget gradually.
    */
   keepWindow(bytes: number): void {
     this.#windowBytes = Math.max(this.#windowBytes, bytes);
   }
 
-  /**
-   * Counts memory that the decoder allocates itself against the memory budget. `bytes` is the new total, and is not added to the amount of
-   * an earlier call.
-   */
+  /** Counts the decoder's own allocations against the memory budget. `bytes` is their total size so far, not an increment. */
   reserve(bytes: number): void {
     if (bytes <= this.#reservedBytes) return;
     this.#memory.add(bytes - this.#reservedBytes);

@@ -132,8 +132,7 @@ class Lz4FrameDecoder {
     if (flags & blockChecksums && xxhash32(this.#bytes, from, from + size) !== this.#uint32('a block checksum'))
       throw new MalformedDataError('lz4', 'the checksum of an LZ4 block does not match');
     if (flags & independentBlocks) this.#written = 0;
-    // Move the window of earlier output to the start of the buffer only occasionally. Moving it after each block would make tiny blocks
-    // slow.
+    // Move the window to the start of the buffer only occasionally. Moving it after each block would make tiny blocks slow.
     if (this.#written > 2 * windowBytes) {
       this.#output.buffer(0).copyWithin(0, this.#written - windowBytes, this.#written);
       this.#written = windowBytes;
@@ -173,8 +172,8 @@ class Lz4FrameDecoder {
 }
 
 /**
- * Validates an LZ4 block, and measures its decompressed size. If `output` is given, also decodes the block into it. Decoding here is needed
- * for tiny blocks, linked blocks, and blocks that the library did not decode. A match at distance 0 yields zeros, as in Kafka.
+ * Validates an LZ4 block, and measures its decompressed size. If `output` is given, also decodes the block into it. This decoder handles
+ * tiny blocks, linked blocks, and blocks that the library did not decode. A match at distance 0 yields zeros, as in Kafka.
  * @param start size of the earlier output, to which matches may refer
  */
 function readSequences(

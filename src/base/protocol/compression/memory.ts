@@ -13,13 +13,13 @@ export interface DecompressionAccount {
 /** Counts the memory of one piece of work. */
 export interface MemoryMeter {
   /**
-   * Counts `bytes` against the memory budget. Call this before allocating the memory. Throws if the budget has no room. A caller that
-   * catches errors must therefore rethrow the errors that it does not recognize.
+   * Counts `bytes` against the memory budget. Call this before allocating the memory. Throws if the budget has no room, so a caller that
+   * catches errors must rethrow unknown errors.
    */
   add(bytes: number): void;
 }
 
-/** Tracks the reserved memory and the open decoders of one attempt to run the work that was passed to {@link withMemory}. */
+/** Tracks the reserved memory and the open decoders during one attempt of {@link withMemory}. */
 export class MemoryLease implements MemoryMeter {
   readonly #account: DecompressionAccount | undefined;
   #reservedBytes: number;
@@ -76,9 +76,9 @@ class AccountFull {
 }
 
 /**
- * Runs work that decompresses data, and reserves its memory from an account of the memory budget. The work never waits while it holds
- * memory, because this could deadlock. If the account is full, the work is aborted and frees all its memory. The work starts again once
- * twice the memory that it needed has been reserved for it.
+ * Runs work that decompresses data, and reserves its memory from an account of the memory budget. If the account is full, the work is
+ * aborted and frees all its memory, because waiting while holding memory could deadlock. This function then reserves twice as much memory
+ * as the work needed, and restarts the work.
  * @param account undefined in a process without a memory budget, such as the CLI
  * @param work must be safe to repeat
  * @throws KafkaError MESSAGE_TOO_LARGE if the work needs more than half of the account

@@ -19,8 +19,8 @@ const blockSize = 32 * 1024;
 const maxCompressionRatio = 22;
 
 /**
- * Maximum size of a block that is passed to the snappy library, which cannot pause within a block. A larger block occurs only if a client
- * sends a raw block and exceeds its default batch size.
+ * Maximum size of a block that is passed to the snappy library. The library cannot pause within a block. Larger blocks come only from
+ * clients that send raw blocks above their default batch size.
  */
 const maxLibraryBytes = 1024 * 1024;
 

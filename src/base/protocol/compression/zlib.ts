@@ -25,14 +25,17 @@ const hasChecksum = 0x04;
 /** Type of a zstd block that contains only one byte, which is repeated. */
 const runLengthBlock = 1;
 
-/** Highest zstd level whose default window and tables are small. At level 22, the window and tables would need 800 MiB. */
+/**
+ * Highest zstd level that keeps its default window and table sizes. Higher levels get smaller sizes, because the defaults of level 22 would
+ * need 800 MiB.
+ */
 const maxSmallLevel = 3;
 /** Memory that a zstd encoder needs if its input has more than one block. */
 const zstdEncoderBytes = 12 * 1024 * 1024;
 
 /**
- * The optimization that lets {@link Engine} use private members of zlib's streams. If these members are not available, each batch is
- * compressed or decompressed in a single call.
+ * The optimization that lets {@link Engine} use private members of zlib's streams. Without it, each batch is compressed or decompressed in
+ * a single call.
  */
 export const streamingZlib = new Optimization(() =>
   Engine.probe('gzip', zlib.gzipSync) && Engine.probe('zstd', zlib.zstdCompressSync) ? undefined : 'probe failed',
@@ -224,7 +227,7 @@ class Engine {
   }
 
   close(): void {
-    // Do not reuse a decoder that has produced more than one chunk, because its window would hold memory that no budget counts.
+    // Do not reuse a decoder that has produced more than one chunk. Its window would keep using memory outside the memory budget.
     if (!this.hasEnded || this.#outputBytes > chunkBytes || Engine.#spares[this.#codec] !== undefined) {
       this.#stream._handle?.close();
       return;

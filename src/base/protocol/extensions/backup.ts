@@ -11,9 +11,9 @@ export const cutSteps = { announce: 0, hold: 1, release: 2 } as const;
 export const writeStates = { open: 0, draining: 1, closed: 2 } as const;
 
 /**
- * TakeBackupCut: the controller collects the high watermarks of all partitions at one instant, in three steps. In `announce`, it tells each
- * broker which records are already uploaded. In `hold`, each broker stops advancing its high watermarks, and returns them. When all brokers
- * have responded, `release` lets the high watermarks advance again.
+ * TakeBackupCut: the controller collects the high watermarks of all partitions at one instant, in three steps. In `announce`, the
+ * controller tells each broker which records are already uploaded. In `hold`, each broker freezes its high watermarks and returns them.
+ * `release` follows when all brokers have responded, and lets the high watermarks advance again.
  */
 export const takeBackupCut = defineApi({
   key: 10_011,
@@ -25,10 +25,7 @@ export const takeBackupCut = defineApi({
     brokerId: int32(),
     controllerEpoch: int32(),
     step: int8(),
-    /**
-     * Id of the cut, with which a broker matches a `release` step to its `hold` step. The id increases with each cut that a controller
-     * takes.
-     */
+    /** Id of the cut. A broker uses it to match the `release` step to the `hold` step. A controller increases the id for each cut. */
     cutId: int32(),
     /** For the step `announce`: the partitions of this broker that have records in the bucket. */
     uploaded: array({ topicId: uuid(), partition: int32(), endOffset: int64(), lastEpoch: int32(), stableOffset: int64() }),
@@ -39,7 +36,7 @@ export const takeBackupCut = defineApi({
     entry: struct({ sequence: float64(), writtenAtMs: float64(), writerToken: string('text') }, { tag: 0 }),
   },
   response: {
-    /** For the step `release`: REQUEST_TIMED_OUT if the broker had already stopped holding its high watermarks before this request. */
+    /** For the step `release`: REQUEST_TIMED_OUT if the broker had already let its high watermarks advance again. */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),
     /** For the step `hold`: the offset up to which the broker has applied the metadata log. */
@@ -60,8 +57,8 @@ export const takeBackupCut = defineApi({
       /** Compaction has removed tombstones only below this offset. */
       purgedOffset: int64(),
       /**
-       * For a topic with remote.storage.enable: the partition epoch during which `logStartOffset` no longer changes. -1 if the topic does
-       * not have that setting, or while a DeleteRecords request is running.
+       * For a topic with remote.storage.enable: the partition epoch for which `logStartOffset` is valid. -1 for other topics, and while a
+       * DeleteRecords request is running.
        */
       tieringEpoch: int32({ default: -1 }),
       /** The local log start offset if earlier records are only in the bucket; otherwise -1. */
@@ -75,8 +72,8 @@ export const takeBackupCut = defineApi({
 });
 
 /**
- * AwaitBackup: has two uses. A stopping broker asks the other brokers whether they will keep running, and asks the controller for one more
- * upload. A running broker asks the controller how long the owner lease of the bucket remains valid.
+ * AwaitBackup has two uses. A stopping broker sends it to learn whether the other brokers will keep running, and to request a final upload
+ * from the controller. A running broker sends it to ask the controller for the remaining time of the bucket's owner lease.
  */
 export const awaitBackup = defineApi({
   key: 10_016,
@@ -94,7 +91,9 @@ export const awaitBackup = defineApi({
     errorCode: errorCode(),
     /** Whether the recipient is stopping too. */
     isStopping: bool({ tag: 0, default: false }),
-    /** Whether the newest entry in the bucket releases the bucket prefix, so that another cluster may take it over immediately. */
+    /**
+     * Whether another cluster may take over the bucket prefix immediately, because the newest entry in the bucket has released the prefix.
+     */
     isReleased: bool({ tag: 1, default: false }),
     /** The reason why the last upload did not create a restore point. Empty if it created a restore point. */
     problem: string({ tag: 2, default: '' }),

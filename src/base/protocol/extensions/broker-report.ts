@@ -46,7 +46,7 @@ export interface ActivityReports {
 export interface FetchingConsumer {
   readonly clientId: string;
   readonly host: string;
-  /** Time that has passed since the consumer's last fetch reached its maximum wait time. */
+  /** Time since the maximum wait time of the consumer's last fetch expired; 0 if it has not expired yet. */
   readonly idleMs: number;
   /** The consumer's last fetch from each partition. Offsets are decimal strings. */
   readonly fetches: readonly {
@@ -65,10 +65,7 @@ export interface BackupBacklog {
   readonly hasBucket: boolean;
   /** Approximate size in bytes of the records that are not uploaded yet. Counts both leader and follower replicas. */
   readonly pendingBytes: number;
-  /**
-   * Estimated time until the disk is full, at the rate at which it has recently filled. Set only while the backup is stale and the free
-   * space is shrinking; otherwise null.
-   */
+  /** Estimated time until the disk is full, based on its recent growth. Null unless the backup is stale and the free space is shrinking. */
   readonly diskFullInMs: number | null;
   /** Why this broker cannot read what the controller has uploaded. */
   readonly problem?: string | undefined;
@@ -215,8 +212,8 @@ export interface ClientError {
 }
 
 /**
- * Connections from one host that the broker has rejected or closed for the same reason. Closed connections are included only if a client
- * error was the cause.
+ * Connections from one host that the broker has rejected, or has closed because of a client error. All of these connections ended for the
+ * same reason.
  */
 export interface Refusal {
   readonly address: string;

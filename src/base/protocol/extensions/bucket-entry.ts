@@ -16,8 +16,8 @@ export const bucketEntryHead = defineMessage({
     timeMs: number(),
     writtenAtMs: number(),
     /**
-     * The controller that wrote this entry, and the last batch that it had seen in the metadata log. That batch identifies the history of
-     * the writer's metadata log.
+     * The controller that wrote this entry, and the last metadata batch that the controller had seen. The batch identifies which history of
+     * the metadata log the controller had.
      */
     writer: struct({
       clusterId: string(),
@@ -33,8 +33,8 @@ export const bucketEntryHead = defineMessage({
     /** The value of `bucket.retention.ms`. It is stored here for readers that can access only the bucket, and not the cluster. */
     retentionMs: number(),
     /**
-     * Restore points that are marked as candidates to become the oldest restore point, when earlier points expire. Each entry marks at most
-     * one more restore point.
+     * A sample of the restore points, for retention. When old restore points expire, one of the sampled points becomes the oldest. Each
+     * entry adds at most one point to the sample.
      */
     marks: array(pointReference()),
     /** Whether the entry has the offsets of a cut. */
@@ -60,7 +60,7 @@ export const bucketEntryHead = defineMessage({
     isSecure: bool({ tag: 5, default: false }),
     /** Only in a stored catalog: the objects that the writer could not read. The content of these objects is missing from the catalog. */
     unreadable: array({ object: string(), sequence: number(), message: string() }, { tag: 6 }),
-    /** In a stored catalog: the upper bound of all log ids, including those in unreadable entries. */
+    /** Only in a stored catalog: an upper bound for all log ids, including the ids in unreadable entries. */
     maxLogId: int32({ tag: 7, default: 0 }),
     /** `offsets.retention.minutes` of the writer; 0 if it is unknown. */
     offsetsRetentionMinutes: int32({ tag: 8, default: 0 }),
@@ -83,7 +83,7 @@ export const bucketEntryItems = defineMessage({
       /** New restore points need no records below this offset. */
       startOffset: int64(),
       endOffset: int64(),
-      /** Sequence number of the first entry whose cut no longer includes this log; 0 while cuts still include the log. */
+      /** Sequence number of the first entry whose cut omits this log; 0 if the log is still part of new cuts. */
       closedAt: number(),
       epochs: array({ epoch: int32(), startOffset: int64() }),
       /** The transactions that are still open at `endOffset`: they have no commit or abort marker below that offset. */
@@ -93,8 +93,8 @@ export const bucketEntryItems = defineMessage({
     extents: array({
       logId: int32(),
       /**
-       * Start of the extent's offset range. Compaction may have removed the first records of the range. A gap between two extents means
-       * damage if a restore point includes the offsets in the gap.
+       * Start of the extent's offset range. Compaction may have removed the first records of the range. A gap between two extents counts as
+       * damage if a restore point needs the missing offsets.
        */
       baseOffset: int64(),
       endOffset: int64(),

@@ -17,7 +17,7 @@ export const describeCertificates = defineApi({
     authorities: array({ id: string(), certificate: string(), hasKey: bool(), canCrossSign: bool() }),
     /** The CA that has issued the certificate of the broker. */
     issuerId: string(),
-    /** Whether clients that trust only the previous CA still accept this broker. */
+    /** Whether the broker's certificate is still accepted by clients that trust only the previous CA. */
     isCrossSigned: bool(),
     hosts: array(string()),
     nextPublicKey: string(),

@@ -9,7 +9,9 @@ export const maxListedMoves = 1000;
 export type ObstacleKind =
   /** A broker is down. The operator must bring it back or retire it. */
   | 'broker-down'
-  /** A partition has no leader from which a new replica could copy. The retiring broker may have the partition's only remaining copy. */
+  /**
+   * A partition has no leader, so a new replica cannot copy its records. The retiring broker may have the partition's only remaining copy.
+   */
   | 'no-leader'
   /** Too few brokers would remain for the replicas of a partition, and the operator has not allowed fewer replicas. */
   | 'too-few-brokers'
@@ -75,8 +77,8 @@ export const alterClusterGoals = defineApi({
     /** Bytes per second that each broker may copy until all goals are reached; -1 keeps the current limit. */
     throttledRate: int64({ default: -1n }),
     /**
-     * If true, only returns the plan, and changes nothing. The plan is computed as if `allowFewerReplicas` were true. The response lists
-     * the topics that would lose replicas in `fewerReplicas`.
+     * If true, only returns the plan, and changes nothing. The plan assumes that `allowFewerReplicas` is true. The response field
+     * `fewerReplicas` lists the topics that would lose replicas.
      */
     validateOnly: bool({ default: false }),
   },
@@ -112,7 +114,7 @@ export const describeClusterGoals = defineApi({
     /** Brokers whose retirement is complete. Their data directories cannot join the cluster again. */
     retired: array(int32()),
     balance: bool({ default: false }),
-    /** True if this controller has cancelled the last goal to balance the cluster, instead of completing it. */
+    /** True if the last goal to balance the cluster was cancelled on this controller, rather than completed. */
     wasBalanceCancelled: bool({ default: false }),
     replicationFactors: array({ topic: string(), replicationFactor: int32() }),
     ...work(),

@@ -15,8 +15,8 @@ const peerStatus = () =>
     /** Whether the broker is a bootstrap voter that is still waiting for a response from an address in its `--peers`. */
     isBootstrapping: bool(),
     /**
-     * Whether any partition on the broker has ever had a record. If the broker is the only voter of its cluster, having an empty topic also
-     * makes this true.
+     * Whether any partition on the broker has ever had a record. If the broker is the only voter of its cluster, even an empty topic
+     * counts.
      */
     hasRecords: bool(),
     /** The epoch of the last record in the broker's metadata log. */
@@ -42,8 +42,8 @@ export const compareClusters = defineApi({
   request: {
     sender: peerStatus(),
     /**
-     * The cluster member that the sender expects to find at this address. Naming a member makes this a rejoin request. The id is -1 if the
-     * sender only wants the receiver's status.
+     * The cluster member that the sender expects at this address. If a member is given, the request is a rejoin request. The id is -1 if
+     * the sender only wants the receiver's status.
      */
     expected: struct(node()),
   },
@@ -51,8 +51,8 @@ export const compareClusters = defineApi({
     errorCode: errorCode(),
     responder: peerStatus(),
     /**
-     * Batches of the responder's metadata log that come after the end of the sender's metadata log. Set only if the responder is an
-     * observer, and the sender's election is deferred.
+     * The metadata batches that the responder has beyond the sender's log end offset. Set only if the responder is an observer, and the
+     * sender is a restarted voter that does not start elections yet.
      */
     laterMetadata: bytes({ tag: 0 }),
   },

@@ -5,8 +5,8 @@
  */
 
 /**
- * The base offset that encodes the condition "the log ends at offset 0". The value is far below any base offset that a faulty producer may
- * send by accident.
+ * The base offset that encodes the condition "the log ends at offset 0". The value is so low that a faulty producer will not send it by
+ * accident.
  */
 const baseOffsetForEmptyLog = -(2n ** 63n);
 const maxExpectedEndOffset = 2n ** 62n;

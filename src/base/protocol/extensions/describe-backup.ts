@@ -35,8 +35,8 @@ export const describeBackup = defineApi({
     oldestPointMs: amount(),
     latestPointMs: amount(),
     /**
-     * Age of the backup: the latest restore point contains everything that was committed up to this many milliseconds ago. In an idle
-     * cluster, the restore point itself is older than this age.
+     * Age of the backup in milliseconds. Everything that was committed longer ago than this is in the latest restore point. In an idle
+     * cluster, the restore point itself is older.
      */
     ageMs: amount(),
     /** The age above which the backup is stale. */

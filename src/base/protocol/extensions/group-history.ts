@@ -12,8 +12,8 @@ export const describeGroupHistory = defineApi({
   listeners: ['broker'],
   request: {
     /**
-     * The groups to describe. Null selects all groups that have records waiting to be consumed. Other brokers keep copies of the histories
-     * of these groups, in case they become the coordinator.
+     * The groups to describe. Null selects all groups with unconsumed records. Other brokers copy the histories of these groups, to be
+     * ready for a coordinator failover.
      */
     groupIds: array(string('groupId'), { unique: true, nullable: '0+' }),
     /** How many of the newest samples to return. */
@@ -31,14 +31,11 @@ export const describeGroupHistory = defineApi({
       samples: array({ ageMs: int32(), lag: float64() }),
       /** Age of the last sample. The times in `partitions` are relative to that sample. */
       sampleAgeMs: float64(),
-      /**
-       * Some of the members for which a rebalance was still waiting when the last sample was taken. The member with the longest wait comes
-       * first.
-       */
+      /** Examples of members that a rebalance was waiting for at the time of the last sample. The longest wait comes first. */
       awaitedMembers: array({ memberId: string(), clientId: string(), host: string(), waitedMs: float64(), timeoutMs: float64() }),
       /**
-       * Some of the different subscriptions in the group, each with the id of one client that uses it. `topics` lists first the topics in
-       * which the subscription differs from the others. The list is empty if all members have the same subscription.
+       * Examples of the differing subscriptions in the group; empty if all members have the same subscription. `clientId` is one client
+       * with that subscription. `topics` starts with the topics that differ between the subscriptions.
        */
       subscriptions: array({ clientId: string(), members: int32(), topics: array(string()), topicCount: int32() }),
       /** Whether the group has recently consumed records while it had no members. Flink, Spark and HTTP clients consume in this way. */
@@ -63,12 +60,9 @@ export const describeGroupHistory = defineApi({
         endOffset: int64(),
         /** The partition's end offset at each of the recent samples, oldest first. These offsets show when the unread records arrived. */
         ends: array({ offset: int64(), ageMs: float64() }),
-        /** How long `offset` has been unchanged, measured from the first sample that had its current value. */
+        /** How long `offset` has been unchanged, counted from the first sample with this offset. */
         unchangedMs: float64(),
-        /**
-         * How long the partition has remained unassigned, although the group is stable and a member subscribes to its topic; -1 if this
-         * does not apply.
-         */
+        /** How long the partition has been unassigned in a stable group, although a member subscribes to its topic. Otherwise -1. */
         unassignedMs: float64(),
         /** Between the group's `offset` and this offset, the partition contains only transaction markers and aborted records. */
         emptyUpTo: int64(),
@@ -77,15 +71,15 @@ export const describeGroupHistory = defineApi({
         /** Whether a member of the group subscribes to the topic. Also true if the group has no members. */
         isSubscribed: bool(),
         /**
-         * The last member to which the partition was assigned. `isPresent` is true if the member still owns the partition. It is also true
-         * if the member was removed from the group while it still held fetched records.
+         * The last member that owned the partition. `isPresent` is true if the member still owns it, or was removed from the group while
+         * holding fetched records.
          */
         owner: struct({ memberId: string(), clientId: string(), host: string(), isPresent: bool() }, { nullable: '0+' }),
         /** How long readable records have been waiting at `offset` to be consumed; -1 if no record is waiting. */
         waitingMs: float64(),
         /** The part of `waitingMs` during which `owner.isPresent` was true. */
         ownedMs: float64(),
-        /** Number of times that one consumer has replaced another while records waited at `offset`. */
+        /** Number of times that the partition's consumer was replaced while records were waiting at `offset`. */
         restarts: int32(),
         lastRestartAgeMs: float64(),
         /** The last fetch by the member in `owner`. Null if that fetch is unknown, or if the group is making progress. */

@@ -6,8 +6,8 @@ const offlinePartition = () => ({
   topicId: uuid(),
   partition: int32(),
   /**
-   * The leader epoch during which the client saw that the partition had no leader. The request fails if the partition's current leader
-   * epoch is different.
+   * The leader epoch at the time when the client found the partition without a leader. The request fails if the epoch has changed since
+   * then.
    */
   leaderEpoch: int32(),
 });
@@ -42,17 +42,15 @@ export const describeReplicas = defineApi({
       /** The leader epochs that have records, oldest first. */
       epochs: array({ leaderEpoch: int32(), endOffset: int64() }),
       damagedRanges: damagedRanges(),
-      /**
-       * The log once had all records below this offset. This offset is greater than `logEndOffset` only if the end of the log is damaged.
-       */
+      /** The log end offset before any damage. It is greater than `logEndOffset` only if the end of the log is damaged. */
       formerEndOffset: int64({ default: -1n }),
       /**
        * Whether `formerEndOffset` is exact. If false, it is only a lower bound: the log may also have had records at or above that offset.
        */
       isFormerEndExact: bool({ default: true }),
       /**
-       * First offset of the oldest transaction whose commit or abort marker may have been lost with the missing records of this log; -1 if
-       * there is no such transaction.
+       * First offset of the oldest transaction whose outcome is unknown, because its marker may be among the lost records; -1 if there is
+       * none.
        */
       openTransactionOffset: int64({ default: -1n }),
     }),

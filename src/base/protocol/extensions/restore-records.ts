@@ -28,7 +28,7 @@ export const restoreRecords = defineApi({
   response: {
     /**
      * OFFSET_OUT_OF_RANGE if the batches do not start at the log end offset. REPLICA_NOT_AVAILABLE if the leader does not know `restoreId`,
-     * possibly because it has not learned of the restore yet.
+     * or does not know it yet.
      */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),

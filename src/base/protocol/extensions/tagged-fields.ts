@@ -29,12 +29,12 @@ export const apiVersionsResponseExtensions = {
 export const brokerRegistrationRequestExtensions = {
   /**
    * The broker epoch that was last stored in the data directory; -1 if unknown. Unlike `previousBrokerEpoch`, this field is also set after
-   * a crash. If this epoch is lower than the epoch of the broker's last registration, the data directory is stale.
+   * a crash. The data directory is stale if the broker's last registration has a higher epoch.
    */
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
   /**
-   * The incarnations of the broker that have started since `storedBrokerEpoch` was stored. Such an incarnation may have registered, and
-   * crashed before it stored its epoch. So the data directory is not stale if one of these incarnations made the last registration.
+   * The incarnations of the broker that have started since `storedBrokerEpoch` was stored. If one of them made the last registration, the
+   * data directory is not stale. That incarnation has only crashed before it could store its epoch.
    */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
   /** The broker's replicas that may have lost acknowledged records, according to log recovery. */
@@ -49,14 +49,14 @@ export const brokerHeartbeatRequestExtensions = {
    */
   mayVote: bool({ versions: '0+', tag: 10_000, default: false }),
   /**
-   * Where the broker's logs end, for each partition that has neither a leader nor an eligible replica. The controller elects the replica
-   * with the most recent log.
+   * Where the broker's logs end. Lists only partitions that have neither a leader nor an eligible replica. The controller elects the
+   * replica with the most recent log.
    */
   logPositions: array(
     {
       topicId: uuid(),
       partition: int32(),
-      /** The leader epoch during which the broker saw that the partition had no leader. */
+      /** The leader epoch at the time when the broker found the partition without a leader. */
       leaderEpoch: int32(),
       /** The leader epoch of the last record; -1 if the log has none. */
       lastEpoch: int32(),
@@ -73,7 +73,8 @@ export const brokerHeartbeatRequestExtensions = {
    */
   typicalSyncMs: int32({ versions: '0+', tag: 10_002, default: -1 }),
   /**
-   * The broker's replicas that have become damaged or were repaired, where `damagedReplicas` in the metadata does not show this change yet.
+   * The broker's replicas that have become damaged or were repaired. Lists only the changes that `damagedReplicas` in the metadata does not
+   * show yet.
    */
   damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
 };
@@ -86,8 +87,8 @@ export const alterPartitionRequestExtensions = {
    */
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
   /**
-   * True if the leader is stepping down because it lacks records that the new ISR has. The leader's in-sync followers lack these records
-   * too.
+   * True if the leader is stepping down for a replica with a longer log. The leader's in-sync followers also lack the additional records of
+   * that replica.
    */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
 };
@@ -106,8 +107,8 @@ export const fetchRequestExtensions = {
 /** Fields of a partition in the Fetch request of a follower. */
 export const fetchRequestPartitionExtensions = {
   /**
-   * Set if the follower's log has diverged from the leader's log. Below this offset, the follower has all records that the leader has. The
-   * follower reports this offset in one more fetch before it truncates its log.
+   * Set if the follower's log has diverged from the leader's log. The follower has all of the leader's records below this offset. Before it
+   * truncates, the follower sends one more fetch to report the offset.
    */
   commonEndOffset: int64({ versions: '12+', tag: 10_000, default: -1n }),
 };
@@ -118,21 +119,21 @@ export const fetchRequestPartitionExtensions = {
  */
 export const fetchPartitionExtensions = {
   /**
-   * Set if compaction has removed tombstones above the fetch offset. The follower may still have records that these tombstones deleted
-   * (S10).
+   * Set if compaction has removed tombstones above the fetch offset. The follower has missed these tombstones, so it may still have the
+   * deleted records (S10).
    */
   purgedTombstones: struct(
     {
       /** All removed tombstones were below this offset. */
       endOffset: int64({ default: -1n }),
-      /** Sequence number of the latest removal of tombstones above the fetch offset. The numbers start at 1. */
+      /** Sequence number of the latest compaction that removed tombstones above the fetch offset. The numbers start at 1. */
       sequence: int32({ default: 0 }),
     },
     { versions: '12+', tag: 10_000 },
   ),
   /**
-   * Set together with `divergingEpoch` if the logs diverge at an offset that compaction has removed on the leader. The value is the offset
-   * of the leader's next record. Otherwise -1.
+   * The offset of the leader's next record, if the logs diverge at an offset that the leader has compacted away. Set together with
+   * `divergingEpoch`. Otherwise -1.
    */
   compactionGapEnd: int64({ versions: '12+', tag: 10_001, default: -1n }),
   /**
@@ -162,8 +163,8 @@ export const fetchPartitionExtensions = {
 };
 
 /**
- * The reason why a damaged offset range is not repaired yet, and what to do. `canGiveUp` says whether an operator may accept the loss of
- * the range. It is false if the broker has found a copy of the records, or is waiting to read a live source that may have a copy.
+ * Why a damaged offset range is not repaired yet, and what to do. `canGiveUp` says whether an operator may accept the loss of the range. It
+ * is false if the broker has found a copy of the records, or still has to check a live source for a copy.
  */
 const obstacle = () => ({ cause: string(), remedy: string(), canGiveUp: bool() });
 
@@ -172,8 +173,8 @@ export const describeLogDirsResultExtensions = {
   /** The `-stray` directories with bytes that the broker could not use, oldest first. */
   setAside: array({ path: string(), bytes: int64(), timeMs: int64(), reason: string() }, { versions: '2+', tag: 10_000, ignorable: true }),
   /**
-   * Damaged offset ranges that are not repaired yet. `endOffset` is exclusive. For transactions that are open between `undecidedOffset` and
-   * the start of the range, it is unknown whether they committed or aborted.
+   * Damaged offset ranges that are not repaired yet. `endOffset` is exclusive. The outcome of a transaction is unknown if it is open
+   * between `undecidedOffset` and the start of the range.
    */
   damagedRanges: array(
     { partition: string(), startOffset: int64(), endOffset: int64(), undecidedOffset: int64(), ...obstacle() },
@@ -223,8 +224,8 @@ export const brokerRegistrationChangeRecordExtensions = {
 /** Fields of a PartitionRecord. */
 export const partitionRecordExtensions = {
   /**
-   * The leader epoch that began with the last operator-approved unclean election. Followers may truncate committed records of earlier
-   * epochs. -1 if there was no such election, or if all replicas have caught up since that election.
+   * The leader epoch of the last unclean election that an operator approved. Followers may truncate committed records of earlier epochs. -1
+   * if there was no such election, or if all replicas have caught up since then.
    */
   uncleanLeaderEpoch: int32({ tag: 10_000, default: -1 }),
   /** The log start offset of a tiered partition, whose oldest records may be only in the bucket; -1 if the partition is not tiered. */

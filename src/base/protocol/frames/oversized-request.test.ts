@@ -27,7 +27,7 @@ function read(frame: Buffer, chunkBytes = frame.length): Buffer[] | undefined {
 
 test.each([
   3, 8, 9, 12, 13,
-])('each partition of an oversized Produce request v%i gets MESSAGE_TOO_LARGE, however the request is split into chunks', (version) => {
+])('each partition of an oversized Produce request v%i gets MESSAGE_TOO_LARGE, no matter how the bytes are chunked', (version) => {
   const partitionResponses = [0, 1, 2].map((index) => ({ index, errorCode: 'MESSAGE_TOO_LARGE' }));
   const topic = { ...(version >= 13 ? { topicId } : { name: 'bücher' }), partitionResponses };
 

@@ -17,7 +17,7 @@ export class OversizedRequest {
   readonly #parser: Parser<Buffer[] | undefined>;
   #step: IteratorResult<number, Buffer[] | undefined>;
   #received: Buffer[] = [];
-  /** How many of the bytes that the parser has last asked for have arrived so far. */
+  /** Number of bytes received so far, out of the number that the parser is waiting for. */
   #stepBytes = 0;
   #keptBytes = 0;
 

@@ -48,7 +48,7 @@ export function* committedBatches(
 ): Generator<FetchedBatch, void, undefined> {
   const abortedBatches = new AbortedBatches(aborted);
   for (const batch of batches) {
-    // Markers also have to be passed to `includes`, because they end the aborted transactions.
+    // Pass markers to `includes` too, because it needs them to detect the end of an aborted transaction.
     const isAborted = abortedBatches.includes(batch);
     yield { batch, isReadable: !isAborted && !batch.isControl };
   }

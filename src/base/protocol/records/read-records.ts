@@ -65,7 +65,9 @@ const maxPrefixBytes = 26;
 /** Estimated memory of the objects of a decoded record, and of each of its headers. */
 const recordObjectBytes = 256;
 const headerObjectBytes = 160;
-/** Maximum size of a record from a compressed batch that is held in memory so that a {@link RecordObserver} can inspect it. */
+/**
+ * Maximum size of a decompressed record that a {@link RecordObserver} can inspect. The record must be held in memory for the inspection.
+ */
 const maxObservedBytes = 1024 * 1024;
 
 function malformedRecord(reason: string): KafkaError {
@@ -107,10 +109,9 @@ export function* summarizeRecords(content: Decompressor, batch: BatchHeader, obs
 }
 
 /**
- * Fast path of {@link summarizeRecords} for uncompressed records. This path alone is enough for nearly all batches.
+ * Fast path of {@link summarizeRecords} for uncompressed records. It is enough for nearly all batches.
  * @param at position of the first record in `bytes`. The buffer ends with the last record
- * @returns undefined if the fast scan cannot handle the records: they are malformed, have an unusual encoding, or are too large to scan
- * without pausing
+ * @returns undefined if the records are malformed, have an unusual encoding, or are too large to scan without pausing
  */
 export function summarizeAtOnce(bytes: Buffer, at: number, batch: BatchHeader): RecordSummary | undefined {
   const { recordCount, lastOffsetDelta } = batch;
@@ -129,7 +130,9 @@ function isScannable(baseTimestamp: bigint): boolean {
   return baseTimestamp < maxScannedTimestamp && baseTimestamp > minScannedTimestamp;
 }
 
-/** Builds the summary of a batch from the result of the fast scan, and from the timestamps of the records that the scan did not handle. */
+/**
+ * Builds the summary of a batch. Combines the result of the fast scan with the timestamps of the records that the scan could not handle.
+ */
 function summaryOf(
   batch: BatchHeader,
   scan: RecordScan,
@@ -148,11 +151,10 @@ function summaryOf(
 }
 
 /**
- * Reads the records of a batch while the batch is being decompressed. {@link next} reads only the fields before the key. The rest of a
- * record is held in memory only if the caller asks for it with {@link decode} or {@link peek}. The caller may ask at most once per record.
- * The reader verifies the length of each record, and that the offsets increase up to the last offset of the batch. It also verifies that
- * the number of records and bytes matches the header. All steps throw KafkaError INVALID_RECORD for a malformed record, and the errors of
- * {@link Decompressor.fill}.
+ * Reads the records of a batch while the batch is being decompressed. {@link next} reads only the fields before the key. To load the rest
+ * of a record into memory, call {@link decode} or {@link peek}, at most once per record. The reader validates the length and the offset of
+ * each record. It also checks the record count and the total size against the batch header. All steps throw KafkaError INVALID_RECORD for a
+ * malformed record, and the errors of {@link Decompressor.fill}.
  */
 export class RecordReader {
   readonly content: Decompressor;

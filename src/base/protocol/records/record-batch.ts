@@ -20,9 +20,8 @@ import { addToSequence } from './sequence.ts';
 
 /**
  * A view of a record batch (magic 2) in a buffer. The buffer may end after the header, so that a log can be scanned without reading its
- * records. Methods that need the missing records throw CORRUPT_MESSAGE.
- * The view caches each field. It reads the common small fields immediately, and int64 fields on first use, because each allocates a bigint.
- * Change the header only through this view.
+ * records. In that case, methods that need the records throw CORRUPT_MESSAGE. Change the header only through this view, because the view
+ * caches each field. The int64 fields are read on first use, because each allocates a bigint.
  */
 export class RecordBatch {
   #source: Buffer;
@@ -239,8 +238,8 @@ export class RecordBatch {
   }
 
   /**
-   * Returns a copy of the batch with the timestamp type CreateTime. In the copy, each record reports its own stored timestamp again,
-   * instead of the log append time.
+   * Returns a copy of the batch with the timestamp type CreateTime. The records of the copy have their own timestamps again, instead of the
+   * log append time.
    */
   withCreateTime(): RecordBatch {
     const bytes = Buffer.from(this.buffer);
@@ -287,7 +286,9 @@ export class RecordBatch {
     }
   }
 
-  /** Returns a copy of the batch with the same header and records, in which the records are compressed with a different codec. */
+  /**
+   * Returns a copy of the batch that uses a different codec. `records` must contain the same records, already compressed with that codec.
+   */
   withCompressedRecords(codec: Codec, records: Uint8Array): Buffer {
     const copy = Buffer.allocUnsafe(recordBatchHeaderSize + records.length);
     this.#source.copy(copy, 0, this.position, this.position + recordBatchHeaderSize);

@@ -3,16 +3,16 @@ import { chunkBytes } from '../compression/format.ts';
 /** Maximum number of bytes of a varint that the scan decodes. Longer varints are valid, but rare. */
 const maxVarintBytes = 4;
 /**
- * Sentinel that is returned for a varint that the fast scan does not decode. The sentinel is odd, and odd zigzag values are negative
- * numbers. So it cannot be mistaken for the length of a key, a value or a record.
+ * Sentinel for a varint that the fast scan does not decode. As a zigzag value, the sentinel stands for a negative number, because it is
+ * odd. So it cannot be mistaken for the length of a key, a value or a record.
  */
 const unusual = -1;
 /** Minimum size of a record in bytes, without its length field. */
 const minRecordLength = 6;
 
 /**
- * Reads a varint, and returns its raw zigzag value. That value is twice the number for a non-negative number, and odd for a negative
- * number. Accepts only the shortest encoding of a number. So {@link sizeOf} can compute from the result how many bytes were read.
+ * Reads a varint without undoing its zigzag encoding. So the result is doubled for a non-negative number, and odd for a negative number.
+ * Accepts only the shortest encoding, so that {@link sizeOf} can compute the number of bytes from the result.
  */
 function readZigzag(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
@@ -55,9 +55,8 @@ function toSize(zigzag: number): number {
 }
 
 /**
- * Validates the records of a batch in one fast pass that allocates no memory per record. The scan accepts only ordinary records. In an
- * ordinary record, each varint has at most 28 bits and uses its shortest encoding, and the offset follows the previous offset without a
- * gap. If the scan stops at a record, `RecordReader` decides whether that record is valid.
+ * Validates the records of a batch in one fast pass that allocates no memory per record. The scan stops at an offset gap, at a varint above
+ * 28 bits, and at a varint that is longer than necessary. `RecordReader` then decides whether that record is valid.
  */
 export class RecordScan {
   /** Lowest and highest difference between the timestamp of a record and the base timestamp of the batch, in milliseconds. */

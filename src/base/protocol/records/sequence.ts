@@ -6,7 +6,7 @@ export function addToSequence(sequence: number, count: number): number {
 }
 
 /**
- * Lowest of the producer ids that are derived from an HTTP `Idempotency-Key`. A producer with such an id may start at any sequence number.
- * Controllers assign producer ids from 0 upwards, so they never reach this range.
+ * Start of the range of producer ids that are derived from an HTTP `Idempotency-Key`. A producer with such an id may start at any sequence
+ * number. Controllers assign producer ids from 0 upwards, so they never reach this range.
  */
 export const firstDerivedProducerId = 2n ** 62n;

@@ -43,10 +43,7 @@ export function compileSteppedEncoder(fields: Fields, version: number, flexible:
   return createSteppedEncoder(fields, { version, flexible, path: owner });
 }
 
-/**
- * A part of a struct that is encoded as a unit: a run of fields that are encoded without yielding, optionally followed by one list of
- * structs.
- */
+/** A part of a struct: consecutive fields that are encoded without yielding, optionally followed by one list of structs. */
 interface StructPart {
   readonly encodePlain: EncodeFunction;
   readonly list?: FieldEncoder & { readonly encodeElement: EncodeFunction | SteppedEncodeFunction };
@@ -231,9 +228,9 @@ function createStringEncoder(nullable: boolean, compact: boolean, context: Field
 }
 
 /**
- * Wraps an encoder so that it truncates error messages. Error messages often quote a string from the request. If that string is very long,
- * the message would not fit into the response, and the client would not learn about the error. If a response has too many messages, the
- * later errors have only their codes.
+ * Wraps an encoder so that it truncates error messages. A message may quote a very long string from the request. Without truncation, the
+ * response could not be encoded, and the client would not learn about the error. If a response has too many messages, the later errors have
+ * only their codes.
  */
 function truncateMessages(encode: EncodeFunction, nullable: boolean): EncodeFunction {
   const omitted = nullable ? null : '';

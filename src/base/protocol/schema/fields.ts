@@ -30,8 +30,8 @@ export interface FieldOptions<T> {
   /** Value of the field after decoding a version that does not contain it. Default: zero, empty, or a struct of defaults */
   readonly default?: T;
   /**
-   * If true, encoding a version that lacks this field silently drops the field's value. If false, encoding such a version fails unless the
-   * field has its default value.
+   * Decides what happens when a message is encoded in a version that lacks this field. If true, the value is silently dropped. If false,
+   * encoding fails unless the field has its default value.
    */
   readonly ignorable?: boolean;
 }

@@ -42,7 +42,7 @@ test.each([
   expect(clientStrings.filter((string) => pattern.test(string.path) && string.kind !== kind)).toEqual([]);
 });
 
-test('a topic name above 249 characters decodes to a short stand-in with the same prefix; equal names get equal stand-ins', () => {
+test('a topic name above 249 characters is replaced by a short name with the same prefix, and equal names stay equal', () => {
   const [valid, first, second] = ['a'.repeat(249), `${'a'.repeat(30_000)}1`, `${'a'.repeat(30_000)}2`];
   const meter = new InputMeter();
 

@@ -24,8 +24,8 @@ const elementBytes = 256;
  */
 export class InputMeter {
   /**
-   * The original text of each overlong topic name, keyed by the short stand-in that replaces the name in the decoded message. Responses
-   * contain the original names.
+   * The original text of each overlong topic name, keyed by its short replacement in the decoded message. Responses contain the original
+   * names.
    */
   originalNames: Map<string, string> | undefined;
   /** Whether the decoded message has byte fields, which are views of the frame's buffer. */
@@ -54,8 +54,8 @@ export class InputMeter {
   }
 
   /**
-   * Counts a string, and returns the string to use in its place. An overlong topic name is replaced by a short stand-in, which is also an
-   * invalid name. Handlers therefore respond with their usual error for an invalid or unknown topic.
+   * Counts a string against the limits, and returns the string that handlers get. An overlong topic name is replaced by a short name that
+   * is also invalid. So handlers respond with their usual error for an invalid or unknown topic.
    * @throws InputLimitError if the strings of the message are too long
    */
   addString(kind: StringKind, text: string): string {
@@ -72,8 +72,8 @@ export class InputMeter {
   }
 
   /**
-   * Creates the short stand-in for an overlong topic name. The stand-in has the same prefix as the name, so that the same prefixed ACLs
-   * apply. It also contains a checksum of the name, so that different names in a message get different stand-ins.
+   * Creates the short replacement for an overlong topic name. The replacement starts like the original, so that the same prefixed ACLs
+   * apply. It includes a checksum of the original, so that different names stay different.
    */
   #replaceName(name: string): string {
     const standIn = `${name.slice(0, maxBytesOfKind.topicName).toWellFormed()}... (${crc32(name).toString(16)})`;
@@ -82,9 +82,9 @@ export class InputMeter {
   }
 
   /**
-   * Enforces a limit on the number of list elements multiplied by the length of the longest id. The limit is needed because handlers repeat
-   * an id for each element: in map keys, records and error messages. Long ids are also slow as map keys. V8 hashes a string above 16,383
-   * characters only by its length, so such ids must be compared with each other.
+   * Allows fewer list elements in a message that contains a long id. Handlers repeat an id for each element: in map keys, records and error
+   * messages. So the limit applies to the product of element count and id length. Long ids are also slow as map keys, because V8 hashes a
+   * string above 16,383 characters only by its length.
    */
   #checkRepeatedIds(): void {
     const maxRepeatedIdLength = this.#limits.maxTextLength / 2;

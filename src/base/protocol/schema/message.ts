@@ -168,8 +168,8 @@ export function encodeMessage<I>(message: Message<unknown, I>, version: number, 
 const recordWriter = new Writer();
 
 /**
- * Encodes the key or value of a coordinator record: an int16 prefix, and then the message. The prefix of a value is its version, and the
- * prefix of a key identifies the type of the record. Use the result only for a short time, because it shares its memory with other records.
+ * Encodes the key or value of a coordinator record: an int16 prefix, and then the message. For a value, the prefix is the version. For a
+ * key, it is the record type. Do not keep the result for long, because it shares a buffer with other records.
  */
 export function encodeWithPrefix<I>(prefix: number, message: Message<unknown, I>, version: number, value: I): Buffer {
   let buffers: Buffer[] = [];

@@ -39,7 +39,7 @@ test('merging a list with null results in null, because null selects everything'
   expect(decode([topic('a', [1]), topic('a', null), topic('a', [2])]).topics).toMatchObject([{ partitions: null }]);
 });
 
-test('duplicate structs are detected only by the key fields that exist in the decoded version', () => {
+test('key fields that the decoded version lacks are ignored when duplicate structs are detected', () => {
   const topics = [topic('a', [1]), topic('b', [2])];
 
   expect(decode(topics, 0).topics).toHaveLength(2);

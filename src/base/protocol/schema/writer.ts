@@ -23,8 +23,8 @@ export class Writer {
   /** Number of characters in the error messages that were written. */
   errorMessageLength = 0;
   /**
-   * The original overlong topic names, keyed by the short stand-ins that replaced them in the decoded request. The writer writes the
-   * original name in place of a stand-in; see `InputMeter`.
+   * The original overlong topic names, keyed by their short replacements in the decoded request. The writer puts the original names back
+   * into the response; see `InputMeter`.
    */
   originalNames: ReadonlyMap<string, string> | undefined;
   #buffers: Buffer[] = [];

@@ -56,7 +56,7 @@ export const consumerGroupMemberMetadataValue = defineMessage({
     serverAssignor: string({ nullable: '0+' }),
     /**
      * Session timeout and protocols of a member that still uses the classic protocol; null for other members. Always set this field
-     * explicitly: if it is missing, decoders return an empty struct, and the member counts as a classic member.
+     * explicitly. A missing field is decoded as an empty struct, which would turn the member into a classic member.
      */
     classicMemberMetadata: struct(
       {

@@ -91,14 +91,14 @@ export const shareGroupCurrentMemberAssignmentValue = defineMessage({
 
 export type ShareGroupCurrentMemberAssignmentValue = DecodedOf<typeof shareGroupCurrentMemberAssignmentValue>;
 
-/** Key of the record that lists a share group's partitions with state in the share coordinator. */
+/** Key of the record that lists which partitions of a share group have state in the share coordinator. */
 export const shareGroupStatePartitionMetadataKey = defineKey('ShareGroupStatePartitionMetadataKey', 15, { groupId: string() });
 
 const topicPartitionsInfo = { topicId: uuid(), topicName: string(), partitions: array(int32()) };
 
 const topicInfo = { topicId: uuid(), topicName: string() };
 
-/** The partitions of a share group whose state in the share coordinator exists, is being created or is being deleted. */
+/** The partitions of a share group that have state in the share coordinator. Includes state that is still being created or deleted. */
 export const shareGroupStatePartitionMetadataValue = defineMessage({
   name: 'ShareGroupStatePartitionMetadataValue',
   apiKey: 15,

@@ -10,9 +10,8 @@ export const consumerProtocolType = 'consumer';
 const latestKnownVersion = 3;
 
 /**
- * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3. If fields of the
- * stated version are missing, the latest version that fits the bytes is used. This is needed because @platformatic/kafka states version 1,
- * but sends only the fields of version 0.
+ * Decodes the topic subscription in a consumer's JoinGroup metadata. Versions later than 3 are decoded as version 3. If decoding fails,
+ * earlier versions are tried. This is needed because @platformatic/kafka declares version 1, but sends only the fields of version 0.
  * @returns undefined if the metadata is not even valid in version 0
  */
 export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscription & { readonly version: number }) | undefined {

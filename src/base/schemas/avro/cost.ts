@@ -2,7 +2,7 @@ import type { Steps } from '#util';
 import { schemaLimits } from '../model/limits.ts';
 import { type AvroType, describeType } from './types.ts';
 
-/** The minimum number of values and bytes of a type. Unions, arrays and maps count without their content. */
+/** The minimum size of a type, as a number of values and a number of bytes. The content of unions, arrays and maps is not counted. */
 interface Size {
   readonly values: number;
   readonly bytes: number;
@@ -11,8 +11,8 @@ interface Size {
 const oneByte: Size = { values: 1, bytes: 1 };
 
 /**
- * Describes a type of the schema that can have far more values than payload bytes, and so is expensive to process. Only null, empty records
- * and deep nesting can cause this. Returns undefined if there is no such type.
+ * Explains why a schema is expensive to process: one of its types can have far more values than payload bytes. Only null, empty records and
+ * deep nesting can cause this. Returns undefined if the schema has no such type.
  */
 export function* explainCost(root: AvroType): Steps<string | undefined> {
   const sizes = new Map<AvroType, Size>();

@@ -14,12 +14,12 @@ export function decode(type: AvroType, payload: Buffer): string {
   return json;
 }
 
-/** For each field of a record type, the JSON text that is printed before the field's value. */
+/** The JSON text to print before the value of each field of a record type. */
 const keysOf = perType(({ fields }: RecordType) => fields.map(({ name }, index) => `${index > 0 ? ',' : ''}${JSON.stringify(name)}:`));
 
 /**
- * Extra work that is charged for a date or decimal, where one unit is one plain value. A date or decimal is slow to format, but may take
- * only one byte in the payload.
+ * Extra work that is charged for a date or decimal. Such a value is slow to format, but may take only one byte in the payload. A plain
+ * value costs one unit.
  */
 const logicalWork = 4;
 

@@ -44,7 +44,10 @@ export function encode(type: AvroType, node: JsonNode, jsonLength: number, branc
   return writer.finish();
 }
 
-/** Work that is charged for each nesting level that a thrown Mismatch unwinds, because throwing is slow. One unit is one plain value. */
+/**
+ * When a Mismatch is thrown, this much work is charged for each nesting level, because unwinding the stack is slow. A plain value costs one
+ * unit.
+ */
 const mismatchWork = 10;
 
 class Encoder {

@@ -57,8 +57,8 @@ export function findBytesType(attributes: Attributes, size: number | undefined):
 }
 
 /**
- * Creates a date or time type. Its JSON input may also be the underlying number. A short number in quotes is rejected, because "20260115"
- * or "0830" probably means a date or time without separators.
+ * Creates a date or time type. Its JSON input may also be the underlying number. A string of 4, 6 or 8 digits, such as "0830" or
+ * "20260115", is rejected. It is probably a time or date without separators.
  */
 function timeType(
   valueType: ValueType,

@@ -34,8 +34,8 @@ export class Mismatch {
 }
 
 /**
- * Extra work that is charged for an Avro record that consumes no input: a default value, or a record that takes no bytes. A small schema
- * can nest millions of such records.
+ * Extra work that is charged for an Avro record that uses no input, because it is a default value or takes no bytes. A small schema can
+ * nest millions of such records.
  */
 export const freeRecordWork = 6;
 

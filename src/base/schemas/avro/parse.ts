@@ -151,7 +151,10 @@ class Parser {
     return type;
   }
 
-  /** Defines a named type, and returns the object for its name. That object differs from `type` if the name was already used or defined. */
+  /**
+   * Defines a named type, and returns the object that represents it. If the name was already used or defined, returns the existing object
+   * instead of `type`.
+   */
   #define(type: NamedType, node: JsonObject): NamedType {
     const { fullName } = type;
     const first = this.#definitions.get(fullName);
@@ -251,7 +254,8 @@ class Parser {
     for (const node of nodes) {
       if (node.type === 'array') throw this.#error('a union cannot contain a union; list all types in one array', node);
       const branch = yield* this.#type(node, namespace, depth);
-      // Identify named types by their object, which is unique for each name. A type that is not yet defined has no kind.
+      // Detect a duplicate named type by object identity, because each name has only one object. A named type has no `kind` until it is
+      // defined.
       const key = branch.kind === undefined || isNamed(branch) ? branch : branch.kind;
       if (seen.has(key)) throw this.#error(`the union already contains ${nameOf(branch) ?? describeJson(node)}`, node);
       seen.add(key);
@@ -298,8 +302,8 @@ class Parser {
   }
 
   /**
-   * Checks that two definitions of the same name are equal, because only then does Avro allow both. Two referenced schemas often define the
-   * same type.
+   * Checks that two definitions of the same name are equal. Avro allows a repeated definition only in that case. Two referenced schemas
+   * often define the same type.
    */
   *#checkRedefinition(first: NamedType, second: NamedType, node: JsonObject): Steps<void> {
     let text = definitionTexts.get(first);

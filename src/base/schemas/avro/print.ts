@@ -19,7 +19,10 @@ export function* printSchema(root: AvroType, referenced: Iterable<NamedType>, no
   return printer.text;
 }
 
-/** Prints the parts of one definition that Avro compares if a name is defined twice. Other named types appear by name. */
+/**
+ * Prints a definition for the comparison that Avro makes if a name is defined twice. Only the compared parts are printed. Other named types
+ * appear by name.
+ */
 export function* printDefinition(type: NamedType): Steps<string> {
   const printer = new Printer({ sorts: true, omitsNotes: true }, () => printer.text === '');
   yield* printer.type(type, '', 0);

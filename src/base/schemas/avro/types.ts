@@ -119,8 +119,8 @@ export function listSome<Item>(items: readonly Item[], format: (item: Item) => s
 }
 
 /**
- * Returns a function that computes a lookup table for a type on first use, and caches the table. So a schema that is only stored or
- * compared needs no memory for encoding and decoding tables.
+ * Returns a function that builds a lookup table for a type on first use, and caches the table. A schema that is only stored or compared
+ * thus needs no memory for such tables.
  */
 export function perType<Type extends AvroType, Table>(create: (type: Type) => Table): (type: Type) => Table {
   const tables = new WeakMap<Type, Table>();

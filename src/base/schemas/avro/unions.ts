@@ -52,8 +52,8 @@ function jsonTypeOf(type: AvroType): JsonNode['type'] {
 /**
  * Returns the JSON of a union's value.
  * @param json the JSON of the branch's value
- * @param onlyKey the key of the branch's value, if that value is an object with one key. If this key is also a branch name, the unwrapped
- * value would be mistaken for `{"TypeName": value}`
+ * @param onlyKey set if the branch's value is an object with exactly one key. If this key is also a branch name, the value must be wrapped,
+ * because it would be mistaken for `{"TypeName": value}`
  */
 export function unionToJson(union: UnionType, index: number, json: string, onlyKey: string | undefined): string {
   const branch = union.branches[index]!;

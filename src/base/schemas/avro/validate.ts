@@ -98,13 +98,16 @@ function skipMap(values: AvroType, reader: ByteReader, budget: PayloadWork, dept
 }
 
 /**
- * What validation must read in a record type. Values that take no bytes, such as null and empty records, are counted but not visited.
- * Otherwise, each tiny payload of a batch could take as long as a million values.
+ * The fields of a record type that validation must read. Values that take no bytes, such as null and empty records, are counted but not
+ * visited. Otherwise, even a tiny payload could make validation visit a million values.
  */
 interface Layout {
   /** The fields that take at least one byte in the payload. */
   readonly storedFields: readonly Field[];
-  /** Number of values that the record counts as: one for each field in `storedFields`, plus all values in the fields that take no bytes. */
+  /**
+   * Number of values to count for one record. Each field in `storedFields` counts as one value. A field that takes no bytes counts with all
+   * its nested values.
+   */
   readonly values: number;
 }
 

@@ -87,7 +87,7 @@ test('an old entry is read again in the background, so a deletion is noticed', a
   await expect.poll(() => codecs.cached(1, '.')).toBeUndefined();
 });
 
-test('the latest version is read on every call if calls are rare, but only once per second if calls are frequent', async () => {
+test('the latest version is read from the registry on each call, but only once per second after a burst of calls', async () => {
   const { codecs, state, clock } = createCodecs();
   await codecs.findVersion('a-value', 'latest');
   state.schemas.push('"long"');

@@ -15,10 +15,13 @@ const refreshAfterMs = 5_000;
  * gets this old.
  */
 const maxAgeMs = 10_000;
-/** Rate limit for rereading an answer that can change, such as "not found" or the latest version. It applies after an initial burst. */
+/**
+ * Rate limit for reading an answer from the registry again, if the answer can change. Examples are "not found" and the latest version. The
+ * limit applies after an initial burst.
+ */
 const readsPerSecond = 1;
 const burstSeconds = 20;
-/** After a failed registry read, callers get the previous answer or the error for this long, without a new read. */
+/** After a failed registry read, no new read starts for this long. Meanwhile, callers get the previous answer or the error. */
 const failureTtlMs = 2_000;
 /** How long a caller waits for a slow registry if there is a previous answer. */
 const maxRereadWaitMs = 500;
@@ -85,7 +88,7 @@ type Read = (previous: Codec | undefined) => Promise<Codec | undefined>;
 /**
  * The cache of parsed schemas, by id, GUID or version. Its memory is bounded, and at most one read per schema runs at a time. While the
  * registry is down, the cache keeps returning its previous answers. An id is looked up only in the schema context of the record's topic. A
- * search in other contexts would be unstable: the result could change as soon as another context assigns the same id.
+ * search across contexts could change its result whenever another context assigns the same id.
  */
 export class SchemaCodecs {
   readonly #options: SchemaCodecsOptions;
@@ -98,7 +101,7 @@ export class SchemaCodecs {
     if ('onInvalidation' in options.registry) options.registry.onInvalidation(() => this.invalidate());
   }
 
-  /** Returns the schema of an id without waiting. Undefined only means a cache miss; call {@link load} then. */
+  /** Returns the cached schema of an id, without waiting. Returns undefined on a cache miss. The caller must then call {@link load}. */
   cached(id: SchemaId, context: string): Codec | undefined {
     const entry = this.#entries.get(`id ${id} ${context}`);
     if (entry?.codec === undefined || entry.generation !== this.#generation) return undefined;
@@ -251,8 +254,8 @@ export class SchemaCodecs {
 
   async #readId(id: SchemaId, context: string, previous: Codec | undefined): Promise<Codec | undefined> {
     const { registry } = this.#options;
-    // Do not name the default context to an external registry, which may not support contexts. If the default context lacks the id, such a
-    // registry also searches other contexts. So check afterwards that the subjects of the id are in the expected context.
+    // Omit the default context in a request to an external registry, which may not support contexts. Such a request can find the id in any
+    // context. So check afterwards that the id has subjects in the expected context.
     const subject = context === defaultContext && !('onInvalidation' in registry) ? undefined : `:${context}:`;
     const content = await registry.getSchema(id, { subject }).catch(ignoreNotFound);
     if (content === undefined) return undefined;

@@ -40,7 +40,7 @@ export function didYouMean(name: string, names: Iterable<string>): string {
   return similar === undefined ? '' : `; did you mean ${quote(similar)}?`;
 }
 
-/** Joins the keys and indexes on the way to a value, such as `items[2].price`. Long keys are shortened. */
+/** Formats the path of a value from its keys and indexes, such as `items[2].price`. Long keys are shortened. */
 export function formatPath(path: readonly (string | number)[]): string {
   const parts = path.map((part) =>
     typeof part === 'number' ? `[${part}]` : /^[\w$@-]{1,60}$/.test(part) ? `.${part}` : `[${quote(part)}]`,

@@ -13,9 +13,9 @@ const maxShortKeyLength = 64;
  */
 export class Budget extends PayloadWork {
   #patterns: Map<string, Pattern> | undefined;
-  /** For `shortKeyOf`: the short numbers that replace long keys, indexed by the long key and by the JSON value. */
+  /** `shortKeyOf` replaces long keys with short numbers. These maps find the number by the long key, or by the JSON value. */
   #numbered: { readonly keys: Map<string, string>; readonly nodes: Map<JsonNode, string> } | undefined;
-  /** How often a pattern was needed that RE2 cannot run, so that the result had to be guessed. */
+  /** Number of times that a match result was guessed, because RE2 cannot run the pattern. */
   guesses = 0;
 
   /** Whether the pattern matches the text. Returns undefined if RE2 cannot run the pattern. */
@@ -25,7 +25,7 @@ export class Budget extends PayloadWork {
     if (pattern === undefined) {
       pattern = compilePattern(source);
       this.#patterns.set(source, pattern);
-      // Charge the compilation even if the pattern was cached, so that all brokers accept the same records.
+      // Charge for compiling the pattern even if it was cached, so that all brokers accept the same records.
       this.count(pattern.compilationCost);
     }
     this.spend(4 + (text.length + 1) * pattern.costPerCharacter);

@@ -134,7 +134,7 @@ test('an incompatible change in a referenced schema is detected', () => {
   expect(compare(withAddress(string), withAddress(integer))).toMatchObject([{ rule: 'TYPE_CHANGED', field: 'address.zip' }]);
 });
 
-test('a cached result that assumed two recursive schemas to be compatible is dropped if they prove incompatible', () => {
+test('a cached result is dropped if it assumed that two recursive schemas are compatible, and they are not', () => {
   const [a, b] = [{ $ref: '#/definitions/a' }, { $ref: '#/definitions/b' }];
   const schemaWith = (value: object, first: object) => open({ first, b }, { definitions: { a: open({ b, value }), b: open({ a }) } });
 

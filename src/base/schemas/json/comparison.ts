@@ -41,8 +41,8 @@ interface Pair {
 }
 
 /**
- * One check of a comparison, as a generator. It yields a pair of schemas to receive the problems of that pair, or yields undefined to let
- * other work run. So deeply nested schemas do not grow the call stack.
+ * One check of a schema comparison. It is a generator, so that deeply nested schemas do not grow the call stack. It yields a pair of
+ * schemas, and receives the problems of that pair. It yields undefined to let other work run.
  */
 type Check<Result = readonly Problem[]> = Generator<Pair | undefined, Result, readonly Problem[]>;
 
@@ -51,8 +51,8 @@ const { maxIncompatibilities } = schemaLimits;
 const maxWork = 2 * schemaLimits.maxComparisonWork;
 const maxOpenPairs = 10_000;
 /**
- * Maximum number of parts in the writer's conjunction. Each split of a union into its branches adds a part, so this number also limits the
- * recursion.
+ * Maximum number of parts in the writer's `Conjunction`. This also limits the recursion, because splitting a union into its branches adds a
+ * part each time.
  */
 const maxSplitParts = 100;
 
@@ -299,7 +299,7 @@ class Comparison {
   *#compareObjects(reader: Schema, writer: Conjunction): Check {
     const rules = objectRulesOf(reader, this.#budget)!;
     const written = writer.parts.flatMap((part) => objectRulesOf(part, this.#budget) ?? []);
-    // Properties that only the writer declares matter only if the reader has rules for undeclared properties.
+    // Skip the properties that only the writer declares, unless the reader has rules for undeclared properties.
     const declaring = (rules.additionalProperties ?? rules.patternProperties) ? [rules, ...written] : [rules];
     const found = [
       ...compareCounts('Properties', rules, written),
@@ -356,7 +356,10 @@ class Comparison {
     return under('*', [...found, ...additional]);
   }
 
-  /** The schemas that an undeclared property can have, one for each case. Patterns that the reader also has are compared separately. */
+  /**
+   * Lists the alternative schemas that can apply to an undeclared property: `additionalProperties`, and the schema of each pattern. Omits
+   * the patterns that the reader also has, unless `withAllPatterns` is set.
+   */
   #undeclaredSchemas(rules: ObjectRules, readerPatterns: ReadonlyMap<string, Schema>, withAllPatterns: boolean): Schema[][] {
     this.#budget.spend(1 + (rules.patternProperties?.size ?? 0));
     const patterns = [...(rules.patternProperties ?? [])].filter(([pattern]) => withAllPatterns || !readerPatterns.has(pattern));
@@ -364,8 +367,8 @@ class Comparison {
   }
 
   /**
-   * Whether the reader accepts all possible cases of at least one part of the writer. One part is enough, because each value of the writer
-   * must satisfy every part.
+   * Checks the reader against the parts of the writer. Each part is a list of alternatives. The check passes if the reader accepts all
+   * alternatives of any one part, because the writer's values must satisfy every part.
    */
   *#acceptsOnePart(reader: Schema, parts: readonly (readonly Schema[][])[]): Check {
     let first: readonly Problem[] | undefined;

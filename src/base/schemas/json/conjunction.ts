@@ -48,7 +48,7 @@ export function schemasOfItem(rules: readonly ArrayRules[], index: number, budge
   return rules.flatMap(({ prefixItems, items }) => prefixItems?.[index] ?? items ?? []);
 }
 
-/** The rules for arrays. `unevaluatedItems` is expressed as `items` if no subschema can evaluate an item. */
+/** Returns the rules for arrays. Converts `unevaluatedItems` to `items` if no subschema can evaluate an item. */
 export function arrayRulesOf({ array, ref, logic }: Schema): ArrayRules | undefined {
   if (array?.unevaluatedItems === undefined || (ref ?? logic ?? array.contains) !== undefined) return array;
   const { unevaluatedItems, ...rules } = array;

@@ -11,7 +11,10 @@ const maxDepth = schemaLimits.maxDepth;
 /** Minimum JSON size of an array item (a digit and a comma) and of an object property (`"":0,`). */
 const minBytes = { item: 2, property: 5 };
 
-/** Explains why a valid payload of this schema can exceed the work limit for its size. Returns undefined if no payload can. */
+/**
+ * Explains why a valid payload of this schema can exceed the work limit for its size. Returns undefined if all valid payloads stay within
+ * the limit.
+ */
 export function* explainCost(root: Schema): Steps<string | undefined> {
   const estimate = new Estimate();
   const perByte = yield* estimate.perByte(root, 0);

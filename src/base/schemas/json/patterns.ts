@@ -5,8 +5,8 @@ import { measureWidth } from './pattern-width.ts';
 const maxPatternLength = 2000;
 const maxExpandedSize = 2000;
 /**
- * If a pattern has more states than this, measure how many of them can be active at once. For smaller patterns, measuring is not worth the
- * time.
+ * If a pattern has more states than this, the number of simultaneously active states is measured. For smaller patterns, measuring is not
+ * worth the time.
  */
 const maxUnmeasuredStates = 128;
 
@@ -29,8 +29,8 @@ const syntaxOfOtherLanguages = /\(\?[a-zA-Z>]|[*+?}]\+/;
 export function isMalformedPattern(source: string): boolean {
   if (source.length > maxPatternLength || syntaxOfOtherLanguages.test(source)) return false;
   try {
-    // Replace characters above U+FFFF, and parse without the flag `u`. With the flag, harmless escapes would be errors. Without the flag,
-    // ranges of such characters would be errors.
+    // Parse without the flag `u`, which would reject harmless escapes. Replace characters above U+FFFF first, because a range of such
+    // characters is an error without the flag.
     new RegExp(source.replace(/\\u\{\w+\}|[\u{10000}-\u{10ffff}]/gu, '\uffff'));
     return false;
   } catch {
@@ -83,9 +83,9 @@ function compile(source: string): Pattern {
 }
 
 /**
- * Removes the repetition counts that add states but no matching time, because only one of their states is active at once. This is the case
- * if only one path leads to the repetition, or if the repeated token does not match the preceding character. So `^.{1,255}$` and
- * `@[a-z]{1,255}` are cheap, although they have 500 states.
+ * Removes the repetition counts that add states but no matching time. For example, `^.{1,255}$` and `@[a-z]{1,255}` have 500 states, but
+ * are cheap. A count is removed if only one of its states can be active at once. That is true if only one path leads to the repetition, or
+ * if the repeated token cannot match the preceding character.
  */
 function withoutIdleStates(tokens: readonly string[]): string[] {
   let hasOneWay = tokens[0] === '^' && !tokens.includes('|');

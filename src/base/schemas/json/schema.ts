@@ -112,7 +112,7 @@ export interface LogicRules {
   if?: Schema;
   ifTrue?: Schema;
   ifFalse?: Schema;
-  /** `target` applies unless an outer resource has a dynamic anchor with this name. */
+  /** The `$dynamicRef`. It resolves to `target`, unless an outer resource has a dynamic anchor with the name `anchor`. */
   dynamicRef?: { readonly target: Schema; readonly anchor: string | undefined };
 }
 

@@ -60,7 +60,7 @@ interface Result {
   readonly evaluated: Evaluated;
 }
 
-/** The targets of `$dynamicRef` at one point of a validation. The outermost resource with an anchor wins. */
+/** The targets of `$dynamicRef` at one point of a validation. If several resources have the same anchor, the outermost resource wins. */
 class DynamicScope {
   readonly anchors: ReadonlyMap<string, Schema>;
   /** Cached results. Each scope has its own cache, because a result can depend on the anchors. */
@@ -139,8 +139,8 @@ export class Validator {
   }
 
   /**
-   * Caches the results for referenced schemas. Each branch of a recursive `oneOf` can check the same content again, which would otherwise
-   * take exponential time.
+   * Validates a value against a referenced schema, and caches the result. Without the cache, a recursive `oneOf` could take exponential
+   * time, because each branch can check the same content again.
    */
   #checkReferenced(schema: Schema, node: JsonNode, evaluated: Evaluated): Failure | undefined {
     const budget = this.#budget;

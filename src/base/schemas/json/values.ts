@@ -48,8 +48,8 @@ export function isMultiple(value: JsonNumber, divisor: JsonNumber): boolean {
   if (x.digits === '') return true;
   const zeros = x.exponent - y.exponent;
   if (zeros < 0) return false;
-  // Append at most four zeros per digit of the divisor. More zeros cannot change the result, because each digit gives the divisor fewer
-  // than four prime factors of 2 or 5.
+  // Append at most four zeros per digit of the divisor. More zeros cannot change the result, because a divisor of n digits contains the
+  // prime factors 2 and 5 fewer than 4n times.
   const digits = x.digits + '0'.repeat(Math.min(zeros, 4 * y.digits.length));
   const modulus = BigInt(y.digits);
   let rest = BigInt(digits.slice(0, digitsPerPart)) % modulus;

@@ -66,7 +66,7 @@ export function invalidSchema(reason: string, text: string, at: number): Registr
 const postponedText = 'Could not ask the schema registry to validate the records, so none was written. Retry later.';
 
 /**
- * Creates the error for a Produce request whose records cannot be validated, because the schema registry is unavailable. Producers of all
+ * Creates the error for a Produce request whose records cannot be validated while the schema registry is unavailable. Producers of all
  * versions retry after this error code.
  */
 export function validationPostponedError(reason: string): KafkaError {
@@ -86,7 +86,7 @@ export function describeMismatch(part: string, id: number | string, reason: stri
   return `The ${part} does not match schema id ${id}: ${reason}`;
 }
 
-/** Removes the values and the names of fields from a message that contains the result of {@link describeMismatch}. */
+/** Removes field names and values from an error message that contains the text of {@link describeMismatch}. */
 export function withoutContent(message: string): string {
   return message.replace(/( does not match schema id [\w-]+): .*/s, '$1. Its producer gets the details.');
 }

@@ -61,7 +61,10 @@ export interface ParsedSchema {
   canonicalText(normalize: boolean): Steps<string>;
   /** Only for Avro: {@link canonicalText} with the referenced types written out. */
   resolvedText?(normalize: boolean): Steps<string>;
-  /** Explains why a valid payload can need more work than `workForPayload` allows. Returns undefined if no payload can. */
+  /**
+   * Explains why a valid payload can need more work than `workForPayload` allows. Returns undefined if all valid payloads stay within that
+   * limit.
+   */
   explainCost?(): Steps<string | undefined>;
   /** Only for Protobuf: the FileDescriptorProto in base64. @param name the name of the file */
   serializedText?(name: string): Steps<string>;

@@ -1,5 +1,5 @@
 /**
- * Counts the work on one payload. Only this count, and never elapsed time, decides whether a payload is rejected. So all brokers reject the
+ * Counts the work on one payload. A payload is rejected because of this count, never because of elapsed time. So all brokers reject the
  * same payloads. Elapsed time decides only where the work runs.
  */
 import { PayloadLimitError } from './errors.ts';
@@ -15,14 +15,14 @@ const checkInterval = 256;
  */
 const maxStep = 2_000;
 /**
- * Maximum JSON length in `tryBriefly`. Longer JSON can be built quickly, because it reuses the strings of field names. But it is slow to
- * copy, and its memory must be counted.
+ * `tryBriefly` stops the work if the decoded JSON is longer than this. Long JSON can be quick to build, but it is slow to copy, and its
+ * memory must be counted.
  */
 const maxBriefJsonLength = 128 * 1024;
 
 /**
- * Thrown to stop work that has exceeded its time. It is a symbol, so it needs no stack trace, and no schema format mistakes it for an error
- * in the payload.
+ * Thrown to stop work that has exceeded its time. It is a symbol, so it needs no stack trace. The Avro, Protobuf and JSON code also cannot
+ * mistake it for an error in the payload.
  */
 export const interrupted = Symbol('interrupted');
 let isOverdue: (() => boolean) | undefined;

@@ -139,12 +139,12 @@ export interface RegistryOptions {
   readonly force?: boolean | undefined;
   readonly defaultToGlobal?: boolean | undefined;
   /**
-   * The subject that the caller got from {@link SchemaRegistry.resolveSubject}, and for which it has checked authorization. The registry
-   * uses this subject even if the alias has changed since.
+   * The result of an earlier {@link SchemaRegistry.resolveSubject} call, which the caller has used for its authorization check. The
+   * registry uses this subject even if the alias has changed since.
    */
   readonly resolvedSubject?: string | undefined;
   /**
-   * The user whose storage quota in the built-in registry is charged for a change. Undefined for a user who may fill the whole registry.
+   * The user whose storage quota is charged for a change in the built-in registry. Undefined for a user who may fill the whole registry.
    */
   readonly owner?: string | undefined;
 }

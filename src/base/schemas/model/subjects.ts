@@ -3,8 +3,8 @@
 export const defaultContext = '.';
 
 /**
- * Splits a subject into its context and its name. `name` is empty for the context itself, as in `:.staging:`. In the default context,
- * `name` never starts with a context prefix, because {@link qualifySubject} would then return a different subject.
+ * Splits a subject into its context and its name. `name` is empty for the context itself, as in `:.staging:`. A name in the default context
+ * never starts with a context prefix. Otherwise, {@link qualifySubject} would turn it into a different subject.
  */
 export function splitSubject(given: string): { context: string; name: string } {
   const subject = given.replace(/^(?::\.:)+/, '');

@@ -13,8 +13,8 @@ export type ValueType =
 export const jsonType: ValueType = { kind: 'json' };
 
 /**
- * Maximum number of nested types in an expanded schema. Without a limit, a small schema that uses each of its types twice would expand to
- * millions of fields.
+ * Maximum number of nested types in an expanded schema. Without a limit, a small schema could expand to millions of fields by using each of
+ * its types twice.
  */
 const maxNestedTypes = 500;
 const maxDepth = 20;

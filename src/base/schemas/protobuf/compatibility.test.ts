@@ -122,7 +122,7 @@ test('an incompatibility names the field, the rule and the fix, with the same wo
   expect([compare(after, before, true), compare(before, after, false)]).toEqual([[expected], [expected]]);
 });
 
-test('a change in an imported message counts if a field uses the message', () => {
+test('a change in an imported message affects compatibility if a field uses that message', () => {
   const text = proto3('import "a.proto"; message M { a.Used used = 1; }');
   const version = (type: string) =>
     parse(text, { 'a.proto': proto3(`package a; message Used { ${type} n = 1; Used next = 2; } message Unused { ${type} n = 1; }`) });

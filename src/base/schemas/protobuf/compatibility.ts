@@ -93,7 +93,7 @@ class Comparison {
     yield;
   }
 
-  /** Reports an incompatibility if a field that exists in only one of the two schemas is required. */
+  /** Checks a field that exists in only one of the two schemas. Reports an incompatibility if the field is required. */
   #checkRequired(field: Field, rule: string, isInNew: boolean): void {
     if (!field.isRequired) return;
     const [has, lacks] = isInNew ? ['new', 'old'] : ['old', 'new'];

@@ -104,7 +104,7 @@ export class ProtoFile extends Definition {
   readonly allMessages: Message[] = [];
   readonly allExtensions: Field[] = [];
 
-  /** Number of definitions so far. It includes the definitions in the schema's other files that were parsed before this file. */
+  /** Number of definitions so far, in this file and in the schema's files that were parsed earlier. */
   definitionCount: number;
 
   constructor(source: string, earlierDefinitions: number) {

@@ -144,7 +144,7 @@ describe('a payload', () => {
     expect(order.decode(bytes(hex))).toBe(json);
   });
 
-  test("a payload's index finds a nested message, whether or not the serializer has counted map entry messages", () => {
+  test("a payload's message indexes find a nested message, whether or not the serializer has counted map entry messages", () => {
     const schema = parse(proto3('message M { map<bool, bool> m = 1; message N {} }'));
 
     expect([schema.recordNameOf(bytes('040002')), schema.recordNameOf(bytes('040000'))]).toEqual(['M.N', 'M.N']);

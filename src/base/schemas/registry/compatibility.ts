@@ -32,7 +32,7 @@ export interface EarlierVersion {
   readonly schema: { readonly content: SchemaContent };
 }
 
-/** {@link findIncompatibilities} without the state of a registry. `schema check` uses it for schemas whose imports are not registered. */
+/** Like {@link findIncompatibilities}, but needs no registry state. `schema check` uses it for schemas whose imports are not registered. */
 export function* compareWithVersions(
   candidate: Candidate,
   versions: readonly EarlierVersion[],
@@ -58,7 +58,7 @@ export function* compareWithVersions(
   return [];
 }
 
-/** Formats an incompatibility as a message. The console parses this message, so it depends on the format. */
+/** Formats an incompatibility as a message. The console parses this message, and depends on its format. */
 function formatIncompatibility({ field, problem, fix, rule }: Incompatibility, version: number): string {
   return `${field === '' ? '' : `Field ${field}: `}${problem} Fix: ${fix} (${rule}, compared with version ${version})`;
 }

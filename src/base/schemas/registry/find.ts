@@ -20,8 +20,8 @@ export const versionProperty = 'confluent:version';
 
 const lenient = { isRegistered: true };
 /**
- * Cache of the identity (the hash of the normalized text) of each stored schema. Null if another registry has stored the schema and it
- * cannot be parsed here.
+ * Cache of the identity (the hash of the normalized text) of each stored schema. The identity is null for a schema from another registry
+ * that this registry cannot parse.
  */
 const identities = new WeakMap<StoredSchema, string | null>();
 

@@ -121,7 +121,7 @@ test('one user can fill only a share of the registry, even after soft deletions 
   await registry.register('c', large('C'), greedy);
 });
 
-test('a broker with little memory rejects a schema that is too long, and its checks never skip a long stored schema', async () => {
+test('a broker with little memory rejects a long new schema, and a compatibility check that needs a long stored schema', async () => {
   const log = new MemorySchemaLog();
   const long = fixed('Long', 'x'.repeat(2_000));
   await createTestRegistry({ log }).register('stored', long);

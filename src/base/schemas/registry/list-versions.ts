@@ -31,8 +31,8 @@ export async function listAllVersions(
 /** Marks the soft-deleted versions. Other registries list such versions without marking them. */
 async function markDeleted(registry: SchemaRegistry, versions: SubjectVersion[], subjectPrefix: string | undefined) {
   const active = new Set((await registry.listSchemas({ subjectPrefix })).map(versionKey));
-  // Confirm with a second request that a version is deleted. A deletion during the paged listing moves other versions to an earlier page,
-  // so the listing can miss active versions.
+  // Confirm with a second request that a version is deleted, because the paged listing can miss active versions. A concurrent deletion
+  // moves other versions to an earlier page.
   for (const subject of new Set(versions.filter((each) => !each.deleted && !active.has(versionKey(each))).map(({ subject }) => subject)))
     for (const version of (await ifFound(registry.listVersions(subject))) ?? []) active.add(versionKey({ subject, version }));
   return versions.map((each): SubjectVersion => (active.has(versionKey(each)) ? each : { ...each, deleted: true }));

@@ -40,9 +40,9 @@ export function versionNotFound(version: Version): RegistryError {
 }
 
 /**
- * Finds a schema by id in the context of `subject`. If the subject names no context, the contexts are searched, because Confluent's clients
- * rely on that. The first context in which the subject has this id takes precedence over the default context. A broker's own schema cache
- * never uses this search.
+ * Finds a schema by id in the context of `subject`. If the subject names no context, the default context is tried first. If the subject
+ * does not use the id there, the other contexts are searched, because Confluent's clients rely on that. A broker's own schema cache never
+ * uses this search.
  * @throws RegistryError SCHEMA_NOT_FOUND
  */
 export function requireSchema(state: RegistryState, id: SchemaId, subject = ''): StoredSchema {
@@ -158,6 +158,6 @@ export function* formatContent<Content extends SchemaContent>(
   if (!isResolved && (format !== 'serialized' || content.schemaType !== 'PROTOBUF')) return content;
   const parsed = yield* parseContent(core, subject, content, { isRegistered: true });
   if (isResolved) return { ...content, schema: yield* parsed.resolvedText!(false) };
-  // Use the same file name as Confluent. Clients replace the name of each file with the name in the reference to that file.
+  // Use the same file name as Confluent. Clients replace it with the name that the reference gives the file.
   return { ...content, schema: yield* parsed.serializedText!('default') };
 }

@@ -10,10 +10,7 @@ const maxRunMs = 20_000;
 const maxSmallLength = 32_000;
 const maxWaitingQueries = 1_000;
 
-/**
- * Thrown to abort a query. It is not a RegistryError, because the query would treat a RegistryError as a mistake in the schema that is
- * being parsed.
- */
+/** Thrown to abort a query. It is not a RegistryError, which the query would mistake for an error in the schema. */
 class Overload extends Error {
   errorName: 'OPERATION_TIMEOUT' | 'SCHEMA_TOO_LARGE' = 'OPERATION_TIMEOUT';
 }

@@ -80,8 +80,8 @@ export function* lookUp(core: Core, subject: string, request: SchemaRequest, opt
 }
 
 /**
- * Checks the compatibility of a schema. The check also runs if the schema is already an earlier version of the subject, although
- * registering it again would always succeed. Users can thus check a rollback in advance.
+ * Checks the compatibility of a schema. The check runs even if the schema is an earlier version of the subject, so that users can check a
+ * rollback in advance. Registering such a schema again always succeeds.
  */
 export function* checkCompatibility(
   core: Core,
@@ -116,8 +116,8 @@ function* readCandidate(core: Core, wanted: RequestedSchema, existing: StoredVer
 }
 
 /**
- * Checks the registry's mode before a new context is created. The new context has no mode of its own yet, so creating it could otherwise
- * bypass that mode.
+ * Checks the mode of the whole registry before a new context is created. Otherwise, a client could bypass that mode by creating a context,
+ * which has no mode of its own yet.
  */
 function checkNewContext(state: RegistryState, subject: string): void {
   const { context } = splitSubject(subject);
@@ -146,8 +146,8 @@ function* addVersion(state: RegistryState, subject: string, version: number, con
 }
 
 /**
- * Copies a schema from another registry. Keeps its text, id and GUID, because records depend on them. Never changes the meaning of an id or
- * a version, even a soft-deleted version.
+ * Copies a schema from another registry. Keeps its text, id and GUID, because records depend on them. Never assigns a different schema to
+ * an existing id or version, even if the version is soft-deleted.
  */
 function* copy(core: Core, wanted: RequestedSchema, id: number, version: number | undefined): Task<Decision<Registration>> {
   const { state } = core;

@@ -96,7 +96,10 @@ export function* updateConfig(state: RegistryState, scope: string, change: Confi
   return { records: JSON.stringify(value) === JSON.stringify(old) ? [] : [{ type: 'CONFIG', subject: scope, value }], result: undefined };
 }
 
-/** Checks that an alias does not change the meaning of other schemas, because clients follow an alias when they read a reference. */
+/**
+ * Checks that a new alias does not make an existing reference resolve to a different schema. Clients follow aliases when they resolve
+ * references.
+ */
 function* checkAlias(state: RegistryState, subject: string, target: string): Steps<void> {
   const changed = state.versionsOf(subject, true).filter(({ version, schema }) => {
     const other = state.version(target, version)?.schema;

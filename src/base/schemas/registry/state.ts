@@ -12,7 +12,7 @@ export interface StoredSchema {
   readonly id: number;
   /** The GUID that clients see. */
   readonly guid: string;
-  /** The GUID that we compute. Another registry may have stored a different one. */
+  /** The GUID that this registry computes. Another registry may have stored a different GUID. */
   readonly hash: string;
   readonly content: SchemaContent;
   readonly versions: Set<StoredVersion>;
@@ -92,7 +92,7 @@ export class RegistryState {
     return this.#contexts.get(context)?.highestId ?? 0;
   }
 
-  /** The contexts in which the schema with the highest id has been permanently deleted. */
+  /** The contexts whose highest schema id belongs to a permanently deleted schema. */
   contextsWithDeletedId(): string[] {
     return [...this.#contexts].flatMap(([name, { highestId, schemas }]) => (schemas.has(highestId) ? [] : [name]));
   }

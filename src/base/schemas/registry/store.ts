@@ -12,7 +12,10 @@ import { RegistryState } from './state.ts';
 
 /** How long a request waits for `_schemas` to have a leader. This is longer than the cluster needs to detect a hung broker. */
 const timeoutMs = 20_000;
-/** How long a read waits for the leader if this broker already has an answer that cannot have changed. */
+/**
+ * How long a stable query, such as a lookup by id, waits for the leader. After this time, the query runs on the state that this broker
+ * already has.
+ */
 const maxWaitWithAnswerMs = 1_000;
 const maxWaitingWrites = 1000;
 /**
@@ -47,7 +50,7 @@ class Replay {
   readonly topicId: string | undefined;
   readonly reader: SchemaLogReader | undefined;
   offset = 0n;
-  /** Offset of the last record in the topic, if that record came from another registry. */
+  /** Offset of the topic's last record. Set only if another registry wrote that record. */
   foreignOffset: bigint | undefined;
   /** Wall time of the last read. */
   readAt: number;
@@ -76,7 +79,7 @@ export class RegistryStore {
   #current: Replay | undefined;
   /** A replay from the start, which will replace {@link #current}. */
   #loading: Replay | undefined;
-  /** The id of the write in progress, and the offset at which the replay has found its records in the log. */
+  /** The id of the write in progress. `foundAt` is the log offset at which the replay has found the records of this write. */
   #write: { readonly id: string; foundAt?: bigint } | undefined;
   #writingSince: number | undefined;
 

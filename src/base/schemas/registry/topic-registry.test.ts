@@ -46,7 +46,7 @@ describe('ids and versions', () => {
     ]);
   });
 
-  test('two schemas get different GUIDs, even if their different references produce the same hash', async () => {
+  test('two schemas with different references get different GUIDs, even if their hashes are equal', async () => {
     const { registry, restart } = start();
     await registry.register('shop-money', record('cents'));
     await registry.register('money', record('refund'));

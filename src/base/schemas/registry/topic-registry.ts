@@ -34,7 +34,7 @@ export class TopicRegistry implements BuiltInRegistry {
   }
 
   /**
-   * Takes over the topic from another registry. Appends HIGHEST_ID records, so that the last record of the topic is from this registry.
+   * Takes over the topic from another registry. Appends HIGHEST_ID records, so that this registry becomes the last writer of the topic.
    * These records also prevent the reuse of ids that the other registry has deleted.
    */
   takeOver() {

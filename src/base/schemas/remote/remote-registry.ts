@@ -48,8 +48,7 @@ export class RemoteRegistry implements SchemaRegistry {
 
   async resolveSubject(subject: string): Promise<string> {
     const { alias } = await this.getConfig(subject).catch((error: RegistryError): RegistryConfig => {
-      // Rethrow other errors, such as a denied request. The config that could not be read may contain an alias, which the registry would
-      // follow.
+      // Rethrow other errors, such as a denied request. The unreadable config may contain an alias, which the registry would follow.
       if (error.status !== 404 && error.status !== 422) throw error;
       return {};
     });
@@ -199,8 +198,8 @@ export class RemoteRegistry implements SchemaRegistry {
   }
 
   /**
-   * Lists schemas page by page, until a page contains nothing new. The page size cannot signal the end, because a registry may return
-   * shorter pages than requested, or ignore the offset.
+   * Lists schemas page by page, until a page contains nothing new. A short page does not mean the end, because a registry may return fewer
+   * schemas than requested. A registry may also ignore the offset.
    */
   async #listSchemasInPages({ subjectPrefix, latestOnly, deleted, aliases }: RegistryOptions): Promise<SubjectVersion[]> {
     const versions = new Map<string, SubjectVersion>();

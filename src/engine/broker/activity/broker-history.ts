@@ -76,8 +76,8 @@ export class BrokerHistory {
   }
 
   /**
-   * Returns the samples of the last `periodMs`. Appends a partial sample for the time since the newest stored sample, so that charts are up
-   * to date.
+   * Returns the samples of the last `periodMs`. To keep charts up to date, appends a partial sample that covers the time since the last
+   * sample.
    */
   describe(periodMs: number): HistoryReport {
     const now = this.#clock.monotonic();

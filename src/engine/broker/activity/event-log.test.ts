@@ -51,7 +51,7 @@ test('leader changes of many partitions count as one event, which only the new l
   expect(texts()).toEqual(['Broker 2 now leads 1000 partitions, including orders-0, instead of broker 1.']);
 });
 
-test('the controller keeps the events of partitions without a leader', async () => {
+test('the controller stores an event when a partition has no leader', async () => {
   const { log, texts } = startLog({ isController: true });
   texts();
 

@@ -5,7 +5,7 @@ import { pluralize } from '#text';
 import { BoundedMap, getOrInsert, shortText } from '#util';
 
 const maxEvents = 1_000;
-/** Time for which events are kept after they were last read. */
+/** How long events are kept after the last read of the event log. */
 const keptMs = 60_000;
 
 export interface EventLogOptions {

@@ -155,7 +155,7 @@ const phases = fc.record({
   rebalances: fc.boolean(),
 });
 
-test('a group is reported as behind, with a cause, exactly when a record has waited longer than the threshold', () => {
+test('a group is reported as behind, with a cause, if and only if a record has waited longer than the threshold', () => {
   const stepMs = 5_000;
   const seen = { behind: 0, keepsUp: 0 };
   const lives = fc.array(fc.array(phases, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 3 });
@@ -237,7 +237,7 @@ test('a partition does not count as stuck when its group grows, or when a member
   }
 });
 
-test("a new coordinator continues the lag diagnosis from its copy of the previous coordinator's group history", () => {
+test('a new coordinator continues the lag diagnosis with the group history that it copied from the previous coordinator', () => {
   const coordinator = new Coordinator();
   coordinator.sample(5, { fetches: [away] });
   const copies = coordinator.histories.groupsThatWait().map((groupId) => coordinator.histories.describe(groupId, 0)!);
@@ -268,7 +268,7 @@ test('the last commit of a leaving member is not mistaken for a commit of a non-
   expect(coordinator.sample(1, { offset: 7, owner: null })).not.toContain('no-members');
 });
 
-test("concurrent joins count as one rebalance, the last member's leave is not counted, and a moved group loses its history", () => {
+test('a history counts concurrent joins as one rebalance, ignores the last member leaving, and is lost if the group moves', () => {
   const coordinator = new Coordinator();
   for (const members of [1, 2, 3]) coordinator.rebalance(members);
   coordinator.sample(1, {});

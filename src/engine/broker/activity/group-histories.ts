@@ -50,8 +50,8 @@ interface Rebalances {
 }
 
 /**
- * In-memory history of the last hour for the groups that this broker coordinates. Also holds copies of the latest per-partition lag state
- * from other coordinators, so that this state survives a failover.
+ * In-memory history of the last hour for the groups that this broker coordinates. Also holds copies of the latest lag state of groups on
+ * other coordinators. With these copies, the lag state survives a coordinator failover.
  */
 export class GroupHistories {
   readonly #clock: Pick<Clock, 'monotonic'>;

@@ -78,7 +78,7 @@ export class HistorySampler {
     }
   }
 
-  /** Copies the group histories from each coordinator that this broker could replace in a failover. */
+  /** Copies the group histories from other coordinators, if this broker could take over their groups in a failover. */
   async #copyHistories(cluster: Cluster): Promise<void> {
     const { image, nodeId } = this.#options.telemetry.services;
     const partitions = image.topics.byName('__consumer_offsets')?.partitions ?? [];

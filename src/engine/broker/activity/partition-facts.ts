@@ -4,19 +4,19 @@ import { awayAfterMs, type PartitionFacts, sampleIntervalMs, slowestUsualCommitM
 const keptCommits = 3;
 const keptInputs = 12;
 const keptLags = 30;
-/** Number of sampled log end offsets to keep. They cover the longest commit interval that still counts as normal for a group. */
+/** Number of sampled log end offsets to keep. The samples span the longest commit interval that still counts as normal. */
 const keptEnds = slowestUsualCommitMs / sampleIntervalMs + 2;
 
 export type Owner = Omit<NonNullable<PartitionFacts['owner']>, 'isPresent'>;
 
-/** The last fetch on a connection whose client id and address match the group member that owns the partition. */
+/** The last fetch that may have come from the partition's owner: its connection has the client id and address of that group member. */
 export interface MatchingFetch {
   readonly firstOffset: bigint;
   readonly offset: bigint;
   /** The consumer has received no record at or above this offset. */
   readonly limit: bigint;
   readonly ageMs: number;
-  /** How long the next fetch on this connection is overdue, for any partition. */
+  /** The time by which this connection's next fetch is overdue. A fetch of any partition resets it. */
   readonly idleMs: number;
 }
 
@@ -54,7 +54,7 @@ export function isUnchanged(previous: PartitionFacts | undefined, committedOffse
 /** Returns the tracked lag state of a group in one partition, updated with a new sample. */
 export function nextFacts(previous: PartitionFacts | undefined, sample: PartitionSample, interval: Interval): PartitionFacts {
   const { topic, partition, logEndOffset } = sample.measured;
-  // For a group without a committed offset, the start offset depends on the first member that owns the partition.
+  // For a group without a committed offset, estimate the start offset again when the partition gets its first owner.
   const hasFirstOwner = previous?.isCommitted === false && previous.unassignedMs >= 0 && sample.owner !== undefined;
   const same = isUnchanged(previous, sample.committedOffset) && !hasFirstOwner ? previous : undefined;
   const offset = sample.committedOffset ?? startOffsetOf(same, sample);
@@ -84,10 +84,7 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   };
 }
 
-/**
- * Updates the list of sampled log end offsets. Keeps the offsets that the group has not reached yet, and the newest offset that it has
- * reached.
- */
+/** Updates the list of sampled log end offsets. Drops the offsets that the group has already reached, except for the newest of them. */
 function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | null, offset: bigint, { elapsedMs }: Interval) {
   const earlier = (previous?.ends ?? []).map((end) => ({ offset: end.offset, ageMs: end.ageMs + elapsedMs }));
   if (logEndOffset === null) return earlier;
@@ -109,8 +106,8 @@ function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owne
 }
 
 /**
- * Estimates the offset at which a consumer without a committed offset has started. Only the consumer's first fetch shows this offset. If no
- * fetch is known, records that arrive after the first sample still count as unread.
+ * Estimates the start offset of a consumer that has no committed offset. Only the consumer's first fetch reveals this offset. If no fetch
+ * is known, falls back to the log end offset of the first sample, so that later records count as unread.
  */
 function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured, isUnassigned }: PartitionSample): bigint {
   if (same !== undefined && same.waitingMs > 0) return same.offset;
@@ -126,8 +123,8 @@ function countUnread({ measured, shareLag }: PartitionSample, offset: bigint, is
 }
 
 /**
- * Tracks whether the log has an unread record after the group's offset. The result is remembered, because it cannot be checked after
- * retention has deleted the records.
+ * Tracks whether the log has an unread record after the group's offset. The result is carried over to later samples, because retention may
+ * delete that record.
  */
 function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, lastStableOffset, logStartOffset }: Lag, offset: bigint) {
   if (same === undefined) return { emptyUpTo: offset, hasSeenRecord: false };
@@ -138,7 +135,7 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
 
 /**
  * Finds the last fetch of the member that owns the partition. Several connections can match, because other groups can read the partition
- * with the same client id. Returns null if the matching fetches suggest different consumer states.
+ * with the same client id. Returns null if these connections disagree, for example if only some of them are still fetching.
  */
 function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
@@ -162,8 +159,8 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
 }
 
 /**
- * Finds the member that owns a partition. A hung consumer still counts as the owner after its group has removed it, because that consumer
- * still holds the records and its connection.
+ * Finds the member that owns a partition. A hung consumer still counts as the owner after it was removed from its group, because it still
+ * holds the records and its connection.
  */
 function ownerOf(
   previous: PartitionFacts | undefined,
@@ -193,10 +190,11 @@ function waitOf(
   // Do not count the time without a leader as waiting time, because no consumer can read the partition then.
   const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
   const isNewOwner = owner?.memberId !== same.owner?.memberId;
-  // Detect a replaced owner in two ways. A new consumer can join long before the session of the crashed owner expires. A restarted static
-  // member gets a new member id without any rebalance.
+  // The owner was replaced if the old owner has left the group, or if there was no rebalance. A new owner alone proves nothing, because a
+  // new consumer can join long before a crashed consumer's session expires. A restarted static member gets a new member id without any
+  // rebalance.
   const isReplaced = isNewOwner && same.owner?.isPresent === true && (hasOwnerLeft || interval.rebalances === 0);
-  // A consumer that crashes quickly can come and go between two samples.
+  // Also use the group's restart count, because a consumer can join and crash between two samples.
   const restarts = Math.max(isReplaced ? 1 : 0, isNewOwner || !owner?.isPresent ? interval.restarts : 0);
   return {
     waitingMs: same.waitingMs + elapsedMs,
@@ -217,7 +215,7 @@ function commitsOf(
   // processed.
   const consumed = shareLag === undefined ? Number(committedOffset - previous.offset) : input! + previous.lags.at(-1)! - lag;
   if (consumed < 0 && shareLag === undefined) return [];
-  // Skip the first commit of a new owner, because the time that the owner has worked is unknown.
+  // Skip the first commit of a new owner, because it is unknown how long the owner took to process these records.
   if (!(consumed > 0) || Number.isNaN(lag) || owner?.memberId !== previous.owner?.memberId) return previous.commits;
   const waitedMs = shareLag !== undefined ? 0 : owner?.isPresent ? previous.ownedMs : Math.max(0, previous.waitingMs);
   return [...previous.commits, { consumed, busyMs: waitedMs + elapsedMs, lag }].slice(-keptCommits);

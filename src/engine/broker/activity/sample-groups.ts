@@ -111,7 +111,8 @@ function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, e
   };
   for (const { owner, ...place } of owners) Object.assign(rowOf(place), { owner, isUnassigned: owner === undefined });
   for (const facts of earlier) {
-    // Keep a partition without a commit for a while, because a consumer in a crash loop is outside the group most of the time.
+    // Keep tracking a partition without a committed offset for a while, because a consumer in a crash loop is outside the group most of the
+    // time.
     const isAwaited =
       facts.waitingMs >= 0 && facts.isSubscribed && (facts.owner?.isPresent || facts.lastRestartAgeMs < forgetUncommittedMs);
     if (rows.has(nameOf(facts)) || (!facts.isCommitted && isAwaited)) rowOf(facts).previous = facts;

@@ -120,7 +120,10 @@ function mayDelete(topic: string, { caller }: Context): boolean {
   return caller.mayAsFilter('delete', 'cluster') || caller.may('delete', { topic });
 }
 
-/** Error for a topic that the caller may not delete. Only a caller that may describe the topic learns its name, or that it is missing. */
+/**
+ * Returns the error for a topic that the caller may not delete. The error reveals a topic's name, or that a named topic does not exist,
+ * only if the caller may describe the topic.
+ */
 function deniedDeletion(
   { name, topicId }: { readonly name: string | null; readonly topicId: string },
   caller: Caller,

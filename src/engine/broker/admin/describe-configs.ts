@@ -56,8 +56,8 @@ function describeResource(
   dependencies: AdminDependencies,
 ): ResourceResponse {
   try {
-    // A request for only the topic's schema context needs just DESCRIBE, because every reader of the topic needs this config. Apache Kafka
-    // has no such config.
+    // Require only DESCRIBE if the request asks for nothing but the topic's schema context, because every reader of the topic needs this
+    // config. Apache Kafka has no such config.
     const isOnlyContext = requested.configurationKeys?.length === 1 && requested.configurationKeys[0] === topicContextConfig;
     caller.authorize(isOnlyContext ? 'describe' : 'describe-configs', configAccessResource(requested));
     const wanted =

@@ -53,7 +53,7 @@ test.each([
   ]);
 });
 
-test('a config change request is handled by the receiving broker only if it changes nothing but log levels', () => {
+test('the receiving broker handles a config change itself only if all changes are to log levels', () => {
   const resource = (resourceType: number) => ({ resourceType, resourceName: '1', configs: [] });
 
   expect(isForLoggers({ resources: [resource(8)], validateOnly: false })).toBe(true);

@@ -4,7 +4,7 @@ import { buildRecordBatch } from '#protocol';
 import { ordersId, TestBroker } from '../testing.ts';
 import { BackupMonitor } from './backup-monitor.ts';
 
-test('without a restore point, a broker logs its upload backlog and when its disk will be full, every five minutes', async () => {
+test('without a restore point, a broker logs every five minutes its upload backlog and the time until its disk is full', async () => {
   const broker = await TestBroker.start();
   await broker.createTopic('orders', ordersId);
   const batch = () => buildRecordBatch({ records: [{ value: Buffer.alloc(10 * 1024) }] });

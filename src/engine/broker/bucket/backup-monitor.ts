@@ -51,8 +51,8 @@ export interface BackupMonitorOptions {
 
 /**
  * Decides whether the backup is current, for DescribeBackup, the health check and the metrics. Each broker with a bucket polls the
- * controller for the backup state, so that the broker can warn before its own disk fills up. Polling also lets a new controller know the
- * restore points while the bucket is unreachable.
+ * controller for the backup state. The broker can then warn before its own disk fills up. If it becomes the controller, it also knows the
+ * restore points even while the bucket is unreachable.
  */
 export class BackupMonitor {
   readonly #options: BackupMonitorOptions;
@@ -99,8 +99,8 @@ export class BackupMonitor {
   }
 
   /**
-   * Explains this broker's own problem with the bucket, which would stop the backup if this broker became the controller. Undefined if
-   * there is no such problem.
+   * Explains why this broker cannot use the bucket. Such a problem would stop the backup if this broker became the controller. Returns
+   * undefined if there is no problem.
    */
   explainUnreadable(): string | undefined {
     const problem = this.#options.ownProblem();

@@ -48,7 +48,7 @@ const retentionConfigs = [
   'max.compaction.lag.ms',
 ];
 
-/** How long a broker that is stopped during its start may take to release its lease on the bucket prefix. */
+/** How long a broker may take to release its lease on the bucket prefix, if it is stopped while it is still starting. */
 const startGraceMs = 1000;
 
 /** The bucket of a broker. */
@@ -58,7 +58,10 @@ export interface BucketOptions extends BucketAccess {
    * not be read.
    */
   readonly head?: EntryHead | null | undefined;
-  /** The content of the object with which another cluster asks to take over the bucket prefix of `head`. */
+  /**
+   * Another cluster's request to take over the bucket prefix of `head`. This is the content of the object that the other cluster has
+   * written.
+   */
   readonly announcement?: string | undefined;
   /** For tests. */
   readonly limits?: BucketLimits;
@@ -109,7 +112,8 @@ export class BackupService {
   /** Keeps the owner lease. Undefined until this broker has current metadata or starts to upload. */
   #lease: LeaseKeeper | undefined;
   /**
-   * Describes the other cluster that has taken over the bucket prefix. The text is a sentence fragment, and the caller adds the subject.
+   * Says that another cluster has taken over the bucket prefix, and which cluster. The text lacks its grammatical subject, which the caller
+   * adds.
    */
   #displacement: string | undefined;
   #hasCheckedPrefix = false;
@@ -231,8 +235,8 @@ export class BackupService {
   }
 
   /**
-   * Checks that this cluster still owns its bucket prefix, using the catalog entry that was read before the start. The check detects a
-   * takeover by another cluster before the first write. It also detects a wrong bucket before the first read.
+   * Checks that this cluster still owns its bucket prefix, using the catalog entry that was read before the broker started. A takeover by
+   * another cluster is thus detected before the first write, and a wrong bucket before the first read.
    */
   #checkOwnership(): void {
     const { bucket, image, raft, log, onFatalError } = this.#options;
@@ -305,8 +309,8 @@ function describeDisplacement(successor: string, backedUpAtMs: number | undefine
 }
 
 /**
- * Returns the idle interval, but at least the upload interval, because only an upload writes a catalog entry. With a shorter interval, a
- * cluster that waits to take over the prefix could mistake the gap between two uploads for a dead owner.
+ * Returns `bucket.idle.interval.ms`, but at least the upload interval. Only an upload writes a catalog entry, so the bucket shows no
+ * activity between uploads. With a shorter interval, a successor cluster could conclude from that gap that this cluster is dead.
  */
 function readIdleIntervalMs(configs: EffectiveConfigs, image: MetadataImage): number {
   return Math.max(configs.broker(image, 'bucket.upload.interval.ms'), configs.broker(image, 'bucket.idle.interval.ms'));

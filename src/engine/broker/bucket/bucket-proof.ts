@@ -27,7 +27,10 @@ export class BucketProof {
     this.#log = log;
   }
 
-  /** The uploaded stable offset of a partition, according to the last progress message that this broker has verified in the bucket. */
+  /**
+   * Returns the stable offset up to which a partition is uploaded. The offset comes from the uploader's last progress message that this
+   * broker has verified.
+   */
   offsetOf(key: string): bigint {
     return this.#stableOffsets.get(key) ?? 0n;
   }

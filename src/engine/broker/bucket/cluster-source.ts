@@ -24,8 +24,8 @@ import { maxHoldMs } from './cut-participant.ts';
 const announceTimeoutMs = 2000;
 const fetchTimeoutMs = 10_000;
 /**
- * First cut id for the last running broker, which uploads without a controller. That broker reuses the epoch of the last controller, so its
- * cuts need higher ids to count as newer.
+ * The first cut id that the last running broker uses when it uploads without a controller. The id is high because the broker reuses the
+ * last controller's epoch, and its cuts must still count as newer.
  */
 const firstCutIdWithoutController = 2 ** 30;
 const noRecords = Buffer.alloc(0);

@@ -85,8 +85,8 @@ export class CutParticipant {
   }
 
   /**
-   * Stores in each log how far it is uploaded. @returns whether this broker must verify the upload in the bucket again: a tiered segment
-   * cannot be deleted until then, or the last verification is old
+   * Stores in each log how far it is uploaded. @returns whether this broker must verify the upload in the bucket again. This is needed
+   * before a tiered segment can be deleted, or if the last verification is old
    */
   *#storeUploaded(proof: BucketProof): Steps<boolean> {
     const { clock, replicaManager, idleIntervalMs } = this.#options;
@@ -100,8 +100,8 @@ export class CutParticipant {
       const { endOffset = 0n, stableOffset: announced = 0n, lastEpoch = -1 } = byKey.get(key) ?? {};
       // After an unclean election, the bucket can have other records at the same offsets.
       const own = log.endOffsetForEpoch(lastEpoch);
-      // The local log is known to match the bucket only if it has the last uploaded leader epoch. A tiered log needs this certainty,
-      // because it deletes its local records.
+      // For a tiered log, accept the uploaded offset only if the log contains the last uploaded leader epoch. Only then is the log known to
+      // match the bucket. This matters because a tiered log deletes its local records.
       const isProven = log.tiering === 'off' || own?.leaderEpoch === lastEpoch;
       const sharedEnd = minOffset(endOffset, isProven ? (own?.endOffset ?? log.logEndOffset) : (log.uploaded?.endOffset ?? 0n));
       const stableOffset = minOffset(announced, sharedEnd);

@@ -9,8 +9,8 @@ import { pluralize } from '#text';
 
 const peerTimeoutMs = 1000;
 /**
- * Maximum time that a stopping broker waits for each of these: an upload with no records at risk, a controller, or the release of the
- * bucket prefix.
+ * Timeout for each of these waits of a stopping broker: waiting for a controller, for the release of the bucket prefix, and for an upload
+ * while no records are at risk.
  */
 const graceMs = 3000;
 const pollIntervalMs = 50;
@@ -75,8 +75,8 @@ export class LastUpload {
     const response = await this.#uploadUntilDone().finally(() => progress.cancel());
     const records = this.#countPending();
     const reason = response === undefined ? 'the cluster has no controller' : response.problem || 'bucket.shutdown.timeout.ms has passed';
-    // The last broker must end with a complete restore point, or with a released prefix. A successor restores an incomplete point only if
-    // that point has released the prefix.
+    // The last broker must either upload a complete restore point or release the prefix. A successor cluster restores an incomplete cut
+    // only if the prefix was released with that cut.
     const lacksPoint = this.#isLast && !response?.isReleased && !response?.isAtPoint;
     if (records > 0 || lacksPoint) {
       const missing = records > 0 ? `${pluralize(records, 'record')} of this broker` : 'the newest changes';
@@ -114,8 +114,8 @@ export class LastUpload {
       const response = await this.#requestUpload(Math.max(1, Math.ceil(timeoutMs)), peers);
       const now = clock.monotonic();
       if (response !== undefined && !wasSafe) usefulAt = now;
-      // Wait for a response of the controller. Otherwise, this broker would stop as the leader of its partitions, and the last broker could
-      // not release the prefix.
+      // Wait until the controller has responded. Otherwise, this broker would still lead its partitions when it stops, and the last broker
+      // could not release the prefix.
       const isDone = isSafe() && response !== undefined && (!this.#isLast || response.isReleased);
       if (isDone || response?.needsOperator || now >= Math.min(deadline, usefulAt + graceMs)) return response;
     }
@@ -148,8 +148,8 @@ export class LastUpload {
   }
 
   /**
-   * Asks the controller for an upload. If the quorum is gone, the last running broker uploads by itself. It does not do so while a peer is
-   * unresponsive, because that peer may lead all partitions by now.
+   * Asks the controller for an upload. If the quorum is gone, the last running broker uploads by itself, unless a peer is unresponsive. An
+   * unresponsive peer may still be running, and may lead all partitions by now.
    */
   async #requestUpload(timeoutMs: number, peers: readonly PeerState[]): Promise<Response | undefined> {
     const { nodeId, raft, cluster, uploadAlone } = this.#options;
@@ -171,7 +171,10 @@ export class LastUpload {
     return [...this.#options.replicaManager.partitions].filter((each) => (this.#isLast || each.leader !== undefined) && this.closes(each));
   }
 
-  /** Counts the acknowledged records that may not be in the bucket yet, in the partitions that reject new records because of the stop. */
+  /**
+   * Counts the acknowledged records that may not be in the bucket yet. Includes only the partitions that reject new records because this
+   * broker is stopping.
+   */
   #countPending(): number {
     return this.#listClosed().reduce((sum, each) => sum + Math.max(0, Number(each.acknowledgedEndOffset - uploadedEndOf(each))), 0);
   }

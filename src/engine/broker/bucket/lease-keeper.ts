@@ -56,12 +56,12 @@ export class LeaseKeeper {
   #known: Ownership | undefined;
   #timer: Timer | undefined;
   #loggedState: OwnerState = 'uncontested';
-  /** Two cached clock differences: the wall clock minus the monotonic clock, and `Clock.elapsed` minus the monotonic clock. */
+  /** The cached differences from the monotonic clock: `wallMs` for the wall clock, and `elapsedMs` for `Clock.elapsed`. */
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
   /**
-   * @param announcement the content of the bucket object with which another cluster announces a takeover, as read just before this broker
-   * started. Undefined if there was no such object
+   * @param announcement the content of another cluster's takeover announcement, read from the bucket just before this broker started.
+   * Undefined if the bucket had no announcement
    */
   constructor(options: LeaseKeeperOptions, announcement: string | undefined) {
     this.#options = options;
@@ -70,8 +70,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * The reason why the bucket lease forbids this broker to acknowledge records right now, or undefined. Also undefined if another cluster
-   * has already taken over the bucket, because `BackupService` reports that case.
+   * Explains why this broker must not acknowledge records now, according to the bucket lease. Undefined if the lease allows
+   * acknowledgements. Also undefined after another cluster has taken over the bucket, because `BackupService` reports that case.
    */
   get refusal(): string | undefined {
     return refusals[this.#lease.state(this.#now())];
@@ -114,9 +114,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Returns the current time according to `Clock.elapsed`. That clock keeps running while the machine is suspended, so the lease expires
-   * then too.
-   *
+   * Returns the current time according to `Clock.elapsed`. That clock keeps running while the machine is suspended, so a lease can expire
+   * during a suspend.
    * Reading `Clock.elapsed` for each append would be too slow. So this method reads the monotonic clock, and adds the cached difference
    * between the two clocks. It measures the difference again when the wall clock jumps.
    */
@@ -144,8 +143,8 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // Keep the end time of the lease up to date, even while no other cluster wants the bucket. Otherwise, when such a cluster appears, this
-    // broker would block producers until the controller has reported the end time.
+    // Keep the end time of the lease up to date, even while no other cluster is waiting to take over. Once a cluster is waiting, this
+    // broker accepts records only until that end time. An outdated value would block producers until the controller has responded.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -157,9 +156,9 @@ export class LeaseKeeper {
       // deletes its announcement. So in this order, at least one of the two reads detects that cluster.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // If the newest entry seems to be from another cluster, assume only that a takeover is pending. The uploader decides whether this
-      // cluster has really lost the bucket. This broker cannot decide that: with stale metadata, an entry from its own cluster's new
-      // controller also looks foreign.
+      // If the newest entry seems to come from another cluster, treat the takeover as pending, not as complete. This broker's metadata may
+      // be stale, so the entry could come from a new controller of its own cluster. Only the uploader decides whether the bucket is really
+      // lost.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {
@@ -169,8 +168,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Stores in the metadata log whether another cluster is waiting to take over the bucket. So every broker knows about the takeover, even a
-   * broker that restarts while the bucket is unreachable.
+   * Stores in the metadata log whether another cluster is waiting to take over the bucket. A restarted broker can then learn this from the
+   * metadata, even if the bucket is unreachable.
    */
   async #publish(): Promise<void> {
     const { bucket, saveContested } = this.#options;
@@ -182,8 +181,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Asks the controller how much time is left on the bucket lease. Counts that time from when the request was sent, because the response
-   * can be delayed.
+   * Asks the controller how much time is left on the bucket lease. The remaining time is added to the send time of the request, because the
+   * response can be delayed.
    */
   async #askController(): Promise<void> {
     const { nodeId, raft, cluster } = this.#options;

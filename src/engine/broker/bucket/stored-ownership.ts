@@ -1,6 +1,6 @@
 /**
- * Stores a cluster's `Ownership` of its bucket in the metadata log. A restored cluster keeps the `Ownership` in a file in each data
- * directory, until its first upload.
+ * Stores the bucket `Ownership` of a cluster in the metadata log. Until a restored cluster has made its first upload, its `Ownership` is
+ * kept in a file in each data directory.
  */
 import type { Ownership } from '#bucket';
 import { bucketOwnershipConfig, clusterConfigRecords, type MetadataImage } from '#metadata';

@@ -107,8 +107,9 @@ export function needsClientAction({ errorCode, divergingEpoch, preferredReadRepl
 }
 
 /**
- * The partitions of a fetch session, or of one fetch without a session. A fetch reads a partition only if the request contains it, if the
- * partition has changed since the last fetch, or if the last response did not contain all available records. Idle partitions are not read.
+ * The partitions of a fetch session, or of one fetch without a session. A fetch skips idle partitions. It reads the partitions that are in
+ * the request, and those that have changed since the last fetch. It also reads a partition if the last response did not contain all its
+ * available records.
  */
 export class CachedPartitions {
   readonly #targets = new Map<string, CachedPartition>();

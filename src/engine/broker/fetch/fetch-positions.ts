@@ -17,7 +17,7 @@ interface Position {
 
 interface Consumer {
   readonly clientId: string;
-  /** Latest time of the response to the client's next fetch, assuming that the client sends that fetch immediately. */
+  /** The time by which the client's next fetch will be answered, if the client fetches again immediately. */
   dueAt: number;
   /** The fetch position in each partition. Uses the same partition keys as a fetch session. */
   readonly positions: Map<string, Position>;

@@ -78,7 +78,7 @@ describe('Fetch requests of followers', () => {
     expect([before, broker.leader().highWatermark]).toEqual([0n, 2n]);
   });
 
-  test('if a broker becomes the leader during a fetch, the next fetch of the session stores the offset of the follower', async () => {
+  test("if a follower's fetch arrives just before the broker becomes leader, the next incremental fetch stores its offset", async () => {
     const broker = await startLeader();
     await appendTexts(broker, 'a');
     vi.spyOn(broker.leader(), 'handleFollowerFetch').mockImplementationOnce(() => {
@@ -127,7 +127,7 @@ describe('Fetch requests of followers', () => {
     expect(recordTexts(only(result).records)).toEqual(['0:first', '1:second']);
   });
 
-  test("a follower's pending fetch keeps waiting when the topic is deleted, because the metadata log tells the follower", async () => {
+  test("a follower's pending fetch keeps waiting after a topic deletion, which the follower learns from the metadata log", async () => {
     const broker = await startLeader();
     const options = { replicaState: followerState, maxWaitMs: 500 };
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, options));
@@ -214,7 +214,7 @@ describe('Fetch requests of followers', () => {
     });
   });
 
-  test('if the log of a follower diverges at an offset that compaction has removed, the fetch returns the offset of the next record', async () => {
+  test("if a follower's log diverges in a compaction gap, the fetch returns the offset of the first record after the gap", async () => {
     const broker = await startWithCompactionGap();
     const wanted = async (fetchOffset: bigint, lastFetchedEpoch: number) =>
       only(await broker.send(fetch, 18, buildFetchRequest({ fetchOffset, lastFetchedEpoch }, { replicaState: followerState })));

@@ -323,7 +323,7 @@ describe('Limits of fetch sessions', () => {
     expect([world.startSession([0]).sessionId, world.sessions.size]).toEqual([0, 2]);
   });
 
-  test('when the fetch session cache is full, a new session evicts the session with the longest idle time, if that is at least two minutes', () => {
+  test('a new fetch session evicts the least recently used session from a full cache, if it has been idle for two minutes', () => {
     const world = new SessionTest(2);
     const first = world.startSession([0]);
     const second = world.startSession([0]);

@@ -52,7 +52,7 @@ const newSessionEpoch = 0;
 const maxSessionEpoch = 0x7fffffff;
 /** Maximum number of partitions in a fetch session, to limit its memory. Clients with more partitions send full fetches. */
 const maxSessionPartitions = 20_000;
-/** Maximum length of a topic name. A request can contain names of 32,767 characters, which would fill the memory of the sessions. */
+/** Maximum length of a topic name. Without this limit, requests could fill the memory of the sessions with names of 32,767 characters. */
 const maxTopicNameLength = 249;
 
 /**

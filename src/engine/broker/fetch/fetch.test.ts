@@ -350,7 +350,7 @@ describe('Fetch after a truncation (P14)', () => {
     { lastFetchedEpoch: 1, fetchOffset: 2n, diverging: { epoch: 0, endOffset: 2n }, because: 'the log has no records of epoch 1' },
     { lastFetchedEpoch: 2, fetchOffset: 3n, diverging: undefined, because: 'epoch 2 is the latest epoch with records' },
     { lastFetchedEpoch: 3, fetchOffset: 3n, diverging: undefined, because: 'the leader has no records of its own epoch yet' },
-  ])('a fetch from offset $fetchOffset after a record of epoch $lastFetchedEpoch returns a diverging epoch only if the record was truncated: $because', async ({
+  ])('a fetch at offset $fetchOffset, last epoch $lastFetchedEpoch, gets a diverging epoch only after a truncation: $because', async ({
     lastFetchedEpoch,
     fetchOffset,
     diverging,

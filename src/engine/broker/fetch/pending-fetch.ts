@@ -74,8 +74,8 @@ export class PendingFetch {
   }
 
   /**
-   * Reads partitions until the response is full. The result is the same as if the partitions were read one by one, in the order of
-   * `targets`. Several reads run concurrently if the response has room for the largest possible result of each.
+   * Reads partitions until the response is full. Reads several partitions concurrently if their results are certain to fit into the
+   * response. The result is the same as if the partitions were read one by one, in the order of `targets`.
    */
   async read(targets: readonly CachedPartition[]): Promise<ResponseUrgency> {
     const { scheduler } = this.#dependencies.clock;
@@ -87,8 +87,8 @@ export class PendingFetch {
       const reading = this.#earlyReads.shift() ?? this.#readPartition(target, isFirst);
       this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
       let result = await reading;
-      // Only the first batch of a response may exceed the limits (KIP-74). A read-ahead cannot know whether it will supply that first
-      // batch, so it may have to be repeated.
+      // Repeat a read-ahead if it used the wrong size limit. Only the first batch of a response may exceed the limits (KIP-74), and a
+      // read-ahead cannot know whether its batch will be the first.
       const bytes = result.found.records?.length ?? 0;
       const lacksFirstBatch = this.#bytes === 0 && bytes === 0 && result.isLimited;
       if (!isFirst && (lacksFirstBatch || bytes > Math.max(0, this.#limits.maxBytes - this.#bytes))) {

@@ -7,12 +7,12 @@ import type { WaitingClient } from '../requests/caller.ts';
 const smallReadBytes = 64 * 1024;
 /** Maximum time that a fetch waits for memory. After that, the response has no records, and the client retries. */
 const maxWaitMs = 10_000;
-/** Interval at which a waiting fetch checks whether other clients need the memory that its records or its request occupy. */
+/** How often a waiting fetch checks whether other clients need its memory. A fetch holds memory for its request and for its records. */
 export const maxHoldMs = 1000;
 
 /**
- * Whether a long poll must end early, because other clients wait for the memory that its request holds. The poll first gets a minimum wait
- * time, because its client would fetch again at once.
+ * Whether a long poll must end early, because other clients are waiting for its request memory. A poll never ends before {@link maxHoldMs},
+ * because its client would fetch again at once.
  */
 export function mustEndLongPoll(connection: WaitingClient['connection'], waitedMs: number): boolean {
   return waitedMs >= maxHoldMs && connection?.blocksOthers === true;

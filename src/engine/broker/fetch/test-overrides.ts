@@ -36,10 +36,9 @@ export class TestOverrides {
   }
 
   /**
-   * How long a fetch waits for records. With `test.timing.enable`, an empty fetch ends early, because many clients wait for their pending
-   * fetch before they stop or rejoin their group. The wait is then a quarter of the time for which the connection has had no records. The
-   * wait is not shortened if fetch.min.bytes is above 1, because such a client wants its records in batches. It is not shortened for
-   * brokers and HTTP clients either.
+   * How long a fetch waits for records. `test.timing.enable` shortens the wait, because many clients finish their pending fetch before they
+   * stop or rejoin their group. The shortened wait is a quarter of the time since the connection last got records. Brokers, HTTP clients
+   * and fetches with fetch.min.bytes above 1 keep the full wait.
    */
   waitMsOf(request: { readonly maxWaitMs: number; readonly minBytes: number }, { connection, brokerId }: Caller): number {
     if (this.#quietSince === undefined || request.minBytes > 1 || connection === undefined || brokerId !== undefined)

@@ -92,7 +92,7 @@ class GoalRunner {
   readonly voters: VoterKeeper;
   readonly #options: GoalRunnerOptions;
   readonly #obstacleLog: LogLimiter;
-  /** Serializes the plans for client requests, because planning is expensive. */
+  /** Lets only one client request compute a plan at a time, because planning is expensive. */
   readonly #requests = new Semaphore(1);
   #timer: Timer | undefined;
   #isClosed = false;
@@ -256,8 +256,8 @@ class GoalRunner {
       this.#plan = this.#settled = this.#progress = undefined;
       this.#started = { moves: 0, bytes: 0 };
     } else {
-      // Unregister a retiring broker last. The voter keeper must first have seen that the broker has no replicas, and must have finished
-      // all voter changes.
+      // Unregister a retiring broker only after all voter changes have finished. `VoterKeeper` must first see that the broker has no
+      // replicas left.
       await this.#advance(await this.#currentPlan(), areVotersSettled ? drained : []);
     }
     return !areVotersSettled;

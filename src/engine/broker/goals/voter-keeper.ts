@@ -99,7 +99,10 @@ export class VoterKeeper {
     return response;
   }
 
-  /** Deletes the record of a manual voter removal. Ignores a failure, because that record has no effect while the broker is a voter. */
+  /**
+   * Removes a broker from the stored list of manually removed voters. Ignores a failure, because the list does not affect a broker that is
+   * a voter.
+   */
   async #forgetRemoval(voterId: number): Promise<void> {
     if (readGoals(this.#state.image).removedVoters.has(voterId)) await this.#storeRemoval(voterId, undefined).catch(ignoreError);
   }
@@ -154,8 +157,8 @@ export class VoterKeeper {
   }
 
   /**
-   * Sends BeginQuorumEpoch to fenced observers, so that they can find the leader. While an observer was down, all voters and peers that it
-   * knows may have been retired.
+   * Sends BeginQuorumEpoch to fenced observers, so that they can find the leader. An observer that was down may know only voters and peers
+   * that have since been retired.
    */
   #announceLeader(): void {
     const { clock, raft } = this.#options;
@@ -207,7 +210,8 @@ export class VoterKeeper {
       .filter(({ id, directoryId }) => needsSuccessor || removedVoters.get(id) !== directoryId)
       .filter(({ id, directoryId }) => !retiring.includes(id) && stateOf(id, directoryId) === 'up');
     const nodes = [...voters, ...candidates].sort((a, b) => a.id - b.id);
-    // A retiring voter can be replaced early only if at least three nodes stay. Otherwise, it remains a voter as long as it has replicas.
+    // Replace a retiring voter early only if at least three nodes are not retiring. Otherwise, it remains a voter until it has no replicas
+    // left.
     const hasSuccessors = nodes.filter(({ id }) => !retiring.includes(id)).length >= 3;
     const members = nodes.map(({ id, directoryId }) => ({
       id,
@@ -218,7 +222,7 @@ export class VoterKeeper {
       isPinned: image.brokers.get(id) === undefined,
     }));
     const staying = image.brokers.all().filter(({ id }) => drained.length === 0 || !retiring.includes(id)).length;
-    // A voter without a broker registration may be a broker that has not registered yet.
+    // Expect more brokers if a voter has no broker registration, because that voter may still register as a broker.
     const isIncomplete = drained.length === 0 && (raft.isBootstrapping || members.some(({ isPinned }) => isPinned));
     return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), expectsThird: staying >= 3 || isIncomplete };
   }

@@ -5,8 +5,8 @@ const features = { consumer: groupVersionFeature, share: shareVersionFeature, st
 
 /**
  * Checks that the cluster's feature levels allow groups of this type. After a feature downgrade, existing groups keep their state, but
- * reject all requests. Handlers that call this function must set `afterCatchUp`. Otherwise, a restarted broker that does not know the
- * features yet would return an error that is fatal for clients.
+ * reject all requests. Handlers that call this function must set `afterCatchUp`. Otherwise, a restarted broker could throw before it has
+ * loaded the features, and clients treat this error as fatal.
  * @throws KafkaError UNSUPPORTED_VERSION
  */
 export function checkGroupFeature(type: keyof typeof features, image: MetadataImage): void {
@@ -15,7 +15,7 @@ export function checkGroupFeature(type: keyof typeof features, image: MetadataIm
     throw new KafkaError('UNSUPPORTED_VERSION', `${type} groups need ${feature} 1: run kafka-features upgrade --feature ${feature}=1`);
 }
 
-/** Like {@link checkGroupFeature}, for the types that a broker setting can also disable. */
+/** Like {@link checkGroupFeature}, but also checks that group.coordinator.rebalance.protocols enables the group type. */
 export function checkGroupProtocol(type: 'consumer' | 'streams', image: MetadataImage, configs: EffectiveConfigs): void {
   checkGroupFeature(type, image);
   if (!configs.staticBroker('group.coordinator.rebalance.protocols').includes(type))

@@ -137,7 +137,7 @@ describe('Committed offsets of classic groups', () => {
     expect(fetched.groups[0]!.topics[0]!.partitions[0]!.errorCode).toBe('UNKNOWN_TOPIC_ID');
   });
 
-  test('offsets are committed and deleted for existing partitions, even if other partitions in the request do not exist', async () => {
+  test('offsets of existing partitions can be committed and deleted, even if the request also names unknown partitions', async () => {
     const broker = await startBroker();
     const [known] = partitions as [(typeof partitions)[0]];
     const requested = [{ ...known, partitionIndex: 9 }, known, { ...known, partitionIndex: 2 }];

@@ -16,8 +16,8 @@ import { RecentAnswer } from './recent-answer.ts';
 const brokerIntervalMs = 1_000;
 const groupIntervalMs = 5_000;
 /**
- * How long to wait for the group check, and for the reports of other brokers. The group check must end before the broker that asked for a
- * report times out. The wait for brokers must end before a client with a timeout of 3 s times out.
+ * Timeouts of the health check. `groupWaitMs` limits the check of the groups, so that a report is ready before the requesting broker times
+ * out. `brokerWaitMs` limits the wait for other brokers' reports, so that a client with a 3 s timeout gets a response.
  */
 const groupWaitMs = 500;
 const brokerWaitMs = 2_000;

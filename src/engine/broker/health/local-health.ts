@@ -128,8 +128,8 @@ export class LocalHealth {
       partitionsWithoutLeader: partitions?.withoutLeader.count ?? null,
       partitionsBelowMinIsr: partitions?.belowMinIsr.count ?? null,
       partitionsUnderReplicated: partitions?.underReplicated.count ?? null,
-      // Report whether this broker is a voter. After a disk replacement, a broker has recovered only when it is a voter again and is in all
-      // its ISRs. Only then may the operator replace the next disk.
+      // Report whether this broker is a voter, so that the operator knows when to replace the next disk. A broker with a new disk has
+      // recovered only when it is a voter again and is back in all its ISRs.
       votes: raft.isVoter,
       partitionsNotInSync: this.#countNotInSync(image),
     };

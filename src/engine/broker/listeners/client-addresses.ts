@@ -2,10 +2,9 @@ import type { MetadataImage } from '#metadata';
 import { type Address, isLoopback } from '#platform';
 
 /**
- * Advertised broker addresses for clients. If an advertised host is configured, clients get the addresses that the brokers registered.
- * Without an advertised host, this broker does not know which host name clients can use for this machine. For brokers on this machine,
- * clients therefore get the host that they connected to, with the port of each broker. For brokers on other machines, clients get the
- * registered addresses.
+ * Chooses the broker addresses that clients get. If an advertised host is configured, clients get the registered addresses. Otherwise, this
+ * broker does not know under which name clients can reach this machine. For brokers on this machine, it then returns the host that the
+ * client connected to, with each broker's port. Brokers on other machines keep their registered addresses.
  */
 export class ClientAddresses {
   readonly #nodeId: number;

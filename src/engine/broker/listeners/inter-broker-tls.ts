@@ -70,8 +70,8 @@ function trustOwnCertificate(tls: ClientTls): ClientTls {
 }
 
 /**
- * Loads the certificates for connections to other brokers. Returns a function that lists the TLS settings to try for an address. There can
- * be several, because an address in `peers` can be either an inter-broker listener or a controller listener with another protocol.
+ * Loads the certificates for connections to other brokers. Returns a function that lists the TLS settings to try for an address. An address
+ * in `peers` can need several attempts, because it may belong to an inter-broker listener or to a controller listener.
  * @param advertised returns the address of this broker
  * @throws KafkaError INVALID_CONFIG
  */

@@ -32,9 +32,10 @@ export function usedListeners(config: BrokerConfig): ListenerSecurity[] {
 }
 
 /**
- * Returns a function that tells whether a listener must reject clients. This applies to a controller listener without authentication, if
- * the cluster uses TLS or authentication elsewhere. Such a setup is common, because Kafka's controller listeners serve no records.
- * @param image needed because a controller-only node knows the listeners of the brokers only from their registrations
+ * Returns a function that tells whether a listener must reject clients. A controller listener must reject clients if it has no
+ * authentication, while other listeners of the cluster use TLS or SASL. This setup is common, because Kafka's controller listeners serve no
+ * records.
+ * @param image provides the listeners of the brokers, which a controller-only node does not know otherwise
  */
 export function findListenersOnlyForBrokers(
   config: BrokerConfig,
@@ -81,7 +82,7 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
         ...readConnectionLimits(options.configs, emptyImage, name),
         maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size'),
       };
-      // A listener that brokers use counts only its own connections against the connection limit, as in Apache Kafka.
+      // The connection limit of an inter-broker or controller listener ignores the connections of other listeners, as in Apache Kafka.
       const otherServers = () => (ofBrokers.includes(name) ? [] : servers.filter((other) => other.listener !== listener));
       servers.push(await KafkaServer.listen({ ...options, limits, otherServers, hosts, port, listener, tls, allowsPlaintext }));
     }

@@ -48,8 +48,8 @@ export const handleAlterCertificates = handler(
 );
 
 /**
- * Returns the cluster's certificates for an admin request. @throws KafkaError if the cluster has no CA of its own, or if the request did
- * not come from a user directly to this broker over TLS
+ * Returns the cluster's certificates for an admin request. A user must send the request over TLS, directly to this broker. @throws
+ * KafkaError if the request arrived in another way, or if the cluster has no CA of its own
  */
 function certificatesForAdmin({ caller }: Context, { certificates }: LoginDependencies): ClusterCertificates {
   if (certificates === undefined)

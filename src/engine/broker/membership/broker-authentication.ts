@@ -36,8 +36,8 @@ export function createBrokerAuthenticator(
       now: () => clock.now(),
       clusterId: () => raft.clusterId,
       brokerIds: () => [brokerId, ...[...image().brokers.all(), ...raft.voters].map(({ id }) => id)],
-      // Without a controller, no other broker counts as running, because the metadata may still list stopped brokers as unfenced. One of
-      // these brokers may be the voter that the quorum is missing.
+      // Without a controller, count only this broker as running. The metadata may then still list a stopped broker as unfenced, and the
+      // quorum may need that broker's vote.
       isRunning: (id) => id === brokerId || (hasController() && image().brokers.get(id)?.fenced === false),
       addresses: () =>
         image()

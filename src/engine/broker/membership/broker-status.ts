@@ -66,9 +66,9 @@ export class BrokerStatus {
   }
 
   /**
-   * Why clients should use another broker although this broker is ready; undefined if this broker is not isolated. A broker is isolated if
-   * it has no contact with the controller or any other broker, or if another cluster has taken over its bucket. An isolated broker still
-   * serves reads, because it may be the last surviving broker.
+   * Explains why this broker is isolated, so that clients should use another broker. Returns undefined if it is not isolated. A broker is
+   * isolated if it has lost contact with the controller and all other brokers. It is also isolated if another cluster has taken over its
+   * bucket. An isolated broker still serves reads, because it may be the last surviving broker.
    */
   explainIsolation(): string | undefined {
     const { lifecycle, raft, nodeId, isReplicating } = this.#options;
@@ -106,8 +106,8 @@ export class BrokerStatus {
   }
 
   /**
-   * Like {@link whenReady}, for a client request. Extends the timeout while a new cluster waits briefly for peers that have not responded,
-   * because brokers may start at any time.
+   * Like {@link whenReady}, for a client request. Extends the timeout if a new cluster is about to form, and is only waiting briefly for
+   * late peers.
    */
   async whenReadyForRequest(clock: Clock, timeoutMs: number): Promise<boolean> {
     if (this.isRetired) return false;
@@ -126,8 +126,8 @@ export class BrokerStatus {
   }
 
   /**
-   * Finds out whether the cluster has a controller. If it has, the metadata of this broker is current. The state is 'unknown' if this
-   * broker is not ready. It is also 'unknown' right after the process was suspended, unless requests to voters fail.
+   * Finds the active controller. The state 'found' also means that this broker's metadata is current. The state is 'unknown' if this broker
+   * is not ready. It is also 'unknown' just after the process was suspended, unless some voters are unreachable.
    */
   findController(): { state: 'found'; id: number } | { state: 'missing' | 'unknown'; why: string } {
     const { nodeId, raft, stallDetector } = this.#options;
@@ -138,9 +138,9 @@ export class BrokerStatus {
   }
 
   /**
-   * Whether the cluster has an active controller, as far as this broker knows. If the controller has crashed and too few voters are left to
-   * elect a new one, Raft still reports the crashed controller. An unfenced broker therefore also checks that its session with the
-   * controller is active. A broker that is the only voter skips this check, because no other node can become the controller.
+   * Whether the cluster has an active controller, as far as this broker knows. Raft keeps reporting a crashed controller if too few voters
+   * are left for an election. An unfenced broker therefore also checks that its own session with the controller is active. The check is
+   * skipped if this broker is the only voter.
    */
   get hasController(): boolean {
     const { raft, lifecycle } = this.#options;

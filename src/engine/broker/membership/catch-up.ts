@@ -26,9 +26,9 @@ interface Replica {
 }
 
 /**
- * Tracks the first catch-up of a broker after its start. The catch-up is complete when the broker is in the committed ISR of every
- * partition that it can catch up on. A voter must also be able to vote. Once complete, the catch-up stays complete, so that the failure of
- * another broker cannot fail this broker's readiness probe.
+ * Tracks whether a broker has caught up since its start. The broker must be in the committed ISR of its partitions, with the exceptions in
+ * {@link mustCatchUp}. A voter must also be able to vote. A complete catch-up stays complete, so that another broker's failure cannot fail
+ * this broker's readiness probe.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;

@@ -66,7 +66,10 @@ test.each([
 test.each([
   { answers: true, expected: [[2, 2n]], because: 'it has answered under its name since' },
   { answers: false, expected: [], because: 'its name may still resolve to its previous address' },
-])('after a broker has registered, a refused connection fences $expected: $because', async ({ answers, expected }) => {
+])('a broker that has just registered refuses a connection, and the controller fences $expected: $because', async ({
+  answers,
+  expected,
+}) => {
   const { broker, watch, vanished, hang } = await startDetector({ answers });
   const brokers: MetadataDelta['brokers'] = [{ id: 2, before: undefined, after: broker.image.brokers.get(2)! }];
   watch.brokersChanged({ brokers });

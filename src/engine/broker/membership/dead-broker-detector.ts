@@ -42,12 +42,11 @@ interface HeartbeatConnection {
 }
 
 /**
- * Fences crashed brokers before their session times out, so that their partitions get new leaders sooner. When the heartbeat connection of
- * a broker closes, the active controller connects to the broker's address. If the address refuses the connection, the broker process is
- * dead, and the controller fences the broker. If the connection attempt times out, the broker may be alive, so only the session timeout can
- * fence it.
- * A broker that has registered again may have a new IP address, while its host name still resolves to the old address. A refused connection
- * then proves nothing. So the controller fences such a broker only if it has reached the broker at that host name since the registration.
+ * Fences crashed brokers before their session times out, so that their partitions get new leaders sooner. When a broker's heartbeat
+ * connection closes, the controller tries to connect to that broker. If the connection is refused, the process is dead, and the controller
+ * fences the broker. If the attempt times out, the controller waits for the session timeout. After a new registration, the broker's host
+ * name may still resolve to its old IP address. A refused connection therefore counts only if the controller has reached the broker since
+ * that registration.
  */
 export class DeadBrokerDetector {
   readonly #options: DeadBrokerDetectorOptions;
@@ -162,8 +161,8 @@ export class DeadBrokerDetector {
   }
 
   /**
-   * Whether to fence a broker: only if this broker is the controller, and the other broker is still unfenced and has not registered again.
-   * The other broker must also have been reached at its host name since its registration.
+   * Whether to fence a broker that has refused a connection. This node must be the controller. The broker must still be unfenced and have
+   * the same epoch. It must also have been reachable at its host name at least once since it registered.
    */
   #shouldFence(brokerId: number, brokerEpoch: bigint): boolean {
     if (!this.#options.controller.isActive || this.#unconfirmed.has(brokerId)) return false;

@@ -37,8 +37,8 @@ export class DiskReport {
   }
 
   /**
-   * True if this broker must ask the controller to fence it: its disk accepts no writes, not even of metadata, and another broker can
-   * become the leader of its partitions. If there is no such broker, this broker stays unfenced and continues to serve reads.
+   * Whether this broker must ask the controller to fence it. True if its disk rejects even metadata writes, and another broker can take
+   * over its partitions. If no broker can take over, this broker stays unfenced and keeps serving reads.
    */
   get wantsFence(): boolean {
     const { monitor, image, nodeId } = this.#options;

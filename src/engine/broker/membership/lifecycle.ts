@@ -133,8 +133,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Sends a heartbeat without waiting for the next interval. Called when this broker has applied metadata, because CreateTopics and similar
-   * requests wait until all brokers have applied the change. Also called when the disk is full or hangs.
+   * Sends a heartbeat without waiting for the next interval. Called after this broker has applied metadata, because requests such as
+   * CreateTopics wait for all brokers to apply the change. Also called when the disk is full or hangs.
    */
   sendHeartbeatNow(): void {
     if (this.#state === 'starting' || this.#state === 'stopped') return;

@@ -67,7 +67,7 @@ test.each([
   expect(text.split('. ')[1] ?? '').toBe(advice);
 });
 
-test('a voter counts as down if it is fenced, unresponsive or waiting to rejoin the quorum, not for being controller-only', () => {
+test('fenced, unresponsive and rejoining voters count as down, but a healthy controller-only voter does not', () => {
   const image = { brokers: new Map([[1, { fenced: true }]]) } as unknown as MetadataImage;
   const committedVoters = [voter(1), voter(2), voter(3, { awaited: true }), voter(4)];
 

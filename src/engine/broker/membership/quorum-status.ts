@@ -42,8 +42,8 @@ export function explainLostMajority({ lostVoters, voters }: Pick<Raft, 'lostVote
 }
 
 /**
- * Returns advice for the operator if some voters have lost their disks, and a majority is impossible without other voters that do not
- * respond. The broker cannot know whether the unresponsive voters will return.
+ * Advises the operator to start the unreachable voters, if other voters have lost their disks and the rest is no majority. The broker
+ * cannot know whether the unreachable voters will return.
  */
 export function adviseOnSilentVoters(raft: Pick<Raft, 'lostVoters' | 'voters' | 'unreachablePeers'>): string {
   const { lostVoters, voters, unreachablePeers } = raft;

@@ -92,7 +92,7 @@ test("a broker with stale metadata applies the controller's committed metadata b
   expect(await check.findObstacles()).toMatchObject([partitionWaits]);
 });
 
-test('concurrent callers share one request to the controller, but never a request that was sent before their call', async () => {
+test('concurrent safe-to-stop checks share a request to the controller, but a check never reuses a request already sent', async () => {
   const { check, cluster } = startBroker();
   const response = await cluster.send();
   cluster.send.mockClear();

@@ -29,8 +29,7 @@ export interface SafeToStopOptions {
   readonly raft: Pick<Raft, 'deliveredOffset'>;
   readonly configs: Pick<EffectiveConfigs, 'minInsyncReplicasWith'>;
   /**
-   * A node counts as down if it has not fetched up to the end of the metadata log for this long. The controller may fence the node much
-   * later.
+   * A node counts as down if it has been behind the end of the metadata log for this long. The controller may fence the node much later.
    */
   readonly maxSilenceMs: number;
 }
@@ -39,8 +38,8 @@ export interface SafeToStopOptions {
 export class SafeToStop {
   readonly #options: SafeToStopOptions;
   /**
-   * The next check, which has not started yet. New callers share this check instead of the running one, so that no result is older than the
-   * call.
+   * The next check, which has not started yet. New callers share this check, because the result of a check that is already running could be
+   * outdated.
    */
   #next: Promise<readonly StopObstacle[]> | undefined;
   #previous: Promise<unknown> = Promise.resolve();
@@ -121,8 +120,8 @@ function findVoterObstacles(nodeId: number, voters: readonly number[], available
 }
 
 /**
- * Checks that each partition of a broker still has min.insync.replicas after the broker stops. Also checks the partitions in which the
- * broker is not in the ISR, because a stop would prolong their outage.
+ * Checks that each partition of a broker still has min.insync.replicas after the broker stops. This includes partitions whose ISR lacks the
+ * broker. If such a partition already has too few in-sync replicas, a stop would prolong its outage.
  */
 function findPartitionObstacles(
   nodeId: number,

@@ -34,8 +34,8 @@ export class StallDetector {
   }
 
   /**
-   * Forgets an earlier stall. Call this before sending a registration. The registration response cannot be outdated by that stall: the
-   * controller responds only after it has committed the registration, so it considers this broker alive.
+   * Forgets an earlier stall. Call this before sending a registration. A successful registration proves that the controller considers this
+   * broker alive, so earlier stalls no longer matter.
    */
   forgetStall(): void {
     this.#lastCheckMs = this.#clock.monotonic();

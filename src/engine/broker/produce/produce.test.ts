@@ -70,9 +70,7 @@ describe('Produce', () => {
       ]);
     });
 
-    test.each([
-      1, 2,
-    ])('may have any sequence in a recreated topic, if the deleted topic had its replica on broker %i (I6)', async (leader) => {
+    test.each([1, 2])('may have any sequence in a recreated topic whose previous incarnation was on broker %i (I6)', async (leader) => {
       const broker = await startWithOrdersTopic([leader]);
       broker.commitMetadata(removeTopicRecord(ordersId));
       await broker.createTopic('orders', recreatedOrdersId);

@@ -287,8 +287,8 @@ class Appends implements BatchSource, SchemaCheckSource {
       const image = this.#dependencies.image();
       const leader = currentLeaderOf(topic, response.index, apiVersion >= 13, image);
       const { name } = image.topics.byId(topic.topicId) ?? topic;
-      // Omit the hint if this broker has lost its lease. A hint that points to this broker would keep the client from looking for the new
-      // leader.
+      // Omit the leader hint if this broker has lost its leader lease. The hint could point to this broker, and the client would then not
+      // look for the new leader.
       if (leader === undefined || this.#dependencies.partitions.hasLostLease(name, response.index)) continue;
       response.currentLeader = leader;
       leaderIds.push(leader.leaderId);

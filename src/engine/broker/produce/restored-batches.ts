@@ -37,8 +37,8 @@ export function splitRestoredBatches(records: Buffer, config: LogConfig): Record
 
 /**
  * Checks a restored batch, and changes its header in place. Removes the producer id, because a producer of this cluster may have the same
- * id. That producer would be fenced, or its batches would be dropped as duplicates. A transactional batch needs a producer id, so its id is
- * moved to a range that no producer or coordinator uses.
+ * id. That producer would be fenced, or its batches would be dropped as duplicates. A transactional batch must have a producer id, so it
+ * gets an id from an unused range instead.
  * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE, MESSAGE_TOO_LARGE
  */
 export function* prepareRestoredBatch(batch: RecordBatch, memory: MemoryLease, context: RuleContext): Steps<void> {

@@ -20,8 +20,8 @@ export interface QuotaClient {
 }
 
 /**
- * The APIs that brokers also call before they have authenticated. Until its login, a broker is ANONYMOUS like a client, and a client's
- * quota must not mute the broker.
+ * The APIs that a broker calls before it has authenticated. Quotas do not apply to them, because the broker is still ANONYMOUS and could be
+ * throttled like a client.
  */
 const requestsBeforeLogin: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key]);
 

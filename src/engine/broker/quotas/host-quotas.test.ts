@@ -6,7 +6,7 @@ import { createQuotasImage } from './testing.ts';
 
 const name = 'connection_creation_rate';
 
-test("until it is removed, the quota of a host name applies to each of the host's IP addresses without its own quota", async () => {
+test("a host name's quota applies to the host's IP addresses that have no quota of their own, until it is removed", async () => {
   const resolve = vi.fn(async () => ['10.0.0.1', '10.0.0.2']);
   const warn = vi.fn();
   const quotas = new HostQuotas({ network: { resolve }, log: { ...silentLogger, warn } });

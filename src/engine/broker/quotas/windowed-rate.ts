@@ -5,10 +5,9 @@ interface Sample {
 }
 
 /**
- * Rate over the last samples, as Kafka computes it for quotas. With the default configs, a rate is the mean over 11 samples of 1 s. A
- * client that was idle may therefore use up to 10 s worth of its quota in one burst.
- * A `TokenBucket` would allow the same mean rate, but would give different throttle times. Clients see the throttle times, so these must
- * match Kafka's and follow the configs `quota.window.num` and `quota.window.size.seconds`.
+ * Measures a rate over the last samples, as Kafka does for quotas. By default, the rate is the mean of 11 samples of 1 s. An idle client
+ * may therefore use up to 10 s worth of its quota in one burst. A `TokenBucket` is not used here, because clients must see the same
+ * throttle times as in Kafka. These times depend on `quota.window.num` and `quota.window.size.seconds`.
  */
 export class WindowedRate {
   readonly #sampleCount: number;

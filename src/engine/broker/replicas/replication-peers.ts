@@ -11,9 +11,9 @@ import type { ControllerChannel } from '../requests/controller-channel.ts';
 /** Timeout for AlterPartition and AssignReplicasToDirs requests to the controller. */
 const controllerTimeoutMs = 2000;
 /**
- * How long a follower waits for the next bytes of a response, in addition to replica.fetch.wait.max.ms. The margin is short, so that a dead
- * connection is replaced before the follower leaves the ISR. The wait doubles after each timeout, up to replica.socket.timeout.ms, because
- * the leader may just be slow.
+ * How long a follower waits for the next bytes of a response, in addition to replica.fetch.wait.max.ms. The margin is short, so that the
+ * follower replaces a dead connection before it leaves the ISR. The leader may just be slow, so the wait doubles after each timeout, up to
+ * replica.socket.timeout.ms.
  */
 const fetchTimeoutMarginMs = 2000;
 

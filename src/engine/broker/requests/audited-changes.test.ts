@@ -23,7 +23,7 @@ const unaudited = {
   'has no effect here': 'AlterReplicaLogDirs CreateDelegationToken RenewDelegationToken ExpireDelegationToken',
 };
 
-test('each API that clients can send is audited, or is known to need no audit line', () => {
+test('each client API is either audited or listed as needing no audit', () => {
   const others = handlers.filter(({ api, access }) => access !== 'broker' && !isAudited(api) && !/^(Describe|List)/.test(api.name));
 
   expect(others.map(({ api }) => api.name).sort()).toEqual(Object.values(unaudited).join(' ').split(/\s+/).sort());
@@ -64,7 +64,7 @@ test.each([
   expect(linesOf(deleteGroups, { groupsNames: ['a', 'b'] }, { results })).toEqual(lines);
 });
 
-test('the audit log shows a change even if the request also has a rejected duplicate, and omits config values', () => {
+test('the audit log shows a config change without its value, even if a duplicate in the same request is rejected', () => {
   const resource = { resourceType: 2, resourceName: 'orders', configs: [{ name: 'retention.ms', configOperation: 0, value: 'secret' }] };
   const responses = ['INVALID_REQUEST', 'NONE', 'INVALID_REQUEST'].map((errorCode) => ({ ...resource, errorCode }));
 

@@ -51,7 +51,11 @@ describe.each([
   { api: shareGroupHeartbeat, version: 1, feature: 'share.version' },
   { api: shareFetch, version: 2, feature: 'share.version' },
   { api: streamsGroupHeartbeat, version: 0, feature: 'streams.version' },
-])('a restarted broker does not reject $api.name just because it has not loaded the level of $feature yet', ({ api, version, feature }) => {
+])('a restarted broker waits for the metadata log before it checks $api.name against the level of $feature', ({
+  api,
+  version,
+  feature,
+}) => {
   const body = { groupId: 'workers', memberId: 'a', memberEpoch: 1 };
 
   test.each([

@@ -72,8 +72,8 @@ const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
 const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
 
 /**
- * For each API that changes the cluster, a function that lists the changes of a request. Keyed by API key. A test checks that every other
- * API is known to need no audit line.
+ * Maps the key of each API that changes the cluster to a function that lists the changes of a request. A test checks that all other APIs
+ * are listed as needing no audit.
  */
 export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(createAcls, ({ creations }, response) =>

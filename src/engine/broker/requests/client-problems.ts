@@ -11,8 +11,8 @@ const maxRefusals = 200;
 /** Maximum age of a reported problem. */
 const maxAgeMs = 15 * 60_000;
 /**
- * APIs whose GROUP_ID_NOT_FOUND errors are not reported, because admin clients try these APIs to find out the type of a group. A group that
- * really does not exist is still reported, because the client's final DescribeGroups request fails too.
+ * GROUP_ID_NOT_FOUND is not reported for these APIs, because admin clients try them in turn to find the type of a group. A missing group is
+ * still reported, because the client's final DescribeGroups request fails too.
  */
 const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
 

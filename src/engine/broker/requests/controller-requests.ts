@@ -138,8 +138,8 @@ function decodeIpAddress(bytes: Buffer): string {
 }
 
 function unwrapResponse({ errorCode, responseData }: EnvelopeResponse): Buffer {
-  // Report INVALID_REQUEST as an unsupported version. This broker has already decoded or encoded the request, so the request is valid, and
-  // the other broker must lack support for its API or version.
+  // Report INVALID_REQUEST as an unsupported version. The request is valid, because this broker could decode or encode it. So the other
+  // broker must lack support for the API or the version.
   if (errorCode === 'INVALID_REQUEST')
     throw new KafkaError('UNSUPPORTED_VERSION', 'the broker that handles this request runs an older version; upgrade all brokers first');
   if (errorCode !== 'NONE') throw new KafkaError(errorCode);

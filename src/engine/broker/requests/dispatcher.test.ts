@@ -190,7 +190,7 @@ describe('Requests that only brokers may send', () => {
     { sender: undefined, accepted: false },
     { sender: 3, accepted: false },
     { sender: 2, accepted: true },
-  ])('a heartbeat that names broker 2, sent on a connection of broker $sender, is accepted: $accepted', async ({ sender, accepted }) => {
+  ])('a heartbeat for broker 2 is sent by broker $sender (accepted: $accepted)', async ({ sender, accepted }) => {
     let handled = 0;
     const handle = async () => {
       handled++;

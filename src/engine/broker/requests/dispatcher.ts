@@ -43,8 +43,7 @@ interface Route {
   readonly serve: Serve;
   readonly hasLargeResponses: boolean;
   /**
-   * Limits on the decoded size of a request. The limits for requests from brokers do not shrink with the available memory, because a broker
-   * cannot split its requests.
+   * Limits on the decoded size of a request. Low memory reduces only the limits for clients, because brokers cannot split their requests.
    */
   readonly limits: { readonly ofClients: InputLimits; readonly ofBrokers: InputLimits };
 }
@@ -105,7 +104,7 @@ export class Dispatcher {
     const { clientLogins } = this.#options;
     const intercepted = connection.restricted ? clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
-    // Close the connection if its login has ended, unless the connection is restricted and its client may still re-authenticate. Other
+    // Close the connection if its login has ended. A restricted connection stays open, because its client may still re-authenticate. Other
     // logins, such as certificates, cannot be renewed.
     if (!connection.restricted && !hasValidLogin(connection)) {
       connection.explainClose('login ended', `must log in again. ${connection.login!.whyInvalid()}`);

@@ -13,8 +13,8 @@ export const handleEnvelope = handler(
   async (request, { caller }, dispatcher: () => Dispatcher): Promise<ResponseInput<typeof envelope>> => {
     try {
       const client = readClientFromEnvelope(request);
-      // If the Envelope names a broker as the client, use the principal of the broker that sent the Envelope instead. All brokers have the
-      // same permissions, but each broker may use only its own id, for example in a follower's Fetch request.
+      // If the forwarded request has the principal of a broker, use the principal of the broker that sent the Envelope. Otherwise, one
+      // broker could pose as another, for example in a follower's Fetch request.
       const principal = brokerIdOf(client.principal) === undefined ? client.principal : caller.principal;
       return {
         responseData: await dispatcher().dispatchForwarded(request.requestData, { ...client, principal }),

@@ -21,7 +21,7 @@ export interface HandlerOptions<A extends Api, Dependencies = void> {
    */
   readonly access: Access;
   /**
-   * Returns the id of the broker that the request names as its sender. The request is rejected if anyone else has sent it. Returns
+   * Returns the broker id that the request states as its sender. The request is rejected unless it really comes from that broker. Returns
    * undefined if clients may send the request. Required with access 'broker'.
    */
   readonly sender?: (request: RequestOf<A>, context: Context) => number | undefined;

@@ -23,7 +23,7 @@ test('for a hundred requests with large responses, only two responses are in mem
   expect(mostHeld).toBe(2);
 });
 
-test('requests that wait for an external event, and not for the scheduler, do not block later requests', async () => {
+test('requests that wait for an external event do not block later requests', async () => {
   const responses = new LargeResponses([metadata], scheduler);
 
   for (let count = 0; count < 10; count++) void responses.run(metadata, newClient(), waitForever);

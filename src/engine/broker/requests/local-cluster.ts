@@ -76,8 +76,8 @@ export class LocalCluster implements Cluster {
   async send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions = {}): Promise<ResponseOf<A>> {
     checkLogin(this.#login);
     const response = await this.#send(to, api, request, options);
-    // After the response, check the login again only for fetches. Other responses are returned even if the login has ended, so that the
-    // client learns the outcome of its changes.
+    // Check the login again only for fetch responses. Return other responses even if the login has ended, so that the client learns the
+    // outcome of its changes.
     if (api.key === fetch.key || api.key === shareFetch.key) checkLogin(this.#login);
     return response;
   }

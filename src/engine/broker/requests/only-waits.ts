@@ -1,9 +1,9 @@
 import type { Context } from './handler.ts';
 
 /**
- * Runs the part of a handler that reads a list in the request, and then releases the memory of the request. The handler may wait afterwards
- * for as long as the client chooses. During that wait, the request must not hold memory that other clients need.
- * @param list the name of the field with the long list, whose items may refer to the request frame. The list is emptied afterwards
+ * Calls `read`, and then releases the memory of the request. Use it in a handler that may then wait for as long as the client chooses. A
+ * waiting request must not hold memory that other clients need.
+ * @param list the name of the request's long list field. The list is emptied after `read`, because its items may refer to the request frame
  */
 export function readBeforeWaiting<List extends string, Result>(
   request: { readonly [Name in List]: readonly unknown[] },

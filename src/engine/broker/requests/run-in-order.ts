@@ -3,8 +3,8 @@ import type { Task } from '#util';
 import type { Caller } from './caller.ts';
 
 /**
- * Runs the part of a request that must take effect in the order in which requests arrived on the connection, such as the appends of a
- * Produce request. If this part yields or waits, the same parts of later requests wait for it. Kafka orders whole requests this way.
+ * Runs a task after the tasks of earlier requests on the same connection have finished. Use it for work that must keep the request order,
+ * such as the appends of a Produce request. Kafka orders whole requests this way.
  */
 export function runInOrder<Result>(task: Task<Result>, { connection }: Caller, scheduler: Scheduler): Result | Promise<Result> {
   const earlier = connection?.pausedWork;

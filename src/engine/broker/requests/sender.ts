@@ -6,8 +6,8 @@ export function followerIdOf(replicaId: number): number | undefined {
 }
 
 /**
- * The `sender` function for APIs whose requests have no broker id field. Returns the id of the authenticated broker. For any other caller
- * it returns -1, so that the request is rejected.
+ * The `sender` function for APIs whose requests have no broker id field. Returns the id of the authenticated broker. Returns -1 if the
+ * caller is not a broker, so that the request is rejected.
  */
 export function anyBroker(_request: unknown, { caller }: Context): number {
   return caller.brokerId ?? -1;

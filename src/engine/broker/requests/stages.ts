@@ -141,8 +141,8 @@ function injectFaults(next: Serve, { intercept }: StageDependencies): Serve {
 }
 
 /**
- * Counts the produced bytes, and the time until the handler waits for something. A client above its quota gets the throttle time in the
- * response, and its connection is muted (KIP-219). The HTTP server enforces the quotas of its clients itself.
+ * Counts the produced bytes against the client's quota, and also the time until the handler first waits. A client above its quota gets the
+ * throttle time in the response, and its connection is muted (KIP-219). The HTTP server enforces the quotas of its clients itself.
  */
 function enforceQuotas(next: Serve, { quotas, clock }: StageDependencies): Serve {
   return (request) => {

@@ -1,6 +1,7 @@
 /**
- * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. So the id encodes
- * every input that could differ between two restore runs, and a fingerprint of the restored metadata.
+ * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. The id therefore
+ * passes the variable inputs of the first restore, such as its random seed, to the later restores. It also contains a fingerprint of the
+ * restored metadata.
  */
 import { createHash } from 'node:crypto';
 import { type Random, SeededRandom } from '#platform';

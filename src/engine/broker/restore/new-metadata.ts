@@ -37,8 +37,8 @@ export const initialBrokerEpoch = 1n;
  */
 const skippedLeaderEpochs = 1000;
 /**
- * Number of producer ids to skip, because producers of the lost cluster may have ids from after the restore point. The new ids also start
- * in a random block. The lost cluster may itself have been restored from the same point, and would have skipped the same number of ids.
+ * Number of producer ids to skip, because the lost cluster may have assigned more ids after the restore point. A random number of id blocks
+ * is skipped too. Otherwise, two restores of the same point would assign the same ids.
  */
 const skippedProducerIds = 1_000_000_000n;
 const producerIdBlocks = { count: 1_000_000, size: 1_000_000n };

@@ -250,7 +250,7 @@ test('brokers that are restored one by one form a cluster, but only with the sam
     for (const partition of [0, 1, 2]) expect((await restored.read('orders', partition)).values).toEqual([`0:order ${partition}`]);
   }));
 
-test('an interrupted restore blocks broker starts, and a rerun uses the same restore point and skips finished partitions', () =>
+test('brokers cannot start after an interrupted restore, and a rerun resumes the same restore point', () =>
   withOrders(1, async (old) => {
     await createTopic(old.client, { name: 'large' });
     for (const value of 'ab') await old.produce('large', [value.repeat(300_000)]);

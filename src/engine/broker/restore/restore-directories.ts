@@ -159,8 +159,8 @@ async function writeDirectories(content: Content, partitions: readonly RestoredP
   try {
     for (const { id, disk, path } of targets) {
       const configFor = (topic: string) => (topic === metadataTopicName ? metadataLogConfig : configs.logConfig(image, topic));
-      // Let the restore write into the reserved disk space. The free space was already checked, and a slow fsync must not make the disk
-      // count as hung.
+      // Let the restore use the reserved disk space, because the free space was already checked. This also keeps a slow fsync from marking
+      // the disk as hung.
       directories.set(
         id,
         await LogDirectory.open({ platform: { ...platform, disk }, path, configFor, tailCacheBytes, usesReserve: () => true }),

@@ -24,8 +24,8 @@ import { type RestoreTarget, readMarker } from './targets.ts';
 
 const pollIntervalMs = 500;
 /**
- * How long cuts may stay incomplete before an automatic restore is refused. An election makes cuts incomplete only for a moment. After a
- * longer time without a complete cut, the operator must choose which cut to restore.
+ * An automatic restore is refused if the backup's cuts have been incomplete for longer than this. The operator must then choose the cut to
+ * restore. An election makes cuts incomplete for a much shorter time.
  */
 const maxIncompleteMs = 60_000;
 const fullBucket =
@@ -71,7 +71,7 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
       const obstacle = findDamage(catalog) ?? (await waitForOwner(bucket, catalog, token, wait));
       if (obstacle === undefined) {
         const hasRestored = await leaseAndRestore(RestoreSource.of(bucket, catalog), token, options);
-        // Delete the takeover request. Ignore a failure, because a request that is no longer rewritten expires.
+        // Delete the takeover request. Ignore a failure, because the request expires once this broker stops rewriting it.
         if (catalog.head !== undefined) await deleteAnnouncement(bucket, catalog.head.prefixId).catch(ignoreError);
         return hasRestored;
       }

@@ -5,17 +5,18 @@ import type { SchemaId } from '#schemas/model/wire.ts';
 import { BoundedMap, Semaphore } from '#util';
 
 /**
- * Together, `parallelReads` and `pauseAfterMissMs` limit registry reads to 40 per second for schema ids that are unknown or have failed
- * validation.
+ * Limits the registry reads for schema ids that are unknown or have failed validation. Together with `pauseAfterMissMs`, it allows 40 such
+ * reads per second.
  */
 const parallelReads = 4;
 const pauseAfterMissMs = 100;
 const maxQueuedReads = 200;
 /**
- * How long a topic with `schema.validation.action=log` reuses the lookup result for a schema id that is unknown or has failed validation.
+ * How long a lookup result is reused for a schema id that is unknown or has failed validation. Applies to topics with
+ * `schema.validation.action=log`.
  */
 const reuseMs = 1000;
-/** How long after a registry failure a topic with `schema.validation.action=log` stops waiting for the registry. */
+/** After a registry failure, topics with `schema.validation.action=log` do not wait for the registry for this long. */
 const skipAfterFailureMs = 10_000;
 
 /** The result of a look-up. */

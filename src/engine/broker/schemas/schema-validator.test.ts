@@ -164,7 +164,7 @@ describe('schema validation', () => {
     expect((await write([a!, b!])).recordErrors).toEqual([{ batchIndex: 1, batchIndexErrorMessage: expect.stringContaining('subject B') }]);
   });
 
-  test('a newly registered schema or subject is accepted at once, although a record with it was just rejected', async () => {
+  test('a record that was just rejected is accepted as soon as its schema or subject is registered', async () => {
     const { codeOf, registry } = await start(checksIds);
     expect([await codeOf([withId(3)]), await codeOf([withId(2)])]).toEqual(['INVALID_RECORD', 'INVALID_RECORD']);
 

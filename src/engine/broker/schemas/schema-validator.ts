@@ -30,8 +30,8 @@ const maxUnknownIds = 3;
 /** Memory for the decoded headers of one record, in addition to max.message.bytes. */
 const extraHeaderBytes = 2 * 1024 * 1024;
 /**
- * A batch is postponed if it gets a retriable error because the registry is unavailable. Later batches of its producer are then rejected
- * until the producer resends the postponed batch, but at most for this long.
+ * How long a producer's later batches are rejected while it has to resend a postponed batch. A postponed batch is a batch that got a
+ * retriable error because the registry was unavailable.
  */
 const postponedBatchExpiryMs = 60_000;
 
@@ -176,7 +176,7 @@ export class SchemaValidator {
     const reader = batch.read(memory, Number.POSITIVE_INFINITY, partition.log.config.maxMessageBytes + extraHeaderBytes);
     while (findings.count < maxErrors && (yield* reader.next())) {
       if (clock.monotonic() > validationStartedAt + maxValidationMs) {
-        // If the batch spent most of the time queued behind other requests, fail with a retriable error instead of rejecting the batch.
+        // Fail with a retriable error if the validation timed out mainly because the batch was queued behind other requests.
         if (time.waitedMs - time.threadMs > maxValidationMs / 2) throw new RegistryError('OPERATION_TIMEOUT', 'The broker is too busy.');
         throw new KafkaError('MESSAGE_TOO_LARGE', `schema validation took more than ${maxValidationMs / 1000} s; send smaller batches`);
       }

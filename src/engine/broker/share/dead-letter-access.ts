@@ -36,9 +36,9 @@ export function authorizeDeadLetterTopic(
 }
 
 /**
- * Finds a user who could use dead letters to read a topic without permission. Such a user may configure the group and read its dead-letter
- * topic, but may not read the source topic. The controller cannot reject such a config, because it does not know which topics the group
- * will consume.
+ * Finds a user who could read a topic without permission by reading its dead letters. Such a user may configure the group and read the
+ * dead-letter topic, but may not read the source topic. The controller cannot prevent this when the group is configured, because it does
+ * not know which topics the group will consume.
  * @returns the principal; undefined if there is none
  */
 export function findIndirectReader(

@@ -123,8 +123,8 @@ export class DeadLetterTopics {
         await writer.write(records);
         return records.length;
       } catch (error) {
-        // Drop the values that failed schema validation, which is common for dead letters. A dead letter without a value passes the
-        // validation, so it does not fail the rest of the batch.
+        // Drop the values that failed schema validation, which is common for dead letters. A dead letter without a value is valid, so the
+        // batch can then be written.
         const errors = error instanceof InvalidRecordsError ? error.recordErrors : [];
         const invalid = errors.filter(({ batchIndex }) => records[batchIndex]?.value);
         if (invalid.length === 0) throw error;

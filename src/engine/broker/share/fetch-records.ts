@@ -19,8 +19,8 @@ const strictMode = 1;
 const maxOpeningMs = 1_000;
 
 /**
- * Errors that clients expect for a partition in a ShareFetch response. The Java client fails on any other error, such as the error for a
- * missing share coordinator. The broker therefore does not return other errors, but waits and retries the fetch.
+ * The partition errors that a ShareFetch response may contain. The Java client fails on any other error, such as a missing share
+ * coordinator. After such an error, the broker therefore waits and retries the fetch itself.
  */
 const fetchErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER_OR_FOLLOWER',

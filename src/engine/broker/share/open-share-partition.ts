@@ -146,8 +146,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * Closes the partition if the group's offsets were reset. The next state change would also reveal the reset, but the state never changes
-   * if there are no records to deliver. A reset can happen while HTTP clients wait for records, because they are not members of the group.
+   * Closes the partition if the group's offsets were reset. A reset is possible while HTTP clients wait for records, because they are not
+   * group members. The next write of the state would detect the reset too, but a partition without records to deliver writes nothing.
    */
   async checkForReset(): Promise<void> {
     const { clock, key, states, stateEpoch, onFenced } = this.#options;

@@ -4,9 +4,9 @@ import type { RetryWait } from '#coordinators';
 const defaultMaxRanges = 200_000;
 
 /**
- * Remembers the redelivery backoffs of released records after their partition was closed. HTTP workers have no session between their
- * claims, so the leader closes and reopens their partitions all the time. Without this class, each reopening would look like a failover,
- * and would restart the backoffs.
+ * Remembers the redelivery backoffs of released records after their partition was closed. The leader closes and reopens partitions very
+ * often for HTTP workers, because they keep no session between claims. Without this class, each reopening would restart the backoffs, as a
+ * failover does.
  */
 export class RememberedWaits {
   readonly #maxRanges: number;

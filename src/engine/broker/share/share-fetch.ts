@@ -15,8 +15,8 @@ type PartitionResponse = ShareFetchResponseInput['responses'][number]['partition
 
 const noRecords = Buffer.alloc(0);
 /**
- * The `currentLeader` for responses that do not redirect the client. After an error, franz-go treats any other value as a redirect, even if
- * no such broker exists.
+ * The `currentLeader` for responses that do not redirect the client. It must be -1, because after an error franz-go treats any other id as
+ * a redirect, even to a broker that does not exist.
  */
 export const noLeader = { leaderId: -1, leaderEpoch: -1 };
 

@@ -206,15 +206,16 @@ function findTopic(operation: 'read' | 'describe', topic: string, caller: Caller
 }
 
 /**
- * Whether the client is authorized for the topic. As in Apache Kafka, errors of the group are ignored if the client is authorized for none
- * of the topics.
+ * Whether the client is authorized for the topic. If the client is authorized for no requested topic, the handlers ignore errors of the
+ * group, as in Apache Kafka.
  */
 function isReadable({ error }: FoundTopic): boolean {
   return error?.errorName !== 'TOPIC_AUTHORIZATION_FAILED';
 }
 
 /**
- * Returns the partition if it exists, so that a client cannot cause requests to the share coordinator for partitions that do not exist.
+ * Checks that a partition exists, and returns its index. The check keeps clients from flooding the share coordinator with requests for
+ * nonexistent partitions.
  * @throws KafkaError the error of the topic, or UNKNOWN_TOPIC_OR_PARTITION
  */
 function findPartition({ error, partitionCount }: FoundTopic, partition: number): number {

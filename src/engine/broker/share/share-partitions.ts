@@ -63,8 +63,8 @@ export class SharePartitions {
   }
 
   /**
-   * Returns the share partition if the group has opened it since this broker was last elected leader. Returns undefined otherwise, which
-   * means that no member holds record locks.
+   * Returns the share partition if the group has opened it in the current leader epoch. Otherwise returns undefined: no member then holds
+   * record locks.
    */
   findCurrent(groupId: string, { topicId, index, leader }: Partition): Promise<OpenSharePartition> | undefined {
     const opening = this.#open.get(nameOf({ groupId, topicId, partition: index }));

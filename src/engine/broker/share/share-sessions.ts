@@ -139,9 +139,8 @@ export class ShareSessions {
   }
 
   /**
-   * Ends idle sessions. A Kafka client that disconnects does not need this cleanup, because it loses its session immediately. An HTTP
-   * client needs its session only to acknowledge records or extend locks. So its session ends when it has been idle for the maximum lock
-   * duration.
+   * Ends idle sessions. This mainly affects HTTP clients, because a Kafka client loses its session when it disconnects. An HTTP client
+   * needs its session only while it has locked records. So its session ends when it has been idle for the maximum lock duration.
    */
   #endIdle(now: number): void {
     const maxLockMs = this.#options.maxLockMs();

@@ -52,10 +52,9 @@ export function nextTimeoutMs(clock: Clock, startedAt: number): number {
 }
 
 /**
- * Reads and writes the state of share groups. Sends each request to the share coordinator of the partition, which may run on another
- * broker. Retries for up to 5 s while there is no share coordinator. If a client request needs many partitions, pass its arrival time as
- * `startedAt`. The time limits then apply to all its partitions together: 5 s for missing coordinators, and {@link clientTimeoutMs} for
- * brokers that do not respond.
+ * Reads and writes the state of share groups. Sends each request to the partition's share coordinator, which may run on another broker.
+ * Retries for up to 5 s while there is no share coordinator, and waits up to {@link clientTimeoutMs} for brokers that do not respond. If a
+ * client request covers many partitions, pass its arrival time as `startedAt`. All its partitions then share these time limits.
  */
 export class ShareStateClient {
   readonly #options: ShareStateClientOptions;

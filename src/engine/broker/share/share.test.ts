@@ -130,7 +130,7 @@ describe('share groups', () => {
     });
   });
 
-  test('a group counts as in use until the record locks of all its sessions must have expired', async () => {
+  test('a group counts as in use until its sessions have been idle for longer than a record lock can last', async () => {
     await join('a');
     await fetch('a', 0);
     expect(broker.features.share.sessions.groupsInUse()).toEqual(['workers']);
@@ -206,7 +206,7 @@ describe('share groups', () => {
     ]);
   });
 
-  test('a group gets the records that were written to a newly added partition before the group first fetched from it', async () => {
+  test('a group reads a newly added partition from the start, including records written before its first fetch', async () => {
     await join('a');
     broker.commitMetadata(topicRecords('orders', ordersId, [1, 1]).at(-1)!);
     await broker.waitUntilApplied();
@@ -272,7 +272,7 @@ describe('share groups', () => {
     expect(offsetsIn(await fetch('b', 0, { maxWaitMs: 1_000 }))).toEqual(['0-0 x2']);
   });
 
-  test('a member that disconnects while it waits for more records does not lock its records again', async () => {
+  test("the waiting fetch of a disconnected member does not lock that member's released records again", async () => {
     await join('a');
     const client = new FakeClient();
     await fetch('a', 0, {}, client);

@@ -272,7 +272,7 @@ describe('Controller id in Metadata responses', () => {
   });
 });
 
-test('a partition leader that has lost its lease closes the connection, unless it still leads another requested partition', async () => {
+test('Metadata closes the connection if the broker has lost its leader lease and leads no other requested partition', async () => {
   const broker = await TestBroker.start();
   const replicated = topicRecords('orders', ordersId, [1]).map((record) =>
     record.name === 'PartitionRecord'

@@ -63,9 +63,9 @@ export const handleMetadata = handler(
 );
 
 /**
- * Returns the unfenced brokers. All brokers may be fenced, for example after a power failure. A response with topics then lists this broker
- * instead. With topics but no brokers, librdkafka would drop all its brokers and bootstrap servers, and never connect again. A response
- * without topics needs no broker, because librdkafka retries it.
+ * Returns the brokers for a Metadata response: normally the unfenced brokers. If all brokers are fenced, for example after a power failure,
+ * a response with topics lists this broker. Without any broker in such a response, librdkafka would drop all its brokers and bootstrap
+ * servers, and never reconnect. A response without topics may list no broker, because librdkafka then retries the request.
  */
 function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: TopicDependencies) {
   const all = image().brokers.all();

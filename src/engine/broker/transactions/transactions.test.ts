@@ -100,7 +100,7 @@ describe('an EndTxn of transaction version 1 on an older connection (KAFKA-17754
     expect(await describeTransaction()).toMatchObject({ transactionState: 'CompleteAbort' });
   });
 
-  test('succeeds when it is retried and from then on, if the client uses both connections', async () => {
+  test('succeeds on a retry if the client uses both connections, and later transactions end without a retry', async () => {
     const producer = await startProducer();
     await commitOn(newer, producer);
     await commitOn(older, producer);

@@ -100,8 +100,8 @@ export class DecisionBuilder {
   undoFailedAppend(error: KafkaError, scope: DecisionContext): readonly DeferredResponse[] {
     const builder = new DecisionBuilder(this.services, scope);
     for (const undo of this.#undo) undo(error, builder);
-    // Put the responses of the undo functions first, because only the first response to each request is sent. Keep the original responses
-    // too, because the other requests would otherwise stay pending forever.
+    // Put the responses of the undo functions first, because only the first response to each request is sent. Also keep the original
+    // responses. Otherwise, requests that no undo function answers would stay pending forever.
     return [...builder.#deferredResponses, ...this.#deferredResponses];
   }
 }

@@ -50,9 +50,9 @@ export interface GroupSnapshot {
   readonly type: string;
   readonly state: string;
   readonly members: number;
-  /** Whether a member subscribes to the topic at the time of the call. Undefined if the group is not stable at that time. */
+  /** Whether a member currently subscribes to the topic. Undefined if the group is currently not stable. */
   subscribesTo(topic: string): boolean | undefined;
-  /** The members for which a rebalance waits at the time of the call. */
+  /** Returns the members that the rebalance is currently waiting for. */
   awaitedMembers(now: CurrentTime): AwaitedMember[];
   /** Committed offsets of the group, by topic and partition. */
   readonly offsets: OffsetsOfGroup;

@@ -42,8 +42,9 @@ export class GroupOffsets {
   }
 
   /**
-   * Whether a commit is an offset reset by an admin. Admins commit without a member id, but so do consumers that assign their own
-   * partitions. Such a commit therefore counts as a reset only if the group has had members, or if an offset moves backwards.
+   * Whether an offset commit is an offset reset by an admin. A missing member id is not enough to tell, because consumers that assign their
+   * own partitions also commit without a member id. A commit without a member id counts as a reset only if the group has had members, or if
+   * an offset moves backwards.
    */
   isReset(groupId: string, { generationIdOrMemberEpoch }: OffsetCommitter, topics: readonly TopicToCommit[]): boolean {
     const group = generationIdOrMemberEpoch < 0 ? this.#groups.get(groupId) : undefined;
@@ -140,7 +141,8 @@ export class GroupOffsets {
   #expire(builder: DecisionBuilder): void {
     const { offsetsRetentionMs } = builder.services.config;
     const { offsets } = this.#groups;
-    // Topics may have been deleted while this partition of `__consumer_offsets` had no coordinator.
+    // Also delete the offsets of deleted topics. A topic may have been deleted while this partition of `__consumer_offsets` had no
+    // coordinator.
     builder.records.push(...createDeletedTopicTombstones(offsets, builder.services.topics));
     for (const group of this.#groups.all())
       builder.records.push(...createExpiryTombstones(group, offsets, offsetsRetentionMs, builder.now.wall));

@@ -17,7 +17,7 @@ export class GroupRegistry {
   readonly stateSize = new StateSize();
   readonly offsets = new GroupOffsetStore(this.stateSize);
   readonly #groups = new IdMap<string, Group>();
-  /** Wall time of the last request or timer. A group that is created by a replayed record gets this time as its creation time. */
+  /** Wall time of the last request or timer. Used as the creation time when a replayed record creates a group. */
   #now = 0;
 
   constructor(host: GroupServices) {

@@ -49,8 +49,8 @@ export function* fetchOffsets(
 }
 
 /**
- * Returns all committed offsets of a group, except those of deleted topics. Tools request the log end offset of every returned partition,
- * and would fail for a deleted topic.
+ * Returns all committed offsets of a group. Omits deleted topics, because tools would fail when they request the log end offsets of those
+ * topics.
  * @param idOf returns the id of the topic that currently has this name; all zeros if there is none
  */
 export function* fetchAllOffsets(

@@ -408,7 +408,7 @@ test('thousands of offsets are committed and fetched in steps, so that they do n
 
 test.each([
   1, 2, 3, 9, -1,
-])('OffsetDelete finds the subscribed topics of a member whose subscription has the version 0 format but says version %i', (label) => {
+])("OffsetDelete finds a member's topics if its subscription is encoded in version 0 but labeled as version %i", (label) => {
   const groups = new TestCoordinator();
   const metadata = encodeSubscription({ topics: ['orders'] }, 0);
   metadata.writeInt16BE(label);

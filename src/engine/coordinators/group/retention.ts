@@ -37,8 +37,8 @@ export function createDeletedTopicTombstones(offsets: GroupOffsetStore, topics: 
     if (names !== undefined && !names.has(topic)) continue;
     const isDeleted = ({ topicId }: CommittedOffset) =>
       (topicId === zeroUuid ? topics.byName(topic) : topics.byId(topicId))?.partitions[partition] === undefined;
-    // The tombstone deletes the committed offset and all pending offsets of the partition. So write it only if all of them belong to a
-    // deleted topic.
+    // Write the tombstone only if the committed offset and all pending offsets belong to a deleted topic, because the tombstone deletes all
+    // of them.
     if ([...offsets.allOffsets(key)].every(isDeleted)) records.push(offsetTombstone(group, topic, partition));
   }
   return records;

@@ -9,8 +9,8 @@ const isEarlier = (a: Deadline, b: Deadline) => a.at < b.at;
 
 /**
  * Priority queue of named deadlines, such as session timeouts. Moving a deadline must be fast, because every heartbeat moves a session
- * timeout. The old heap entry therefore stays in the heap, and is ignored when it reaches the top. The heap is rebuilt when most of its
- * entries are outdated.
+ * timeout. So a move does not remove the old heap entry. Outdated entries are skipped when they reach the top, and the heap is rebuilt when
+ * most entries are outdated.
  */
 export class Deadlines {
   readonly #byKey = new IdMap<string, Deadline>();

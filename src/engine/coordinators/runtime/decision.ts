@@ -1,7 +1,10 @@
 import type { KafkaError } from '#protocol';
 import type { MaybeSteps } from '#util';
 
-/** Current time for a request or timer. Passed to the coordinator, which does not read the clock, so that tests can simulate time. */
+/**
+ * Current time for a request or timer. The coordinator gets the time as an argument instead of reading the clock, so that tests can
+ * simulate time.
+ */
 export interface CurrentTime {
   /** Wall time in milliseconds since 1970, for timestamps in the log. */
   readonly wall: number;
@@ -34,9 +37,9 @@ export interface TransactionProducer {
 }
 
 /**
- * Result of a request or timer that a coordinator has processed: records to append, responses to send, and other actions (effects).
- * Responses are sent and effects run only when these records and all earlier records are committed. A client therefore never sees changes
- * that are lost after a power failure or leader election (G3).
+ * Result of processing a request or timer: records to append, responses to send, and other actions (effects). The responses and effects
+ * wait until these records and all earlier records are committed. So a client never sees a change that a power failure or leader election
+ * could undo (G3).
  */
 export interface Decision<Response, CoordinatorRecord, Effect = never> {
   readonly records: readonly CoordinatorRecord[];
@@ -55,8 +58,8 @@ export interface Decision<Response, CoordinatorRecord, Effect = never> {
    */
   readonly maySplit?: boolean | undefined;
   /**
-   * Called after the records are applied, and before the next request or timer is processed. Use it to add in-memory state, which is not in
-   * the log, to the objects that the records have created.
+   * Called after the records are applied, and before the next request or timer is processed. Use it to add in-memory state to objects that
+   * the records have just created.
    */
   readonly onApplied?: (() => void) | undefined;
   /**

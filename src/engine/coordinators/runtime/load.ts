@@ -5,9 +5,9 @@ import type { CoordinatorCore, CoordinatorLog, RecordCodec } from './core.ts';
 type ReplayingCore<CoordinatorRecord> = Pick<CoordinatorCore<CoordinatorRecord>, 'replay' | 'replayEndTransactionMarker'>;
 
 /**
- * Restores a coordinator's state by replaying its partition from the log start offset to the current log end offset. Replays only committed
- * records, so a new leader may first have to wait for its high watermark to advance. The coordinator accepts no requests until all records
- * are replayed. Before that, its state may lack acknowledged changes (G8).
+ * Restores a coordinator's state by replaying its partition up to the current log end offset. Replays only committed records, so a new
+ * leader may have to wait for its high watermark to advance. The coordinator accepts no requests during the replay, because its state may
+ * still lack acknowledged changes (G8).
  * @param isUnloaded returns true if this broker has lost the leadership; loading then stops
  * @param onMalformed called for each malformed record. The record is skipped, because otherwise no broker could load the log
  * @returns true if the whole log was replayed, false if loading has stopped early

@@ -10,8 +10,8 @@ import type { StateSize } from './state-size.ts';
 import { TaskQueue } from './task-queue.ts';
 
 /**
- * Maps the error of a failed append to the coordinator's log to the error that the client gets. After COORDINATOR_NOT_AVAILABLE and
- * NOT_COORDINATOR, clients send FindCoordinator and retry.
+ * Maps each error of an append to the error that the client gets. After COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR, clients send
+ * FindCoordinator and retry.
  */
 const coordinatorErrorByPartitionError: Partial<Record<ErrorName, ErrorName>> = {
   NOT_ENOUGH_REPLICAS: 'COORDINATOR_NOT_AVAILABLE',
@@ -180,8 +180,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   /**
-   * Reloads the coordinator's state from the log after an invariant violation, as another broker would after a failover. The violation does
-   * not stop this broker. Otherwise, the same record or a retried request could stop each new coordinator in turn, until no broker is left.
+   * Reloads the coordinator's state from the log after an invariant violation, as in a failover. Do not stop the broker instead: the same
+   * record or a retried request could then stop each new coordinator, until no broker is left.
    */
   #reload(error: unknown): void {
     const { logger, name } = this.#options;
@@ -399,7 +399,7 @@ function earlierOf(a: number | undefined, b: number | undefined): number | undef
   return b === undefined ? a : Math.min(a, b);
 }
 
-/** Converts an error of an append to the coordinator's log to the error that Kafka clients expect from a coordinator. */
+/** Converts an append error to the error that Kafka clients expect from a coordinator. */
 function toCoordinatorError(thrown: unknown): KafkaError {
   const error = asKafkaError(thrown);
   const name = coordinatorErrorByPartitionError[error.errorName];

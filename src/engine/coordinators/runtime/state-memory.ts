@@ -18,9 +18,7 @@ export class StateMemory {
     this.#onRefusal = onRefusal;
   }
 
-  /**
-   * Whether more than half of the allowed memory is in use. While this is false, small requests need not compute how much memory they add.
-   */
+  /** Whether more than half of the allowed memory is in use. Below that level, small requests skip computing how much memory they add. */
   get isScarce(): boolean {
     return this.size.bytes > this.limitBytes / 2;
   }

@@ -12,7 +12,10 @@ export class StateSize {
     this.#whole?.add(bytes);
   }
 
-  /** Moves this part's bytes from its current parent total to `whole`. Pass undefined if this part of the state is no longer in use. */
+  /**
+   * Subtracts these bytes from the current parent total, and adds them to the new parent, `whole`. Pass undefined if this part of the state
+   * is no longer in use.
+   */
   moveTo(whole: StateSize | undefined): void {
     if (whole === this.#whole) return;
     this.#whole?.add(-this.#bytes);

@@ -39,7 +39,7 @@ export interface DeliveryConfig {
   readonly lockDurationMs: number;
   /** After this number of deliveries, a record that is not acknowledged is archived (share.delivery.count.limit). */
   readonly deliveryCountLimit: number;
-  /** Maximum number of records from the first incomplete record to the last delivered record (share.partition.max.record.locks). */
+  /** Maximum number of records between the first incomplete record and the last delivered record (share.partition.max.record.locks). */
   readonly maxRecordLocks: number;
   /** Whether members may renew locks (share.renew.acknowledge.enable). */
   readonly mayRenew: boolean;
@@ -58,7 +58,7 @@ export interface AcquiredRecords {
 
 /** Records that were delivered before, and are available again. */
 export interface RetryWait extends AcquiredRecords {
-  /** Monotonic time before which the records are not delivered. 0 if they do not wait. */
+  /** Monotonic time at which the retry backoff of the records ends. 0 if there is no backoff. */
   readonly until: number;
 }
 

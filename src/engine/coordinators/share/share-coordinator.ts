@@ -53,7 +53,7 @@ type ShareDecision<Response> = Decision<Response, ShareRecord, PruneEffect>;
 
 /**
  * Share coordinator for one partition of `__share_group_state`: stores which records the share groups have completed (KIP-932). The leader
- * of a consumed partition reads this state at first, and then sends its changes to the coordinator.
+ * of a consumed partition first reads this state, and later sends its changes to the coordinator.
  */
 export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffect> {
   readonly stateSize = new StateSize();
@@ -204,10 +204,10 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Prunes the log: deletes the records that no share partition needs. Also writes old snapshots again, because an old snapshot prevents
-   * the deletion of all later records. If the topic of an old snapshot no longer exists, deletes the state instead. This happens if the
-   * topic was deleted while no share coordinator was running. The topics of recent snapshots are not checked, because a new topic may not
-   * be in the metadata yet.
+   * Prunes the log: deletes the records that no share partition needs. Also rewrites old snapshots, because the log can be pruned only up
+   * to the oldest snapshot in use.
+   * If the topic of an old snapshot no longer exists, deletes the state instead. The topic may have been deleted while no share coordinator
+   * was running. Recent snapshots skip this check, because a new topic may not be in the metadata yet.
    */
   tick(scope: DecisionContext): ShareDecision<void> {
     const { pruneIntervalMs, coldSnapshotIntervalMs } = this.#config();
@@ -251,9 +251,8 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
 }
 
 /**
- * Merges a state write into the stored delivery progress. A delayed write must not undo newer writes. So this function counts the completed
- * records itself, and ignores the count in the write. With the count of a delayed write, the group's lag would be wrong until the next
- * write.
+ * Merges a state write into the stored delivery progress. Recounts the completed records instead of using the count in the write. A delayed
+ * write has an outdated count, which would make the group's lag wrong until the next write.
  * @param writtenStart -1 if the write does not change the start offset
  */
 function mergeProgress(stored: DeliveryProgress, writtenStart: bigint, changes: readonly DeliveryBatch[]): DeliveryProgress {

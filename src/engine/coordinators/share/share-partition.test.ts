@@ -170,7 +170,7 @@ describe('SharePartition', () => {
     expect(fetch()).toEqual([{ firstOffset: 0n, lastOffset: 0n, deliveryCount: 2 }]);
   });
 
-  test('acknowledging after the lock has expired fails even for completed records, unless they were deleted from the log', () => {
+  test('a member whose lock has expired cannot acknowledge even completed records, unless they were deleted from the log', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 1n)], limits, config, 0);
     partition.expireLocks(config, 30_000);
@@ -184,7 +184,7 @@ describe('SharePartition', () => {
     partition.acknowledge('a', acknowledge(0n, 1n, accept), config, 30_000);
   });
 
-  test('with a dead-letter topic, a failed record is complete only once it is written to that topic, even across a failover', () => {
+  test('with a dead-letter topic, a failed record is complete only after it is written there, even across a failover', () => {
     const withTopic = { ...config, hasDeadLetterTopic: true, deliveryCountLimit: 2 };
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 2n)], limits, withTopic, 0);

@@ -25,8 +25,8 @@ interface RecordRange extends DeliveryBatch {
   readonly lockedUntil: number;
   readonly isRejected: boolean;
   /**
-   * Number of records in the delivery that first included this range. If the state was loaded from the share coordinator, this is the size
-   * of the stored batch.
+   * Size of the first delivery that included this range, in records. For a range that was loaded from the share coordinator, this is the
+   * size of the stored batch.
    */
   readonly firstDeliverySize: number;
   /** Whether the state of these records is stored in the share coordinator, is being stored, or has changes that are not stored yet. */
@@ -41,12 +41,11 @@ const unlocked = { memberId: '', lockedUntil: 0, isRejected: false };
 const releaseAtOnce = { type: 'release', delayMs: 0 } as const;
 
 /**
- * Tracks the records of one partition that a share group has not completed: which records are available, and which member has acquired
- * which records. The partition's leader holds this state. This class only makes decisions: the caller reads the log, stores the progress,
- * and sends responses.
+ * Tracks the records of one partition that a share group has not completed: which are available, and which member has acquired the others.
+ * Runs on the partition's leader and does no I/O. The caller reads the log, stores the progress, and sends responses.
  * A record is delivered again only after its state is stored. Otherwise, a new leader could deliver the record with a lower delivery count.
- * A released record can have a retry backoff before its next delivery. During the backoff, its state is `available`, but no member can
- * acquire it. The backoff is never stored.
+ * A released record can have a retry backoff. During the backoff, the record is `available`, but no member can acquire it. The backoff is
+ * never stored.
  */
 export class SharePartition {
   readonly #ranges = new OffsetRanges<RecordRange>(
@@ -101,7 +100,7 @@ export class SharePartition {
     return this.#isFull(config) ? undefined : this.#endOffset;
   }
 
-  /** How many offsets a fetch has to read from `fetchOffset` on to find `maxRecords` available records. */
+  /** Returns how many offsets a fetch must read to find `maxRecords` available records, starting at `fetchOffset`. */
   readLength(fetchOffset: bigint, maxRecords: number): number {
     let missing = maxRecords;
     for (const range of this.#ranges) {
@@ -132,8 +131,8 @@ export class SharePartition {
 
   /**
    * Restores the retry backoff of released records, after the stored state was read.
-   * @param known the value of {@link waits} when this leader last closed the partition. Undefined after a failover: the backoff then starts
-   * again, based on the stored delivery counts
+   * @param known the value that {@link waits} had when this leader last closed the partition. Undefined after a failover. In that case,
+   * each backoff restarts, and its length follows from the stored delivery count
    */
   restoreWaits(known: readonly RetryWait[] | undefined, config: DeliveryConfig, now: number): void {
     const waits = known ?? this.waits.map((wait) => ({ ...wait, until: endOfWait(wait.deliveryCount, undefined, config, now) }));
@@ -304,7 +303,7 @@ export class SharePartition {
       if (count >= maxRecords) return false;
       const most = maxRecordsPerDelivery(range, config);
       if (count >= most) return false;
-      // Do not deliver records that have failed repeatedly together with other records. A bad record could make the whole delivery fail.
+      // Keep records that have failed repeatedly in a separate delivery, because one bad record could make the whole delivery fail.
       const failuresOfFirst = count === 0 ? range.deliveryCount : acquired[0]!.deliveryCount - 1;
       if (failuresOfFirst !== range.deliveryCount && Math.max(failuresOfFirst, range.deliveryCount) >= fullDeliveries(config)) return false;
       const firstOffset = range.firstOffset < batch.firstOffset ? batch.firstOffset : range.firstOffset;

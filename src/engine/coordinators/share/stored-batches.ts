@@ -1,8 +1,8 @@
 import { type DeliveryBatch, deliveryStates } from './delivery.ts';
 
 /**
- * Merges changed batches into the stored batches. If both contain an offset, the later state wins. Therefore, a write that arrives after
- * newer writes changes nothing. Removes everything below `startOffset`, and merges neighbors with the same state.
+ * Merges changed batches into the stored batches. If both lists contain an offset, the more advanced delivery state wins, so a delayed
+ * write cannot undo newer writes. Removes everything below `startOffset`, and merges neighbors with the same state.
  * @param stored in order, without overlaps, as this function returns them
  */
 export function mergeStoredBatches(
@@ -34,8 +34,8 @@ export function mergeStoredBatches(
 }
 
 /**
- * Whether `a` is a later delivery state than `b`. The delivery count of a record never decreases. While the count stays the same, the code
- * of the stored state only increases.
+ * Whether `a` is a later delivery state than `b`. Compares the delivery counts first, because the count of a record never decreases. For
+ * equal counts, the higher state code is the later state.
  */
 function isLaterState(a: DeliveryBatch, b: DeliveryBatch): boolean {
   if (a.deliveryCount !== b.deliveryCount) return a.deliveryCount > b.deliveryCount;

@@ -61,8 +61,9 @@ export function initProducerId(
     );
   if (transaction.status === 'Ongoing') {
     if (currentProducer !== undefined && currentProducer.producerEpoch !== transaction.producerEpoch) throw fencedError(transactionalId);
-    // The abort bumps the epoch, and the abort markers carry the bumped epoch. If a new producer sent this request, its retry bumps the
-    // epoch again, which fences the old producer. If the existing producer sent it, its retry gets the epoch of the markers.
+    // The abort bumps the epoch, and the abort markers carry the bumped epoch. The client then retries InitProducerId. For a new producer,
+    // the retry bumps the epoch again, which fences the old producer. For the existing producer, the retry returns the epoch of the
+    // markers.
     const aborted = currentProducer === undefined ? abortAndFence(transaction, nowMs) : abortByCoordinator(transaction, nowMs);
     return createTransactionDecision(aborted, { errorCode: 'CONCURRENT_TRANSACTIONS' });
   }

@@ -81,7 +81,7 @@ describe('producer ids whose epochs are exhausted (T10)', () => {
     expect(createCoordinatorWithProducer(producerEpoch).init().producer).toEqual(at(0, 2n));
   });
 
-  test('a transaction with a guessed highest producer epoch is aborted on timeout, and its state survives a failover', () => {
+  test('a transaction that uses the reserved highest producer epoch is aborted on timeout, and its state survives a failover', () => {
     const coordinator = createCoordinatorWithProducer(32767);
     coordinator.add(at(32767));
     coordinator.tick(70_000);

@@ -24,7 +24,7 @@ export interface Transaction {
   readonly status: TransactionStatus;
   readonly producerId: bigint;
   /**
-   * Current producer epoch. The markers of a transaction that is being completed have this epoch, and so does the producer's next
+   * Current producer epoch. While a transaction is being completed, this is the epoch of its markers, and also of the producer's next
    * transaction.
    */
   readonly producerEpoch: number;

@@ -42,8 +42,8 @@ const builtInSelector = /^(org\.apache\.kafka\.common\.replica\.(Leader|RackAwar
 const firstDirectory: Substitution = { reason: 'a broker has one data directory', apply: (value) => splitList(String(value))[0] ?? '' };
 
 /**
- * Handles retention times that are not positive. Any negative time means no limit, as in Kafka. 0 is replaced with the default: Kafka
- * accepts 0 only if a config with a smaller unit overrides it.
+ * Handles retention times that are not positive. Any negative time means no limit, as in Kafka. The value 0 is replaced with the default.
+ * Kafka accepts 0 only if another config overrides it, as log.retention.ms overrides log.retention.hours.
  */
 const retentionTime: Substitution = {
   reason: 'the time must be positive, or -1 for no limit',
@@ -556,7 +556,8 @@ const requestConfigs = [
     '',
     'Overrides max.connections.per.ip for individual IP addresses, as in 10.0.0.1:100,10.0.0.2:200.',
     {
-      // A limit of 0 bans a host, so it requires an IP address. Entries with a host name are ignored, so such a ban would have no effect.
+      // Require an IP address if the limit is 0, which bans the host. A ban by host name would have no effect, because entries with a host
+      // name are ignored.
       rule: matchingPattern(
         /^([\d.]+|\S*:\S*)\s*:\s*\d{1,10}$|^[\w.-]+\s*:\s*[1-9]\d{0,9}$/,
         'a list of address:number, with an IP address if the number is 0',
@@ -684,8 +685,8 @@ const definitions = [
 export const brokerConfigs = indexByName([...definitions, ...defaultsOfTopicConfigs, ...groupLimitConfigs]);
 
 /**
- * The value type of each broker config, by name. Omits the defaults of topic configs and most limits of group configs: code reads those
- * through the topic or group config.
+ * The value type of each broker config, by name. Omits the broker configs that set topic defaults, and most limits of group configs. Code
+ * reads those values through the topic or group config.
  */
 export type BrokerValues = ValuesOf<typeof definitions> & { readonly 'group.share.max.record.lock.duration.ms': number };
 

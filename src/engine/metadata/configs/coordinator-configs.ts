@@ -33,8 +33,8 @@ export const coordinatorConfigs = [
     'int',
     10_080,
     'How long the offsets of an empty group are retained, and those of topics to which the group is no longer subscribed, in minutes.',
-    // Dynamic here, but static in Apache Kafka. A restore stores this config for the cluster, so the operator must be able to change the
-    // stored value.
+    // This config is dynamic here, but static in Apache Kafka. A restore stores a cluster-wide value for it, and the operator must be able
+    // to change that value.
     { rule: atLeast(1), dynamic: true },
   ),
   defineConfig(

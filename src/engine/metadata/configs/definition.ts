@@ -53,8 +53,8 @@ export type ConfigEffect = 'acts' | 'inert';
 
 /**
  * The most specific level at which a broker config can be set. `listener` allows the prefix `listener.name.NAME.`. `mechanism` also allows
- * a SASL mechanism after that prefix. Code can read a config with a prefix only if the scope allows the prefix. Setting the config with any
- * other prefix causes a warning.
+ * a SASL mechanism after that prefix. If the scope does not allow a prefix, code cannot read the config with it, and setting it causes a
+ * warning.
  */
 export type ConfigScope = 'broker' | 'listener' | 'mechanism';
 

@@ -20,8 +20,8 @@ const replicationFactorConfigs = [
 ] as const;
 
 /**
- * Defaults that apply with `test.timing.enable`. They are for group types whose members learn of a new assignment only with their next
- * heartbeat.
+ * Defaults that apply with `test.timing.enable`. They speed up rebalances in groups whose members learn of a new assignment only with their
+ * next heartbeat.
  */
 const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValues, string>([
   ['group.consumer.heartbeat.interval.ms', '500'],
@@ -109,9 +109,8 @@ export interface EffectiveConfigsOptions {
 }
 
 /**
- * Finds the effective value of each config. The order of precedence is: the value for the topic or group, the value for this broker, the
- * value for all brokers, the startup value, and the default. Most methods take a metadata image, so that a caller can read several configs
- * at the same metadata offset.
+ * Finds the effective value of each config. The order of precedence is: topic or group, this broker, all brokers, startup value, default.
+ * Most methods take a metadata image, so that a caller can read several configs at the same metadata offset.
  */
 export class EffectiveConfigs {
   readonly nodeId: number;
@@ -167,8 +166,9 @@ export class EffectiveConfigs {
 
   /**
    * The effective min.insync.replicas of a partition, which is at most its replication factor. Default: 2 for three or more replicas, else
-   * 1. The startup value of this broker is ignored, because the partition leader and the controller must use the same value. With different
-   * values, the leader could commit records that an eligible leader replica lacks (P4, P8).
+   * 1.
+   * Ignores this broker's startup value, because the partition leader and the controller must use the same value. Otherwise, the leader
+   * could commit records that an eligible leader replica lacks (P4, P8).
    */
   minInsyncReplicas(image: MetadataImage, topic: string, partition: number): number {
     const known = image.topics.byName(topic)?.partitions[partition];
@@ -306,7 +306,7 @@ export class EffectiveConfigs {
       const places = this.configFallbacks(image, definition);
       const set = value === undefined ? [] : [{ name: definition.name, value, source: resource }];
       const described = toDescribedConfig(definition, [...set, ...places], false);
-      // As in Kafka, the synonyms of a subscription omit the default.
+      // As in Kafka, omit the default from the synonyms of a client metrics subscription.
       return resource === 'group' ? described : { ...described, synonyms: described.synonyms.slice(0, set.length) };
     });
   }
@@ -399,7 +399,7 @@ function toDescribedConfig(definition: ConfigDefinition, synonyms: readonly Conf
 function normalizeValue(type: ConfigType, value: string | null): string | null {
   if (value === null) return null;
   if (type === 'list') return [...new Set(value.split(',').map((part) => part.trim()))].join(',');
-  // Only trim a double, because JavaScript would format it differently from Java.
+  // Trim a double instead of parsing it, because JavaScript would format the number differently from Java.
   return type === 'double' ? value.trim() : String(parseConfigValue(type, value) ?? value);
 }
 
@@ -418,7 +418,7 @@ function convertToMilliseconds(definition: ConfigDefinition, value: string | nul
   return typeof whole !== 'bigint' ? value : whole < 0n ? '-1' : String(whole * BigInt(factor));
 }
 
-/** Parses the first valid value in a config's order of precedence. The caller chooses the type `Value`, based on the config name. */
+/** Returns the first valid value of a config, in order of precedence. The caller chooses the type `Value`, based on the config name. */
 function firstValue<Value>(definition: ConfigDefinition, texts: readonly ConfigWithSource[]): Value {
   return texts.reduce<unknown>((found, { value }) => found ?? readValue(definition, value), undefined) as Value;
 }

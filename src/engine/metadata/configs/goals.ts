@@ -1,6 +1,4 @@
-/**
- * The goals of a cluster. They are stored as cluster-wide broker configs, so that the metadata log always stays readable by Apache Kafka.
- */
+/** The goals of a cluster. They are stored as cluster-wide broker configs, so that Apache Kafka can still read the metadata log. */
 
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configResourceCodes, type MetadataImage } from '../image/image.ts';
@@ -102,8 +100,7 @@ export function goalRecords(image: MetadataImage, changes: Partial<Goals>): Meta
 }
 
 /**
- * Settings for which the cluster stores a value automatically. The stored value overrides the value set at startup, so brokers warn if the
- * two differ.
+ * Configs for which the cluster stores a value by itself. The stored value overrides the startup value, so brokers warn if the two differ.
  */
 export const selfStoredConfigs = [
   'min.insync.replicas',
@@ -122,8 +119,8 @@ export function clusterConfigRecords(image: MetadataImage, name: StoredConfigNam
 }
 
 /**
- * Creates the goal records for the first registration of a broker. The records remove its id from the list of retired brokers. With
- * auto.replica.rebalance.enable, they also start a balance.
+ * Updates the goals when a broker registers for the first time. The returned records remove the broker's id from the list of retired
+ * brokers. With auto.replica.rebalance.enable, they also start balancing the cluster.
  */
 export function newBrokerGoalRecords(image: MetadataImage, configs: EffectiveConfigs, brokerId: number): MetadataRecord[] {
   const { retired, balance } = readGoals(image);

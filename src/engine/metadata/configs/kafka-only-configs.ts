@@ -78,7 +78,10 @@ const namesByReason: readonly (readonly [reason: string, names: string])[] = [
 
 interface IgnoredSecurityConfigs {
   readonly reason: string;
-  /** Why it is safe to ignore these configs. Whatever their values, Apache Kafka must not reject a client that this broker accepts. */
+  /**
+   * Why it is safe to ignore these configs. Ignoring a config is safe only if none of its values makes Apache Kafka reject a client that
+   * this broker accepts.
+   */
   readonly whySafe: string;
   readonly names: string;
 }

@@ -48,8 +48,8 @@ function parseInteger<T>(text: string, min: bigint, max: bigint, as: (value: big
 
 /**
  * Converts the text of a config to its effective value. Returns undefined if the caller must use the next value in the order of precedence.
- * Never throws, and does not check the minimum and maximum. The metadata log can contain values that Apache Kafka or another version of
- * this broker has accepted.
+ * Never throws, and does not check the minimum and maximum, because Apache Kafka or another version of this broker may have stored the
+ * value.
  */
 export function effectiveValueOf(
   { type, rule, substitution, default: defaultText }: ConfigDefinition,

@@ -42,8 +42,8 @@ export function splitConfigName(name: string): SplitName | undefined {
 }
 
 /**
- * Maximum number of dot-separated parts in a setting name. It limits the search for a known suffix, because clients can send names with
- * thousands of dots.
+ * Maximum number of dot-separated parts in a setting name. The search for a known suffix stops at this length, because clients can send
+ * names with thousands of dots.
  */
 const maxSettingParts = Math.max(...[...brokerConfigs.keys(), ...ignoredConfigs.keys()].map((name) => name.split('.').length));
 

@@ -21,8 +21,8 @@ export function registryTopicError(errorName: ErrorName, topic: string, rule: st
 }
 
 /**
- * Checks that the schema registry's topic sets cleanup.policy=compact itself, so that no broker default can change the policy. This policy
- * also rules out DeleteRecords.
+ * Checks that cleanup.policy=compact is set directly on the schema registry's topic, so that no broker default can change the policy. This
+ * policy also rules out DeleteRecords.
  * @throws KafkaError INVALID_CONFIG
  */
 export function checkRegistryTopicConfigs(topic: string, configs: ReadonlyMap<string, string>): void {

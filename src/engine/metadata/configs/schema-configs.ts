@@ -1,6 +1,6 @@
 import { defineConfig, indexByName, oneOf } from './definition.ts';
 
-/** Confluent's configs name a subject name strategy by its Java class. */
+/** Java package of the subject name strategies. Confluent's configs identify a strategy by its Java class. */
 export const strategyPackage = 'io.confluent.kafka.serializers.subject.';
 export const subjectNameStrategies = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameStrategy'] as const;
 

@@ -160,8 +160,8 @@ export function isKnownBrokerConfig(name: string): boolean {
 }
 
 /**
- * Suggests valid names for a misspelled broker config. Returns an empty list for valid names, for configs that only Apache Kafka has, and
- * for names that are not similar to any config, such as those of plugins.
+ * Suggests valid names for a misspelled broker config. Returns an empty list if this broker or Apache Kafka knows the name. The list is
+ * also empty if no config has a similar name, as with the configs of plugins.
  */
 export function findMisspelledBrokerConfig(name: string): string[] {
   return isKnownBrokerConfig(name) ? [] : findSimilarNames(name, [...brokerConfigs.keys()]);

@@ -50,7 +50,7 @@ test('CreateAcls stores an ACL only once', () => {
   ).toEqual(['*', '10.0.0.1']);
 });
 
-test('the host of an ACL can be a network since metadata.version 4.4-IV1', () => {
+test('since metadata.version 4.4-IV1, the host of an ACL can be a network', () => {
   const hosts = ['10.0.0.0/8', 'fd00::/8', '10.0.0.0/33', 'example.org/8', ''].map((host) => ({ host }));
   expect(create(...hosts)).toEqual(['NONE', 'NONE', 'INVALID_REQUEST', 'INVALID_REQUEST', 'INVALID_REQUEST']);
 

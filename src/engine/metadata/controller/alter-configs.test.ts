@@ -85,7 +85,7 @@ test.each([
   { name: 'listener.name.outside.max.connections', shown: '58000', reason: 'no listener outside' },
   { name: 'log.retension.ms', shown: null, reason: 'Did you mean log.retention.ms' },
   { name: 'plugin.password', shown: null, reason: 'unknown broker config' },
-])('the broker config $name is stored with a warning that omits the value, and is described as $shown', ({ name, shown, reason }) => {
+])('the broker config $name is stored, its warning omits the value, and DescribeConfigs returns $shown', ({ name, shown, reason }) => {
   const cluster = createClusterWithTopic();
 
   expect(changeConfigs(cluster, brokerType, '1', [[name, set, '58000']]).errorCode).toBe('NONE');

@@ -90,9 +90,9 @@ export function originalReplicas({ replicas, addingReplicas }: PartitionImage): 
 }
 
 /**
- * Sets the target replicas of a partition. Removes the replicas that an earlier reassignment is still adding, unless they are in the new
- * target. If such a replica is the leader, it is removed only after it has handed over the leadership. The caller must check that the
- * target has an in-sync replica.
+ * Sets the target replicas of a partition. If an earlier reassignment is still adding replicas, removes those that are not in the new
+ * target. If one of them is the leader, it must first hand over the leadership. The caller must check that the target has an in-sync
+ * replica.
  */
 export function reassignmentRecord(
   view: MetadataView,

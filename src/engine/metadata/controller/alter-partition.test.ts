@@ -41,7 +41,7 @@ test.each([
   expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2], elr });
 });
 
-test('after a leader steps down in favor of a replica outside the ISR and ELR, replicas with shorter logs cannot lead (C1)', () => {
+test('if a leader steps down for a replica outside the ISR and ELR, the old ISR and ELR members cannot lead (C1)', () => {
   const cluster = createReplicatedCluster();
   cluster.alterPartition('orders', [1, 2]);
 

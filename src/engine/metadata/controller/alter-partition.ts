@@ -76,8 +76,8 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  // If a leader steps down in favor of a replica outside the ISR and ELR, treat all ISR and ELR members as unclean. They lack records that
-  // this replica has.
+  // If a leader steps down in favor of a replica outside the ISR and ELR, treat all ISR and ELR members as unclean. The new leader has
+  // records that they lack.
   const eligible = [...partition.isr, ...partition.elr];
   const shorter = requested.lacksRecords ? partition.isr : [];
   const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? shorter : eligible;
@@ -133,9 +133,8 @@ function findIsrChangeError(
 }
 
 /**
- * True if a replica may be in the new ISR. A replica with a full disk may stay in the ISR, but must not join it. A replica whose log is
- * lost may join only after its broker has reported the directory of the new log. Otherwise, the ISR would contain a replica that cannot
- * become leader.
+ * True if a replica may be in the new ISR. A replica with a full disk may stay in the ISR, but must not join it. If a replica has lost its
+ * log, its broker must first report the directory of the new log. Otherwise, the ISR would contain a replica that cannot become leader.
  */
 function mayBeInIsr(state: ControllerState, topic: string, partition: PartitionImage, { brokerId, brokerEpoch }: IsrMember): boolean {
   const broker = state.image.brokers.get(brokerId);

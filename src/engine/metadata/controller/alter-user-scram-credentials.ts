@@ -77,9 +77,9 @@ function upsertionRecord(upsertion: Upsertion): MetadataRecord {
 }
 
 /**
- * Handles a password that was set for all SCRAM mechanisms at once. If a client changes it for only one mechanism, removes the user's
- * credentials for the other mechanisms. The controller cannot update those credentials, because it never sees the password. Credentials
- * that were set one by one are independent, as in Kafka.
+ * Creates the records that remove a user's outdated SCRAM credentials. If a password was set for all mechanisms at once, changing it for
+ * one mechanism removes the credentials of the other mechanisms. The controller cannot update them, because it never sees the password.
+ * Credentials that were set one by one are independent, as in Kafka.
  */
 function endSharedPassword({ image }: ControllerState, upsertion: Upsertion): MetadataRecord[] {
   // Keep the other credentials if the new password is for all mechanisms too. The client then replaces those credentials itself, and may be

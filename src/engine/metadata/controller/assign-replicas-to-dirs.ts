@@ -13,11 +13,11 @@ import { changePartition, hasReplicaDirectory, type PartitionTarget } from './pa
 import type { ControllerState, Decision } from './state.ts';
 
 /**
- * AssignReplicasToDirs: stores the data directory of each replica in the metadata (KIP-858). If the log of a replica is corrupt, the broker
- * reports Kafka's reserved id for lost directories. The replica then leaves the ISR and the ELR, and cannot become leader. If the broker
- * later reports a healthy directory, the replica has restarted with an empty log in that directory.
- * The last eligible leader replica of a partition is an exception: it stays in the ELR, and its broker never replaces its log with an empty
- * log. So if that broker reports a healthy directory, the original log has loaded without an error, and the replica can lead again.
+ * AssignReplicasToDirs: stores the data directory of each replica in the metadata (KIP-858).
+ * For a corrupt log, the broker reports Kafka's reserved id for lost directories. The replica then leaves the ISR and the ELR, and cannot
+ * become leader. If the broker later reports a healthy directory, the replica has restarted with an empty log.
+ * The last eligible leader replica of a partition is an exception. It stays in the ELR, and its broker never empties its log. For this
+ * replica, a healthy directory means that the original log is intact, so the replica can lead again.
  */
 export function assignReplicasToDirs(
   state: ControllerState,
@@ -58,9 +58,9 @@ export function assignReplicasToDirs(
 }
 
 /**
- * Finds the partition changes that are needed when a broker reports the data directory of its replica. Returns undefined if the last
- * eligible leader replica now has an empty log in a different directory. In this case, the metadata keeps the old directory. An operator
- * can then restore that directory, or accept data loss with an unclean election.
+ * Returns the partition changes for a data directory that a broker has reported for its replica. Returns undefined if this is the last
+ * eligible leader replica, and it now has an empty log in a different directory. The metadata then keeps the old directory. An operator can
+ * restore that directory, or accept data loss with an unclean election.
  */
 function findPartitionTarget(broker: BrokerImage, partition: PartitionImage, directory: string): PartitionTarget | undefined {
   const directories = new Map([[broker.id, directory]]);

@@ -71,8 +71,8 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
 }
 
 /**
- * Continues a controlled shutdown: elects other brokers as leaders of the broker's partitions. Fences the broker and allows it to stop when
- * no other replica can lead the remaining partitions. If all brokers want to stop, fences all of them at once.
+ * Continues the controlled shutdown of a broker by moving its leaderships to other brokers. When no more leaderships can move, fences the
+ * broker and allows it to stop. If all brokers want to stop, fences all of them at once.
  */
 function* continueControlledShutdown(
   state: ControllerState,
@@ -97,8 +97,8 @@ function* continueControlledShutdown(
 }
 
 /**
- * Stores which replicas of the broker are damaged. If a damaged replica is the leader, chooses an intact in-sync replica to take over the
- * leadership, if such a replica exists.
+ * Stores which replicas of the broker are damaged. If a damaged replica is the leader, chooses an intact in-sync replica to take over, if
+ * there is one.
  */
 function* damageRecords(state: ControllerState, { brokerId, damageChanges }: BrokerHeartbeatRequest): Steps<MetadataRecord[]> {
   const records = new Map<PartitionImage, MetadataRecord>();

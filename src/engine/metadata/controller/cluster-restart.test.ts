@@ -53,7 +53,7 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.partition('many')).toMatchObject({ leader: 3, isr: [3, 2], elr: [] });
   });
 
-  test('when a small cluster restarts, the controller delays unfencing only for the broker that stopped last', () => {
+  test('when a small cluster restarts, brokers stay fenced only until the broker that stopped last is ready', () => {
     const cluster = createReplicatedCluster();
     for (const id of ids) for (let i = 0; i < 2; i++) cluster.heartbeat(id, { wantShutDown: true });
     cluster.replaceController();
@@ -65,7 +65,7 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3, 2] });
   });
 
-  test('a small cluster commits no record until a re-registered broker is ready and its log has been compared (C1)', () => {
+  test('when a small cluster restarts, no broker is unfenced until all re-registered brokers are ready (C1)', () => {
     const cluster = createReplicatedCluster();
     cluster.replaceController();
     registerAgain(cluster, ...ids);

@@ -1,7 +1,7 @@
 /**
- * Restarts of the whole cluster. If all brokers stop or start at about the same time, the controller fences or unfences them in one batch of
- * metadata records. Otherwise, every partition would change its leader and its ISR with each broker, and a restart with thousands of
- * partitions would take twice as long.
+ * Handles restarts of the whole cluster. If all brokers stop or start at about the same time, the controller fences or unfences them in one
+ * batch. Otherwise, each broker would cause another leader and ISR change in every partition. A restart with thousands of partitions would
+ * then take twice as long.
  */
 import type { BrokerImage, MetadataImage, PartitionImage } from '../image/image.ts';
 import type { JoiningBroker } from './fencing.ts';
@@ -14,7 +14,7 @@ import type { ControllerState } from './state.ts';
 const minPartitions = 1000;
 /** Maximum time that a stopping broker waits for the others to stop too. */
 const maxStopWaitMs = 150;
-/** Maximum time after a controller election for which brokers stay fenced while other brokers are still starting. */
+/** Maximum time for which a new controller delays unfencing while other brokers are still starting. */
 const maxStartWaitMs = 1000;
 
 /** Returns all unfenced brokers if all of them have requested a controlled shutdown. Returns undefined if some brokers keep running. */
@@ -40,9 +40,9 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
 }
 
 /**
- * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting. A
- * cluster with few partitions waits only for brokers that have registered again, and for the last leader of each partition. Any of these
- * brokers may have records that the others lack.
+ * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting. In
+ * a cluster with few partitions, the controller waits only for brokers that may have records that the others lack. These are the last
+ * leader of each partition, and the brokers that have registered again.
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;

@@ -28,9 +28,8 @@ export interface ControllerApi<A extends Api = Api> {
   readonly versions: string;
   readonly access: Access;
   /**
-   * Who may send the request. `client`: clients send it to any broker, which forwards it to the controller (KIP-590). For requests that a
-   * broker sends directly to the controller, this is a function. The function returns the id of the only broker that may send the given
-   * request.
+   * Who may send the request. `client` means that clients send it to any broker, which forwards it to the controller (KIP-590). Requests
+   * that brokers send directly use a function instead. It returns the id of the only broker that may send the given request.
    */
   readonly sender: 'client' | ((request: RequestOf<A>) => number);
   /**
@@ -45,9 +44,9 @@ export interface ControllerApi<A extends Api = Api> {
    */
   readonly allBrokers?: {
     /**
-     * Names of what the request changes: its topics, or a kind of metadata such as {@link changedAcls}. The names matter if the request
-     * changes nothing, for example because it is a retry. The response then waits until all brokers have applied the last change to any of
-     * the named things.
+     * Returns the names of the request's topics, or a name for other metadata, such as {@link changedAcls}. Used if the request changes
+     * nothing, for example because it is a retry. The response then waits until all brokers have applied the last change to these topics or
+     * this metadata.
      */
     readonly names?: (request: RequestOf<A>) => readonly string[];
     /** Adds this error to every successful result in the response. Called if some brokers have not applied the change in time. */

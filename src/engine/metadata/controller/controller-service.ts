@@ -51,9 +51,9 @@ const maxBatchBytes = 8 * 1024 * 1024;
 /** Number of times that other changes can interrupt a large change. After that, other changes wait until the large change is appended. */
 const maxInterruptions = 3;
 /**
- * Number of attempts to prepare a change while yielding to the event loop. After that, the change is prepared without yielding, so that it
- * is not retried forever. Blocking other changes is not enough: other events can interrupt a change too, such as a broker's request to shut
- * down.
+ * Number of attempts to prepare a change while yielding to the event loop. The next attempt does not yield, so nothing can interrupt it.
+ * {@link maxInterruptions} is not enough, because it blocks only other changes. Events such as a broker's request to shut down can still
+ * interrupt a change.
  */
 const maxAttemptsWithPauses = 10;
 /** Timeout of requests that do not specify one. */
@@ -300,9 +300,9 @@ export class ControllerService {
   }
 
   /**
-   * Lets the controller decide on a change, and appends the resulting metadata records as one batch. The preparation can yield to the event
-   * loop. If an input of the decision changes in the meantime, the controller decides again. After {@link maxInterruptions} such restarts,
-   * other changes wait for this change.
+   * Lets the controller decide on a change, and appends the resulting metadata records as one batch. Preparing the records can yield to the
+   * event loop. If an input of the decision changes in the meantime, the controller starts over. After {@link maxInterruptions} restarts,
+   * other changes must wait until this change is appended.
    * @param options.names what the decision changes; see {@link ActiveController.lastChanges}
    * @param options.dependsOn returns the inputs that are specific to this decision
    * @returns the offset of the last record; undefined if there are no records
@@ -370,8 +370,8 @@ export class ControllerService {
 
   /**
    * Makes a change that clients expect to see on every broker. Waits until the change is committed and every unfenced broker has applied
-   * it. A request may change nothing, for example because the topic already exists. It then waits until every unfenced broker has applied
-   * the last change to the named topics or kinds of metadata.
+   * it. If the request changes nothing, for example because the topic already exists, waits for the last change to the same topics or
+   * metadata instead.
    */
   async #changeOnAllBrokers<R>(
     act: (controller: Controller) => MaybeSteps<Decision<R>>,
@@ -535,7 +535,7 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
 
 /**
  * Finds the metadata offset of the last change to any of the named topics or kinds of metadata. If this controller has not changed them,
- * returns the offset at which this node became the controller. The previous controller may have changed them just before that offset.
+ * returns the offset at which it took over, because the previous controller may have just changed them.
  */
 function findLastChange(names: readonly string[], { lastChanges, startOffset }: ActiveController): bigint | undefined {
   if (names.length === 0) return undefined;
@@ -543,9 +543,8 @@ function findLastChange(names: readonly string[], { lastChanges, startOffset }: 
 }
 
 /**
- * Runs a step that prepares the records of a request, and converts an AssertionError to a KafkaError. So if the records contradict the
- * metadata, only this request fails. Otherwise, the error would stop this broker, and the client's retry would stop the next controller
- * too.
+ * Runs a step that prepares the records of a request, and converts an AssertionError to a KafkaError. If the records contradict the
+ * metadata, only this request fails. An AssertionError would stop this broker, and the client's retry would stop the next controller too.
  */
 function rejectContradictions<T>(step: () => T): T {
   try {

@@ -28,9 +28,10 @@ export interface ControllerOptions {
 }
 
 /**
- * Handles controller requests while this node leads the metadata log. A request results in metadata records and a response, but does not
- * change the controller state. The caller must {@link prepare} the records, append them, and {@link apply} them immediately, so that the
- * next request sees them before they are committed. When the node loses leadership, it discards the controller with all uncommitted changes.
+ * Handles controller requests while this node leads the metadata log. Handling a request returns metadata records and a response, but does
+ * not change the state. The caller must {@link prepare} the records, append them, and then {@link apply} them without waiting for the
+ * commit. The next request therefore sees the changes. When the node loses leadership, it discards this object with all uncommitted
+ * changes.
  */
 export class Controller implements ControllerState {
   readonly clusterId: string;
@@ -47,7 +48,7 @@ export class Controller implements ControllerState {
   #image: MetadataImage;
   #nextOffset: bigint;
   #confirmedOffset = -1n;
-  /** For each fenced broker, a metadata offset that is at or after the record that fenced the broker. */
+  /** For each fenced broker, the offset of the metadata record that fenced it, or a later offset. */
   readonly #fencedAt = new Map<number, bigint>();
 
   constructor(options: ControllerOptions) {

@@ -68,7 +68,7 @@ test('neither a brief change in fsync times nor a controller failover changes wh
   expect(report(cluster, 10, fast)).toEqual([]);
 });
 
-test('old fsync times of idle peers can cause a slow disk to be unmarked, but never cause a disk to be marked as slow', () => {
+test('outdated fsync times of idle peers are used to unmark a slow disk, but never to mark a disk as slow', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 1, [60, 60, 60]);
 
@@ -131,7 +131,7 @@ test('if two disks are slow at the same time, the second disk is marked when the
   expect(report(cluster, 5, [1, 400, 1])).toEqual([2]);
 });
 
-test('if moving leaders off a slow disk makes another disk slow, only a much slower disk is marked as slow for an hour', () => {
+test('if moving leaders off a slow disk slows down the next disk, then for an hour only much slower disks are marked', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   report(cluster, 15, [1, 400, 1]);

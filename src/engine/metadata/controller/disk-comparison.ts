@@ -14,14 +14,14 @@ const maxReportAgeMs = 6000;
 const memoryMs = 3_600_000;
 
 /**
- * How a disk compares with its peers. `unknown`: measurements are missing, or the fsync time is too high for `normal` but too low for
- * `slow`.
+ * How a disk compares with the disks of the other brokers. `unknown` means that measurements are missing, or that the fsync time is between
+ * the thresholds for `normal` and `slow`.
  */
 type Verdict = 'slow' | 'normal' | 'unknown';
 
 /**
- * Judges a broker's disk by comparing its typical fsync time with the median of the other brokers (the lower value if there are two
- * medians). A disk is normal if its fsync time is below half the threshold for slow disks.
+ * Judges a broker's disk by comparing its typical fsync time with the median of the other brokers. For an even number of values, uses the
+ * lower median. A disk is normal if its fsync time is below half the threshold for slow disks.
  * @param peersMs undefined for each peer without a measurement
  */
 export function judgeDisk(syncMs: number | undefined, peersMs: readonly (number | undefined)[]): Verdict {
@@ -39,8 +39,7 @@ interface Report {
   readonly syncMs: number | undefined;
   readonly lastKnownSyncMs: number | undefined;
   /**
-   * The highest fsync time that was judged slow since the disk last became slow. It is kept while the broker is marked as slow. 0 if there
-   * is no such time.
+   * The highest fsync time since the disk last became slow, or 0 if there is none. The value is kept while the broker is marked as slow.
    */
   readonly worstMs: number;
   readonly verdict: Verdict;
@@ -54,19 +53,19 @@ interface Mark {
 }
 
 /**
- * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. The times are kept when a broker is fenced and
- * loses its session, because a very slow disk also hangs occasionally.
+ * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. Keeps the fsync times of a broker that is fenced,
+ * because a very slow disk also hangs occasionally.
  */
 export class DiskComparison {
   readonly #reports = new Map<number, Report>();
   /**
-   * An fsync time that is attributed to load and not to a bad disk, until the time `until`. Set when moving the leaders off one slow disk
-   * has made the next disk slow.
+   * An fsync time that the controller blames on load instead of a bad disk. Set when moving the leaders off one slow disk has made the next
+   * disk slow. Expires at `until`.
    */
   #load = { syncMs: 0, until: 0 };
   /**
-   * When each broker's slow-disk mark was last cleared. A broker that is soon marked again stays marked for longer. Otherwise, a disk that
-   * is fast only without load would get its leaders back every minute.
+   * When each broker's slow-disk mark was last cleared. If a broker is marked again soon afterwards, the new mark lasts longer. Otherwise,
+   * a disk that is fast only without load would get its leaders back every minute.
    */
   readonly #clearedAt = new Map<number, number>();
 
@@ -104,15 +103,15 @@ export class DiskComparison {
   }
 
   /**
-   * Whether to unmark the broker that is marked as slow, because a second broker's disk is slow now. True if the marked broker has stopped
-   * reporting, has recovered, or has a much faster disk than the second broker.
+   * Whether to unmark the slow broker when a second broker's disk is also slow. True if the marked broker has stopped reporting or has
+   * recovered, or if the second disk is much slower.
    */
   #endsMark(marked: BrokerImage, secondMs: number, secondSince: number, now: number): boolean {
     const first = this.#recentReport(marked, now);
     if (first === undefined) return true;
     const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
     if (!isMuchSlower && first.verdict !== 'normal') return false;
-    // If the second disk became slow only as the first disk recovered, the cause is the load of the moved leaders. Remember this, because
+    // If the second disk became slow just when the first disk recovered, the moved leaders have overloaded it. Remember this, because
     // moving the leaders again would only slow down the next disk.
     const wereBothSlow = first.verdictSince - secondSince > confirmationMs.slow;
     if (!isMuchSlower && !wereBothSlow) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };

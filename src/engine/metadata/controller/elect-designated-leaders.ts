@@ -9,9 +9,9 @@ import { type ControllerState, type Decision, isActive } from './state.ts';
 type Designation = RequestOf<typeof api>['partitions'][number];
 
 /**
- * ElectDesignatedLeaders: elects the replicas that an operator has chosen, even if they lack records. The request must be based on current
- * metadata. An election fails if the partition has had a leader since the operator looked, or if the chosen broker has restarted since
- * then.
+ * ElectDesignatedLeaders: elects the replicas that an operator has chosen, even if they lack records. The choice must be based on current
+ * metadata. An election fails if the partition has had a leader since the operator read the metadata, or if the chosen broker has restarted
+ * since then.
  */
 export function electDesignatedLeaders(state: ControllerState, request: RequestOf<typeof api>): Decision<ResponseInput<typeof api>> {
   const records = new Map<PartitionImage, MetadataRecord>();

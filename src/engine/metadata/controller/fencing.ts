@@ -96,8 +96,8 @@ export function* directoryFailureRecords(view: MetadataView, broker: BrokerImage
 
 /**
  * Stores a broker's cordoned directories in the metadata. A directory is cordoned if its disk is full or hung (KIP-1066). If all
- * directories are cordoned, the broker also leaves every ISR in which another member still accepts records. Otherwise, producers would wait
- * for this broker.
+ * directories are cordoned, the broker also leaves its ISRs, so that producers do not wait for it. It stays in an ISR if no other member
+ * accepts records.
  * @param cordoned null if the broker does not report cordoned directories
  */
 export function* cordonRecords(view: MetadataView, broker: BrokerImage, cordoned: readonly string[] | null): Steps<MetadataRecord[]> {

@@ -55,7 +55,7 @@ test('a delayed duplicate of the request that ended a handover elects no leader,
   expect(cluster.partition('orders').leader).toBe(1);
 });
 
-test("a reassignment's choice of the next leader survives a cancelled handover, but not a cancelled reassignment", () => {
+test('the next leader chosen by a reassignment is kept after a cancelled handover, but not after a cancelled reassignment', () => {
   const cluster = createReplicatedCluster();
   cluster.reassign('orders', [3, 2]);
   cancel(cluster);

@@ -32,8 +32,8 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
       lost.has(`${topic.name}-${partition.partition}`) ||
       (isUnclean && view.configs.topic(view.image, topic.name, 'flush.mode') === 'os');
     const isEmpty = isDirectoryReplaced(partition, brokerId, logDirs) && !isLastEligibleReplica(partition, brokerId);
-    // Skip partitions that need no change. After a clean shutdown, there can be thousands of them, because the broker has already left
-    // their ISRs.
+    // Skip partitions that need no change. After a clean shutdown, there can be thousands of such partitions, because the broker has
+    // already left their ISRs.
     if (!partition.isr.includes(brokerId) && !mayLackRecords && !isEmpty) return undefined;
     return {
       isr: partition.isr.filter((id) => id !== brokerId),

@@ -115,8 +115,8 @@ function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
 /**
  * Changes a partition: completes its reassignment, updates the ELR and elects a leader. All changes to replicas and ISRs use this function,
  * so that the same election rules always apply (P4, P5, P7).
- * This function never replaces a working leader, because that leader may have acknowledged records that no follower has yet (P17). Instead,
- * the winner of the election is stored as `successor`. The current leader then hands the partition over with AlterPartition.
+ * A working leader is never replaced directly, because it may have acknowledged records that no follower has yet (P17). Instead, the winner
+ * of the election is stored as `successor`, and the leader hands the partition over with AlterPartition.
  * @returns undefined if nothing changes
  */
 export function changePartition(
@@ -142,7 +142,7 @@ export function changePartition(
   const minInsyncReplicas = (factor: number) => configs.minInsyncReplicasWith(image, topic.name, factor);
   const damaged = target.damagedReplicas ?? partition.damagedReplicas;
   const rules: ElectionRules = {
-    // Keep choosing the preferred replica while the leader is still handing the partition over to that replica.
+    // If a handover to the preferred replica is still in progress, keep treating the election as a preferred election.
     isPreferred: target.election === 'preferred' || (partition.successor === replicas[0] && handedOverTo === undefined),
     mayLead: (id) => canLead(image, requested, id),
     mayWrite: (id) => canWriteTo(topic.name, image.brokers.get(id)),
@@ -230,9 +230,8 @@ function electLeader(draft: MutablePartition, withElr: boolean, rules: ElectionR
   if (clean !== undefined) {
     draft.leader = clean;
     if (isr.length > 0) return;
-    // Add the other live ELR members to the new ISR immediately. They have all committed records, just like the remaining ISR after a
-    // leader crash. During a reassignment, let the leader add them later, because that ISR expansion makes the controller complete the
-    // reassignment.
+    // Add the other live ELR members to the new ISR immediately, because they have all committed records. During a reassignment, let the
+    // leader add them later instead. The leader's ISR change then makes the controller complete the reassignment.
     const isReassigning = draft.addingReplicas.length + draft.removingReplicas.length > 0;
     const others = isReassigning ? [] : elr.filter((id) => id !== clean && mayLead(id) && mayWrite(id));
     draft.isr = [clean, ...others];
@@ -277,9 +276,9 @@ function directoriesOf(
 }
 
 /**
- * Creates the change record of a partition, or returns undefined if nothing changes. If a replica was removed or restarted with an empty
- * log, the record sets the leader even if the leader stays the same. This increments the leader epoch, which fences delayed fetches of that
- * replica. Otherwise, such a fetch could add a replica with an empty log to the ISR (P6).
+ * Creates the change record of a partition, or returns undefined if nothing changes. If a replica was removed or has restarted with an
+ * empty log, the record bumps the leader epoch by setting the leader again. The new epoch fences delayed fetches of that replica, which
+ * could otherwise add an empty replica to the ISR (P6).
  */
 function toChangeRecord(
   topicId: string,

@@ -96,8 +96,8 @@ export function relieveSlowBroker(view: MetadataView, brokerId: number): Steps<M
     const { isr, leader } = partition;
     if (!isr.includes(brokerId)) return undefined;
     if (leader === brokerId) return handOverFirst;
-    // Count only the in-sync replicas with fast disks. If a slow replica stayed in the ISR, removing this broker would cost a copy without
-    // making the partition faster.
+    // Count only the in-sync replicas with fast disks. If another slow replica stays in the ISR, removing this broker only reduces
+    // redundancy, and does not make the partition faster.
     const othersInSync = isr.filter((id) => canWriteQuicklyTo(name, image.brokers.get(id))).length;
     if (othersInSync === 0) return undefined;
     const minInsyncReplicas = configs.minInsyncReplicas(image, name, partition.partition);
@@ -117,10 +117,10 @@ export function removeFailedReplicasFromIsrs(view: MetadataView, broker: BrokerI
 type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTarget | undefined;
 
 /**
- * Creates the change records of all partitions for which `targetOf` requests a change. If partitions of a topic differ only in their id and
- * partition epoch, their change is calculated only once. This is much faster for topics with thousands of partitions.
- * @param targetOf its result must not depend on the id or the epochs of the partition. Only the field `uncleanReplicas` of the result may
- * depend on them
+ * Creates the change records of all partitions for which `targetOf` requests a change. Partitions of a topic that differ only in their id
+ * and partition epoch share one calculation. This is much faster for topics with thousands of partitions.
+ * @param targetOf returns the change for a partition. Except for `uncleanReplicas`, the result must not depend on the id or the epochs of
+ * the partition
  */
 export function* changePartitions(view: MetadataView, targetOf: FindTarget): Steps<MetadataRecord[]> {
   const records: MetadataRecord[] = [];

@@ -37,7 +37,7 @@ const placements = fc
     return { ...input, live, placed: [...placeReplicas({ ...input, existing }, input.brokers, existing)] };
   });
 
-test('in any cluster, leaders go round-robin by broker id, and each partition uses the most live brokers and racks possible', () => {
+test('leaders go round-robin by broker id, and each partition spans as many live brokers and racks as possible', () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, count, replicationFactor, old, placed }) => {
       const first = count % live.length === 0 ? old.length : live.indexOf(placed[0]![0]!);
@@ -54,7 +54,7 @@ test('in any cluster, leaders go round-robin by broker id, and each partition us
   );
 });
 
-test('in any cluster, a new topic is spread as evenly as moving followers allows while each partition keeps its rack count', () => {
+test('after placement, no follower can move to even out the replica counts without its partition losing a rack', () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, old, placed }) => {
       const counts = countReplicas([...old, ...placed]);

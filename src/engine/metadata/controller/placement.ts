@@ -1,7 +1,7 @@
 /**
  * Replica placement for new partitions. First decides how many replicas each broker gets, and then assigns these replicas to partitions.
- * Greedily choosing the emptiest broker for each partition would not be enough. The need to spread each partition over racks may then leave
- * no choice for the last partitions.
+ * Simply choosing the emptiest broker for each partition could give uneven counts, because the need to span racks can leave no choice for
+ * the last partitions.
  */
 import assert from 'node:assert/strict';
 import { rotate } from '#text';
@@ -27,7 +27,7 @@ export interface NewPartitions {
 interface Rack {
   /** Number of replicas that must still be assigned to the brokers of this rack. */
   due: number;
-  /** Whether this rack has a replica of the partition that is being placed. */
+  /** Whether this broker has a replica of the partition that is being placed. */
   isChosen: boolean;
 }
 
@@ -39,7 +39,7 @@ interface Candidate {
   /** Number of replicas that must still be assigned to this broker. `dueFollowers` counts the followers among them. */
   due: number;
   dueFollowers: number;
-  /** Whether this rack has a replica of the partition that is being placed. */
+  /** Whether this broker has a replica of the partition that is being placed. */
   isChosen: boolean;
 }
 
@@ -103,8 +103,8 @@ function chooseFirstLeader(firstPartition: number, count: number, live: readonly
  */
 function reserveFollowers(brokers: readonly Candidate[], partitions: number, replicationFactor: number): void {
   let followers = partitions * (replicationFactor - 1);
-  // A rack holds at most one replica of each partition, unless there are fewer racks than replicas. Count the replicas that must share a
-  // rack.
+  // Count the replicas that must share a rack with another replica of their partition. This happens only if there are fewer racks than the
+  // replication factor.
   let rackMates = partitions * Math.max(0, replicationFactor - new Set(brokers.map(({ rack }) => rack)).size);
   for (let level = Math.min(...brokers.map(({ replicas }) => replicas)); followers > 0; level++) {
     for (const broker of brokers) {
@@ -125,8 +125,8 @@ function reserveReplica(broker: Candidate): void {
 }
 
 /**
- * Chooses the replicas of one partition, among the brokers that must still get replicas. Some brokers and racks reach their planned count
- * only if they get a replica of every remaining partition. They are chosen first, so that the later partitions can always be placed.
+ * Chooses the replicas of one partition, among the brokers that are still below their planned replica count. First chooses the brokers and
+ * racks that need a replica of every remaining partition to reach that count. This ensures that the later partitions can always be placed.
  * @param round the leader, and then the other live brokers
  * @param remaining number of partitions without replicas, including the current partition
  */

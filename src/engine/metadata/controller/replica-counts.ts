@@ -3,8 +3,8 @@ import type { TopicImage } from '../image/image.ts';
 
 /**
  * Counts the replicas and preferred leaders of each broker. The counts are updated with each metadata change, so that creating a topic does
- * not iterate over all partitions. Current leaders are not counted, because they are misleading after a restart: the broker leads no
- * partitions at first, but soon leads again.
+ * not iterate over all partitions. Current leaders are not counted, because a restarted broker briefly leads no partitions and would look
+ * underused.
  */
 export class ReplicaCounts {
   #leaders = new Map<number, number>();

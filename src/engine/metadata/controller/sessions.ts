@@ -44,7 +44,7 @@ export class BrokerSessions {
     this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, stoppingSince: undefined });
   }
 
-  /** Number of times that the state change requested in a broker's heartbeats has changed, summed over all brokers. */
+  /** A counter that increases whenever a heartbeat has a different {@link BrokerIntent} than the same broker's previous heartbeat. */
   get intentChanges(): number {
     return this.#intentChanges;
   }

@@ -1,7 +1,7 @@
 import { readGoals } from '../configs/goals.ts';
 import type { MetadataImage, PartitionImage } from '../image/image.ts';
 
-/** A replica with a slow disk is never removed from an ISR that would then be smaller than this, even with min.insync.replicas=1. */
+/** Minimum size of an ISR after a replica with a slow disk is removed from it. This minimum applies even with min.insync.replicas=1. */
 const minCopies = 2;
 
 export interface SlowReplica {
@@ -14,8 +14,8 @@ export interface SlowReplica {
 }
 
 /**
- * Whether a replica belongs in the ISR although its disk is slow. The controller and the leader both follow this rule. While a partition is
- * being moved, every replica that it will keep is needed, because the move may wait until these replicas are in sync (O1).
+ * Whether a replica must be in the ISR although its disk is slow. The controller and the leader both follow this rule. During a partition
+ * move, all replicas that the partition will keep are needed, because the move may wait for them to be in sync (O1).
  */
 export function isSlowReplicaNeeded(image: MetadataImage, replica: SlowReplica): boolean {
   const { brokerId, topicId, partition, othersInSync, minInsyncReplicas } = replica;

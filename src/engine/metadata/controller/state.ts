@@ -12,8 +12,8 @@ export interface Decision<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
   /**
-   * Set if the records start an operation that ends later. The function returns undefined until the committed metadata shows that the
-   * operation has ended. Then it returns the response.
+   * Set if the records start an operation that ends later. Returns the response once the committed metadata shows that the operation has
+   * ended, and undefined before that.
    */
   readonly finalResponse?: (image: MetadataImage) => Response | undefined;
   /** Logged after the records are appended. */
@@ -75,9 +75,8 @@ export interface ControllerState {
   /** Offset of the next record in the metadata log. */
   readonly nextOffset: bigint;
   /**
-   * The metadata offset that a broker must apply before it is unfenced. Clients can use an unfenced broker, so the broker must know each
-   * topic change that was confirmed to a client. It must also know that it was fenced, or it would act as the leader of its former
-   * partitions.
+   * The metadata offset that a broker must apply before it is unfenced. The offset covers all topic changes that were confirmed to clients.
+   * It also covers the record that fenced the broker, so that the broker does not act as the leader of its former partitions.
    */
   offsetToUnfence(brokerId: number): bigint;
   /**

@@ -21,7 +21,7 @@ export interface TieredStart {
 
 /**
  * Creates the record that marks a partition as tiered, or raises its log start offset. Returns undefined if the leader epoch has changed
- * since the cut, because the log may be shorter now. To mark a partition as tiered, the partition epoch must be unchanged too. Otherwise,
+ * since the cut, because the log may be shorter now. A partition that is not tiered yet also needs an unchanged partition epoch. Otherwise,
  * records that were deleted since the cut could reappear.
  */
 export function tieredStartRecord(image: MetadataImage, start: TieredStart): MetadataRecord | undefined {
@@ -32,7 +32,10 @@ export function tieredStartRecord(image: MetadataImage, start: TieredStart): Met
   return partitionChange(topicId, start.partition, { tieredLogStartOffset: offset });
 }
 
-/** Ends the tiering of topics that no longer have remote.storage.enable. Each change of that config increments the partition epochs. */
+/**
+ * Creates the partition changes for topics whose remote.storage.enable has changed. Each change resets the partition to "not tiered" and
+ * increments its partition epoch.
+ */
 export function tieringChangesOfConfigs(before: MetadataImage, after: MetadataImage): MetadataRecord[] {
   return after.topics
     .all()

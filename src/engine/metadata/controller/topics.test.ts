@@ -73,7 +73,7 @@ test('if the partitions of a new topic cannot be spread evenly, the broker that 
   expect(cluster.leaders('test')).toEqual([1, 2, 3]);
 });
 
-test('a new controller also assigns new partitions to the broker that is the preferred leader of the fewest partitions', () => {
+test('after a controller failover, new partitions still go to the broker with the fewest preferred leaderships', () => {
   const cluster = createClusterOfThree();
   cluster.createTopics([createTopicRequest('one', { numPartitions: 1 })]);
 

@@ -73,8 +73,8 @@ export function* changeGoals(view: MetadataView, request: Request, voterIds: rea
   };
   const fewerReplicas = isRetirement ? yield* findFewerReplicas(applyToView(view, goalRecords(image, goals)).image) : [];
   const [first] = fewerReplicas;
-  // Reuse the operator's earlier consent to a lower replication factor only if this request repeats the earlier request. For a different
-  // request, that consent may have covered other brokers and other topics.
+  // Reuse the operator's consent to a lower replication factor only if this request repeats the earlier request. A different request may
+  // affect brokers and topics that the consent did not cover.
   const hasConsent = retiring.length === before.retiring.length && staying >= (before.minReplicas ?? Number.POSITIVE_INFINITY);
   if (first === undefined || hasConsent) return { records: goalRecords(image, goals), fewerReplicas };
   if (!request.allowFewerReplicas && !request.validateOnly) {
@@ -117,7 +117,7 @@ export function findGoalWarnings({ image, configs }: MetadataView): string[] {
   );
 }
 
-/** Removes goals, and reverts the running reassignments that only these goals need. Completed moves stay. */
+/** Removes goals, and reverts the running reassignments that no remaining goal needs. Completed moves are not reverted. */
 function* cancelGoals(view: MetadataView, request: Request, topicIds: ReadonlySet<string>): Steps<MetadataRecord[]> {
   const { image } = view;
   const before = readGoals(image);

@@ -43,8 +43,8 @@ export class DraftBroker {
 }
 
 /**
- * The stride for sampling partitions. It is a prime that is larger than any partition count. So stepping by it visits each index once, and
- * a sample contains partitions of different topics.
+ * The stride for sampling partitions. It is a prime that is larger than any partition count, so stepping by it visits each index exactly
+ * once. The large steps also give a sample with partitions of different topics.
  */
 const primeStride = 15_485_863;
 
@@ -156,16 +156,16 @@ export function hasRackMate(replicas: readonly DraftBroker[], broker: DraftBroke
 }
 
 /**
- * How a move changes the number of replicas that the plan must copy. Returns 1 for an additional copy, 0 if the move redirects a planned
- * copy, and -1 if it cancels a planned copy.
+ * Returns how a move changes the number of replicas that the plan must copy. The result is 1 if the move adds a copy, 0 if it only changes
+ * the target of a planned copy, and -1 if it cancels a planned copy.
  */
 export function addedCopies({ layout }: DraftPartition, from: DraftBroker, to: DraftBroker): number {
   return Number(layout.replicas.includes(from.id)) - Number(layout.replicas.includes(to.id));
 }
 
 /**
- * The count on `to` minus the count on `from`, for the replicas or leaders of the partition's topic. The lower the result, the more a
- * transfer from `from` to `to` evens out the topic.
+ * Returns how many more replicas or leaders of the partition's topic `to` has than `from`. The lower the result, the more a transfer from
+ * `from` to `to` evens out the topic.
  */
 export function topicSkew({ topic }: DraftPartition, measure: keyof TopicCounts, from: DraftBroker, to: DraftBroker): number {
   return topic[measure][to.index]! - topic[measure][from.index]!;

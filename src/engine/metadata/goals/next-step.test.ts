@@ -146,7 +146,7 @@ test("a move removes an in-sync replica only if the partition's remaining replic
   expect([cluster.replicas(), cluster.obstacles]).toEqual([['1,2,3'], ['broker-down 2']]);
 });
 
-test('allowFewerReplicas lets a retirement lower the replication factor only to the value that the operator has seen (O4)', () => {
+test('allowFewerReplicas lets a retirement lower the replication factor only as far as the operator has agreed (O4)', () => {
   const cluster = new GoalCluster().startBrokers(1, 2, 3).withTopic('orders', [1, 2, 3]);
 
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
@@ -177,7 +177,7 @@ test('allowFewerReplicas for the retirement of one broker does not apply to the 
   expect(() => cluster.alter({ retire: [3] })).toThrow('2 brokers would stay, but topic orders has 3 replicas');
 });
 
-test('a retirement is blocked if a topic that is created after its start needs the retiring broker (O4)', () => {
+test('a retirement is blocked if a topic is created during the retirement and needs the retiring broker (O4)', () => {
   const cluster = fourBrokers();
   cluster.alter({ retire: [4] });
 
@@ -188,7 +188,7 @@ test('a retirement is blocked if a topic that is created after its start needs t
   expect(cluster.replicas('small')).toEqual(['1,2,3', '1,2,3', '1,2,3']);
 });
 
-test('if the target broker of a move is retired too, the replica moves to another broker', () => {
+test('if the target broker of a move starts retiring too, the replica moves to another broker', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2]);
   cluster.alter({ retire: [2] });
   cluster.step();
@@ -259,7 +259,10 @@ test('a broker copies only a few large partitions at once, and never a partition
   expect([cluster.step(), cluster.step()]).toEqual([2, 0]);
 });
 
-test.each(['the same plan', 'a new plan'])('with %s, moves that have started count against the free space', (which) => {
+test.each([
+  'the same plan',
+  'a new plan',
+])('with %s, running moves reduce the free disk space that is available for further moves', (which) => {
   const cluster = new GoalCluster().startBrokers(1, 2).withTopic('orders', [1], [1], [1]);
   cluster.partitionBytes = 1000;
   cluster.freeBytes = { 2: 2500 };

@@ -135,7 +135,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
     });
   });
 
-  test('an unavailable broker gets a replica only if every available broker would leave the partition in fewer racks', () => {
+  test('an unavailable broker gets a replica only if no available broker gives the partition an equally good rack spread', () => {
     forAll(layouts({ maxPartitions: 10, hasOutages: true }), (layout) => {
       const available = stayingOf(layout).flatMap(({ id, isAvailable }) => (isAvailable ? [id] : []));
 
@@ -150,7 +150,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
 });
 
 describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('after a balance, partitions span the racks, and leader counts and replica counts within a rack differ by at most one', () => {
+  test('a balance spreads partitions over racks, and evens out leaders across brokers and replicas within each rack', () => {
     forAll(layouts({}), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 
@@ -176,7 +176,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
     { used: 3, factor: 3 },
     { used: 5, factor: 2 },
     { used: 9, factor: 3 },
-  ])('a broker that joins $used other brokers gets its share of the replicas, and nothing else is copied', ({ used, factor }) => {
+  ])("when a broker joins $used other brokers, the plan copies only the new broker's share of the replicas", ({ used, factor }) => {
     const layout = cluster('a'.repeat(used + 1), used, {
       orders: { partitions: 180, factor, bytes: (index) => (50 + (index % 7)) * mebibyte },
     });
@@ -199,7 +199,7 @@ describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
 });
 
 describe('balancing nothing', () => {
-  test('a plan keeps the replicas and the leader on brokers that are not retiring, and uses as many new racks as possible', () => {
+  test('a plan copies only missing replicas, keeps preferred leaders that stay, and uses as many new racks as possible', () => {
     forAll(layouts({ hasOutages: true }), (layout) => {
       const staying = stayingOf(layout).map(({ id }) => id);
 
@@ -280,7 +280,7 @@ describe('balancing bytes', () => {
     });
   });
 
-  test('a balance reduces a difference of 9 % in bytes to at most 4 %', () => {
+  test('if the disk usage of two brokers differs by 9 %, balancing reduces the difference to at most 4 %', () => {
     const layout = twoBrokers((index) => (index % 2 === 0 ? 109 : 100) * mebibyte);
 
     const bytes = loadsOf(applied(layout, plan(layout, 'bytes')), 'bytes');
@@ -296,7 +296,7 @@ describe('balancing bytes', () => {
     expect(plan(twoBrokers(bytes), 'bytes')).toEqual([]);
   });
 
-  test('if a balance cannot bring disk usage within 10 % between brokers, growing partitions do not trigger another balance', () => {
+  test('if disk usage still differs by over 10 % after balancing, growing partitions do not trigger further moves', () => {
     const hot = { partitions: 12, factor: 3, bytes: () => 100 * mebibyte };
     const layout = cluster('aaaaa', 3, { offsets: { partitions: 50, factor: 3 }, hot });
     const balanced = applied(layout, plan(layout, 'bytes'));

@@ -63,8 +63,8 @@ function* repair(draft: Draft, isBalancing: boolean): Steps<void> {
     }
     yield;
   }
-  // Start with the partitions that have lost their preferred leader. Their new replicas can then go to any broker, so every broker has a
-  // chance to become their leader.
+  // Start with the partitions that have lost their preferred leader. At this point, any broker can still get one of their new replicas, and
+  // so become their leader.
   for (const needsLeader of [true, false]) {
     for (const partition of draft.partitions) {
       yield;

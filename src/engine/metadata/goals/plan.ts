@@ -64,7 +64,8 @@ export function replicaLimit(image: MetadataImage): number {
 }
 
 /**
- * Plans the moves for all goals. @param balancing used only if the goals include a balance, and all brokers are up except retiring brokers
+ * Plans the moves for all goals. @param balancing used only if the cluster has a goal to balance, and every broker that is not retiring is
+ * up
  */
 export function* createPlan(view: MetadataView, disks: DiskUse, balancing: Exclude<Balancing, 'nothing'>): Steps<Plan> {
   const { image } = view;

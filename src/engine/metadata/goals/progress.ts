@@ -76,8 +76,8 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
     const partition = topic?.partitions[planned.partition];
     if (topic === undefined || partition === undefined) continue;
     if (targetReplicas(partition).join() !== planned.replicas.join()) {
-      // The move has started, or someone else has changed the partition. Reserve the space of the new replicas, because the plan measured
-      // the disks before this change.
+      // Reserve disk space for the new replicas, because the plan measured the disks before these replicas were added. Either the move has
+      // started, or someone else has changed the partition.
       reserve(
         partition.replicas.filter((id) => to.includes(id) && !planned.replicas.includes(id)),
         planned.bytes,
@@ -111,9 +111,10 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
 }
 
 /**
- * Whether a partition keeps enough in-sync replicas if it gets new target replicas (O1). There are two cases to check. First, a
- * reassignment to fewer replicas removes replicas without replacement, so all remaining replicas must be in sync. Second, a new target
- * immediately removes the replicas that an earlier reassignment has added, so the remaining replicas must still reach min.insync.replicas.
+ * Whether a partition keeps enough in-sync replicas if it gets new target replicas (O1).
+ * If the target has fewer replicas and drops an in-sync replica, all replicas that the partition keeps must be in sync.
+ * A new target can also drop replicas that an earlier reassignment has added. They are removed immediately, so the remaining ISR must still
+ * reach min.insync.replicas.
  */
 function keepsEnoughCopies({ image, configs }: MetadataView, topic: TopicImage, partition: PartitionImage, to: readonly number[]): boolean {
   const { isr, elr, addingReplicas, leader } = partition;

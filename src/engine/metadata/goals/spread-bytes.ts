@@ -7,21 +7,21 @@ import { addedCopies, canMove, type Draft, type DraftBroker, type DraftPartition
 import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 
 /**
- * Balancing by bytes starts if one broker has this many times the bytes of another broker. The value is above the target ratio, so that
- * growing partitions do not start the next balance at once.
+ * Balancing by bytes starts if the ratio between the disk usage of two brokers exceeds this value. It is higher than the target ratio, so
+ * that growing partitions do not restart the balancing at once.
  */
 const startRatio = 1.08;
 const goalRatio = 1.04;
 /**
- * Minimum gain that makes a swap worth the copying. It is a fraction of the larger of two sizes: the large replica in the swap, and the
- * average replica on the fuller broker.
+ * Minimum gain that makes a swap worth the copying, as a fraction of the size of the swap's large replica. If the average replica on the
+ * fuller broker is larger, the fraction applies to that size instead.
  */
 const minGainShare = 0.02;
 const maxCandidates = 4;
 
 /**
- * Swaps replicas until the disk usage of all brokers is within 4 % of each other, or until no swap helps. Does nothing unless a swap can
- * help two brokers whose usage differs by more than 8 %.
+ * Swaps replicas until the disk usage of all brokers is within 4 % of each other, or until no swap helps. Starts only if the usage of two
+ * brokers differs by more than 8 %, and a swap can reduce that difference.
  */
 export function* spreadBytes(draft: Draft): Steps<void> {
   const meanBytes = draft.available.reduce((sum, broker) => sum + broker.bytes, 0) / draft.available.length;
@@ -58,7 +58,7 @@ interface Swap {
   readonly large: DraftPartition;
   /** The partition whose replica moves in the opposite direction. Undefined if only `large` moves. */
   readonly small: DraftPartition | undefined;
-  /** The net bytes that the swap gains: half of the amount by which the difference in disk usage between the two brokers shrinks. */
+  /** The gain of the swap in bytes. The difference in disk usage between the two brokers shrinks by twice this amount. */
   readonly gainBytes: number;
 }
 
@@ -93,8 +93,8 @@ function* shiftBytes(draft: Draft, heavy: DraftBroker, light: DraftBroker, level
 }
 
 /**
- * Lists the replicas that can move from `from` to `to`, in two lists: followers and preferred leaders. They are kept separate because
- * swapping a leader for a follower changes the leader counts, which cannot always be evened out again.
+ * Lists the replicas that can move from `from` to `to`. Followers and preferred leaders are in separate lists. Swapping a leader for a
+ * follower would change the leader counts, which cannot always be evened out again.
  */
 function* listMovable(from: DraftBroker, to: DraftBroker): Steps<DraftPartition[][]> {
   const movable = from.partitions.filter((partition) => canMove(partition, from, to));

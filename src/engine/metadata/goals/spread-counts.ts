@@ -18,8 +18,8 @@ export interface Transfer {
 export const negligibleBytes = 64 * 1024;
 
 /**
- * Creates a transfer that moves a replica. With `weighsBytes`, it prefers a replica size that gives both brokers equal bytes by the time
- * their replica counts are equal.
+ * Creates a transfer that moves a replica. With `weighsBytes`, the transfer also considers replica sizes. It prefers the size that evens
+ * out the bytes of the two brokers along with their replica counts.
  */
 export function replicaMove(draft: Draft, { weighsBytes = false, movesLeaders = true }): Transfer {
   return {
@@ -100,12 +100,12 @@ export function leaderMove(draft: Draft): Transfer {
 }
 
 /**
- * Evens out the brokers' counts of replicas or leaders. Stops when no path of transfers leads from a broker to another broker whose count
- * is lower by two or more.
+ * Evens out the brokers' counts of replicas or leaders. Stops when no broker has a path of transfers to a broker whose count is at least
+ * two lower.
  */
 export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
-  // Repeat until a pass makes no transfer. Each pass skips the dead ends that it has found, although its later transfers can make them
-  // usable again. So only a pass without a transfer proves that no path is left.
+  // Repeat until a pass makes no transfer, because only such a pass proves that no path is left. A pass skips the dead ends that it has
+  // found, but a later transfer in the same pass can reopen them.
   for (let hasTransferred = true; hasTransferred; ) {
     hasTransferred = false;
     const paths = new Paths(draft, transfer);

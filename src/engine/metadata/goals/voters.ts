@@ -27,9 +27,9 @@ export interface QuorumLayout {
 export type VoterChange = { readonly type: 'add' | 'remove'; readonly id: number };
 
 /**
- * Chooses the voters. In order of priority, prefers brokers that are not lost, brokers in racks without a voter, and current voters. The
- * number of voters is odd, both in a new cluster and after the cluster has grown or shrunk. So two brokers get a single voter, which
- * survives the failure of the other broker; two voters would survive no failure. A quorum keeps two voters only while it waits for a third.
+ * Chooses the voters. In order of priority, prefers brokers that are not lost, brokers in racks without a voter, and current voters.
+ * The number of voters is odd, even after the cluster has grown or shrunk. So a cluster of two brokers has a single voter, and survives the
+ * failure of the other broker. With two voters, it would survive no failure. A quorum keeps two voters only while it waits for a third.
  * @returns ids in ascending order; empty if no node can take over
  */
 export function chooseVoters({ members, leaderId, target, expectsThird }: QuorumLayout): number[] {
@@ -56,9 +56,9 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
 }
 
 /**
- * Finds the next voter change towards the result of {@link chooseVoters}. Each change keeps a majority of the voters up (O3). A voter that
- * is down is removed before its replacement is added, so that the quorum does not depend on the replacement. A voter that is up is removed
- * after its replacement was added.
+ * Finds the next voter change towards the result of {@link chooseVoters}. Each change keeps a majority of the voters up (O3). If the old
+ * voter is up, its replacement is added first. If the old voter is down, it is removed first, so that the quorum does not depend on the
+ * replacement.
  */
 export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const wanted = chooseVoters(layout);
@@ -70,7 +70,8 @@ export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const down = followers.find((voter) => !isUp(voter));
   const next = down ?? followers[0] ?? unwanted[0];
   const rest = voters.filter((voter) => voter !== next);
-  // Check that a majority stays up, even if the voter to remove counts as down. A fenced broker counts as down, but may still be voting.
+  // Check that a majority stays up, even when removing a voter that counts as down. A fenced broker counts as down, but may still be
+  // voting.
   const keepsMajority = rest.filter(isUp).length > rest.length / 2;
   if (next !== undefined && keepsMajority && (next === down || rest.length >= wanted.length)) return { type: 'remove', id: next.id };
   const missing = wanted.find((id) => !voters.some((voter) => voter.id === id));

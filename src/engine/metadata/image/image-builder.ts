@@ -36,8 +36,8 @@ interface ChangedTopic {
   readonly id: string;
   readonly partitions: PartitionImage[];
   /**
-   * Number of partitions that the list actually contains. Lower than the list's length while it has gaps, because a partition was added
-   * before those with lower numbers.
+   * Number of partitions in the list. It is lower than the list's length while the list has gaps, which happens if partitions are added out
+   * of order.
    */
   count: number;
 }
@@ -200,8 +200,8 @@ export class ImageBuilder {
   }
 
   /**
-   * Compares the result of all records applied so far with the previous image. Works in steps, so call this before {@link finish} if there
-   * are many changes. Otherwise, {@link finish} compares the images without yielding to the event loop.
+   * Compares the previous image with the result of all records applied so far. If there are many changes, call this before {@link finish}.
+   * This method yields to the event loop during the comparison, and {@link finish} does not.
    * @throws AssertionError if a topic lacks partitions
    */
   *calculateDelta(): Steps<MetadataDelta> {

@@ -28,11 +28,14 @@ export interface PartitionImage {
   /** 1 if the leader is recovering after an unclean leader election, otherwise 0. */
   readonly leaderRecoveryState: number;
   /**
-   * The leader epoch that began with the last unclean election that an operator has allowed. Followers may truncate committed records of
-   * earlier epochs. -1 if there was no such election, or if all replicas have caught up after that election.
+   * The leader epoch of the last unclean election that an operator has allowed. Followers may truncate committed records of earlier epochs.
+   * -1 if there was no such election, or if all replicas have caught up since.
    */
   readonly uncleanLeaderEpoch: number;
-  /** The log start offset of a partition whose oldest records may be only in the bucket; otherwise {@link notTiered}. */
+  /**
+   * The log start offset of a tiered partition, whose oldest records may exist only in the bucket. {@link notTiered} for all other
+   * partitions.
+   */
   readonly tieredLogStartOffset: bigint;
 }
 

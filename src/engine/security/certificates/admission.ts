@@ -50,7 +50,7 @@ interface Joins {
   readonly tokens: Readonly<Record<string, { readonly expiresAt: number; readonly joins: number }>>;
 }
 
-/** Admits new brokers that have a join token that this broker has created. */
+/** Admits new brokers that present a join token created by this broker. */
 export class Admission {
   readonly #options: AdmissionOptions;
 

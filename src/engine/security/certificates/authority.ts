@@ -132,8 +132,8 @@ async function sign(authority: KeyPair, { subject, publicKey, validityMs, extens
     publicKey,
     signingKey: await importKey(authority.key),
     notBefore: new Date(now - clockToleranceMs),
-    // The certificate must not expire later than its CA, because it is useless without the CA. With the same expiry date, the broker's
-    // expiry warning also comes in time.
+    // Limit the certificate to the lifetime of its CA, because it is useless without the CA. The broker's expiry warning for the
+    // certificate then also covers the CA.
     notAfter: new Date(Math.min(now + validityMs, issuer.notAfter.getTime())),
     signingAlgorithm,
     extensions: [

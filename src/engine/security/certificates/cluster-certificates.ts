@@ -102,7 +102,7 @@ export class ClusterCertificates {
     });
   }
 
-  /** Why this broker needs a new certificate, as the end of a sentence; undefined if it needs none. */
+  /** Explains why this broker needs a new certificate; undefined if it needs none. The text is a clause for the end of a message. */
   explainRenewal(): string | undefined {
     return this.files.explainRenewal(this.#options.brokerId, this.#options.hosts());
   }
@@ -139,9 +139,9 @@ export class ClusterCertificates {
   }
 
   /**
-   * Closes a connection after its pending responses are sent, or after a timeout. A waiting Fetch request must not outlive the CA rotation,
-   * because it would return records that were written after the rotation. This also applies to fetches inside an Envelope request and to
-   * fetches of the metadata log.
+   * Closes a connection after its pending responses are sent, or after a timeout. The timeout ends waiting Fetch requests, which would
+   * otherwise return records written after the CA rotation. This includes fetches inside an Envelope request and fetches of the metadata
+   * log.
    */
   async #close(connection: ClientConnection): Promise<void> {
     connection.principal = anonymous;

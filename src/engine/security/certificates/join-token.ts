@@ -18,7 +18,7 @@ export interface JoinToken {
   readonly maxJoins: number;
 }
 
-/** The broker that creates a token. No other broker accepts the token, so this broker alone can count its joins. */
+/** The broker that creates a token. No other broker accepts the token, so this broker can count all uses of the token by itself. */
 export interface TokenIssuer {
   readonly brokerId: number;
   readonly authority: { readonly id: string; readonly key: string };

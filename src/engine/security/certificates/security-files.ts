@@ -37,8 +37,8 @@ const fileNames = {
 type FileName = keyof typeof fileNames;
 
 /**
- * The directory of the security files while Apache Kafka uses the data directory. Kafka does not start if it finds an unknown directory
- * anywhere else.
+ * The directory of the security files while Apache Kafka uses the data directory. Anywhere else, an unknown directory would keep Kafka from
+ * starting.
  */
 const directoryNameForKafka = '__cluster_metadata-0/security';
 
@@ -168,7 +168,7 @@ export class SecurityFiles {
   }
 
   /**
-   * Adopts the trusted CAs of `source` if `source` has retired the CA that issued this broker's certificate. The broker then needs a new
+   * Copies the list of trusted CAs from `source`, if `source` has retired the CA of this broker's certificate. This broker then needs a new
    * certificate.
    */
   async catchUpWith(source: SecurityFiles): Promise<void> {
@@ -177,7 +177,7 @@ export class SecurityFiles {
     if (id !== undefined && source.hasTrusted(id) && !authorities.some((each) => each.id === id)) await this.trust(authorities);
   }
 
-  /** Names a file that is missing or not valid, as a sentence without a period. Returns undefined if there is none. */
+  /** Describes a file that is missing or invalid. The text has no final period. Returns undefined if all files are intact. */
   explainDamage(): string | undefined {
     // If the address file exists, the CA file must exist too. A broker writes the address file only after its first start, when all other
     // files are complete.
@@ -213,8 +213,8 @@ export class SecurityFiles {
   }
 
   /**
-   * Issues a certificate for a broker. If this broker also has the key of the oldest CA, the oldest CA cross-signs the new CA's certificate
-   * in the returned chain.
+   * Issues a certificate for a broker. During a rotation, the returned chain has the new CA cross-signed by the oldest CA, if this broker
+   * has the oldest CA's key.
    * @throws KafkaError INVALID_REQUEST if this broker does not have the key of the CA, or if the request is not valid
    */
   async issue(authorityId: string, request: CertificateRequest): Promise<IssuedCertificate> {
@@ -247,7 +247,7 @@ export class SecurityFiles {
   }
 
   /**
-   * Explains why this broker needs a new certificate, as the end of a sentence. Returns undefined if it needs none.
+   * Explains why this broker needs a new certificate; undefined if it needs none. The text is a clause for the end of a message.
    * @param hosts the names and addresses under which clients connect
    */
   explainRenewal(brokerId: number, hosts: readonly string[]): string | undefined {
@@ -304,8 +304,8 @@ export class SecurityFiles {
   }
 
   /**
-   * The CA certificate that brokers send after their own certificate. It is cross-signed by the old CA while clients may trust only the old
-   * CA.
+   * Returns the CA certificate that brokers send after their own certificate. During a rotation, it is cross-signed by the old CA, because
+   * clients may not trust the new CA yet.
    */
   async #certificateForClients(authorityId: string, certificate: string): Promise<string> {
     const [, own] = this.chain();

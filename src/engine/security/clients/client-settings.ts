@@ -31,15 +31,15 @@ export interface ClientCredentials extends ClientSecurity {
 }
 
 /**
- * Reads how to connect to brokers and log in from the settings of a Kafka client, such as `security.protocol` and `sasl.jaas.config`.
+ * Reads the connection and login settings of a Kafka client, such as `security.protocol` and `sasl.jaas.config`.
  * @throws KafkaError INVALID_CONFIG; the message starts with the name of the setting, and contains no password
  */
 export async function readClientCredentials(options: ClientSettingsOptions): Promise<ClientCredentials> {
   const { settings } = options;
   const protocol = settings.get('security.protocol')?.trim().toUpperCase();
   if (protocol === undefined) {
-    // Reject SASL and TLS settings without security.protocol. Kafka's clients ignore them, and fail later with an error that does not name
-    // the reason.
+    // Reject SASL and TLS settings if security.protocol is not set. Kafka's clients ignore such settings, and fail later with an error that
+    // does not name the reason.
     const unused = [...settings.keys()].find((name) => name.startsWith('sasl.') || /^ssl\.(truststore|keystore|ca)\./.test(name));
     if (unused === undefined) return {};
     throw settingError('security.protocol', `is missing, but ${unused} is set. Set it to SASL_SSL, SSL or SASL_PLAINTEXT`);

@@ -14,7 +14,7 @@ export function formatJaasConfig(mechanism: keyof typeof loginModules, options: 
 
 /** Formats settings as a Java properties file. */
 export function formatProperties(settings: Readonly<Record<string, string>>): string {
-  // Java reads these files as ISO 8859-1, and other characters as \u escapes.
+  // Escape all non-ASCII characters, because Java reads these files as ISO 8859-1.
   const escapeValue = (value: string) =>
     value
       .replaceAll('\\', '\\\\')

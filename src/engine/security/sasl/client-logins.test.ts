@@ -249,7 +249,7 @@ test('a login that is queued behind too many wrong passwords gets a retriable er
   expect(audited.at(-1)).toContain('Too many logins are waiting');
 });
 
-test('a re-authentication does not wait behind logins with wrong passwords, but only if it is for the user of the session', async () => {
+test('a re-authentication skips the queue of password guesses only if it is for the same user as the session', async () => {
   const logins = createLogins({ maxReauthMs: new Map([['PLAIN', 60_000]]) });
   const [alice, mallory] = [connect(), connect()];
   await logIn(logins, alice);
@@ -266,7 +266,7 @@ test('a re-authentication does not wait behind logins with wrong passwords, but 
 test.each([
   { sender: { host: '10.0.0.1', port: 9093 }, status: 'fulfilled' },
   { sender: undefined, status: 'rejected' },
-])('while password guesses fill the queue, the login of a broker (confirmed by: $sender) is $status', async ({ sender, status }) => {
+])('while password guesses fill the queue, a broker’s login with the confirmed address $sender is $status', async ({ sender, status }) => {
   const login = { mechanism: 'PLAIN', accept: () => brokerPrincipal(2), findSender: async () => sender };
   const authenticate = async () => ({ authBytes: Buffer.alloc(0), login });
   const [logins, connection] = [createLogins({}, { ...noBrokers, hasSelectedMechanism: () => true, authenticate }), connect()];

@@ -26,8 +26,8 @@ import type { SaslMechanism } from './sasl-settings.ts';
 /** Minimum time between two logins on a connection, as in Kafka. */
 const minRenewalIntervalMs = 1_000;
 /**
- * Maximum number of concurrent key derivations. By default, the thread pool runs no more than this number at once. Further derivations wait
- * here instead, because the queue of the thread pool is not fair.
+ * Maximum number of concurrent key derivations. By default, the thread pool cannot run more at once. Further derivations wait in a separate
+ * queue, because the thread pool's queue is not fair.
  */
 const maxDerivations = 2;
 
@@ -117,8 +117,8 @@ export class ClientLogins {
     connection: ClientConnection,
   ): { errorCode: ErrorName; mechanisms: readonly string[] } {
     const { brokers, listeners } = this.#options;
-    // Offer no SASL mechanisms on a plaintext connection of a TLS listener, because it must not carry passwords. A listener has such
-    // connections during a migration to TLS.
+    // Offer no SASL mechanisms on a plaintext connection to a TLS listener, so that no password is sent unencrypted. Such connections exist
+    // during a migration to TLS.
     const listener = usesSasl(connection.listener) ? listeners.get(connection.listener.name) : undefined;
     const session = this.#sessions.get(connection);
     if (this.#logins.delete(connection)) {
@@ -164,7 +164,7 @@ export class ClientLogins {
 
   /**
    * Verifies the user and password of an HTTP request.
-   * @param isRenewal whether the client has logged in with this password before, as a ticket proves
+   * @param isRenewal whether a ticket proves that the client has logged in with this password before
    * @throws KafkaError SASL_AUTHENTICATION_FAILED; TooManyLoginsError
    */
   async verifyPassword(user: string, password: string, connection: LoginSource, isRenewal = false): Promise<LiveLogin> {

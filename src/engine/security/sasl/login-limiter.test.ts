@@ -96,7 +96,7 @@ test('a password check that throws an error counts as a wrong password', async (
   expect(await outcomeOf(logIn())).toBe('wrong after 250 ms');
 });
 
-test('a connection that repeats its accepted password does not wait, until it sends a different password', async () => {
+test('a connection can repeat its accepted password without waiting, until it sends a different password', async () => {
   const connection = {};
   await logIn({ password: 'secret', connection });
   await guess(11);

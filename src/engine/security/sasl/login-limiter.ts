@@ -8,13 +8,13 @@ const burst = 10;
 /** After the burst, each wrong password delays the next check by this time. */
 const intervalMs = 250;
 /**
- * Limits of a queue that is throttled by wrong passwords. The maximum wait is below the shortest client timeout: our own client tries the
- * next broker after 3 s.
+ * Limits of a login queue that is throttled after wrong passwords. The maximum wait is below the shortest client timeout, which is 3 s in
+ * this project's own client.
  */
 const throttledLimits = { maxWaitMs: 2_500, maxLength: 1_000 };
 /**
- * Limits of a login queue that is not throttled, for example when many clients start together. The maximum wait is longer than the slowest
- * password check. That check must wait until the users are loaded, and until a key derivation can start.
+ * Limits of a login queue that is not throttled, for example when many clients start together. The maximum wait must cover the slowest
+ * password check. A check can be slow because it waits for the users to load, and for other key derivations to finish.
  */
 const ordinaryLimits = { maxWaitMs: 15_000, maxLength: 10_000 };
 
@@ -37,13 +37,13 @@ export interface LoginAttempt {
    */
   readonly connection?: object;
   /**
-   * Whether this attempt is a re-authentication: the client has logged in as this user before, and cannot use the attempt to guess other
-   * passwords. Such an attempt does not wait.
+   * Whether this attempt is a re-authentication, which does not wait. The client has already logged in as this user, and cannot use the
+   * attempt to guess other passwords.
    */
   readonly isRenewal?: boolean;
   /**
-   * Aborts when the client's connection is closed. The login attempt then leaves its queues, because no memory limit covers the attempts of
-   * closed connections.
+   * Aborts when the client's connection is closed. The login attempt is then removed from its queues. Otherwise attempts from closed
+   * connections would use memory that no limit covers.
    */
   readonly signal?: AbortSignal;
 }
@@ -53,10 +53,10 @@ export type PasswordCheck<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
  * Limits how fast passwords can be guessed, in brokers and gateways. Each user has one FIFO queue per source network. An attempt waits
- * before its password is checked, so the length of the wait does not reveal whether the password is correct. For the same reason, a cache
- * of valid passwords must be used only inside the check.
- * Queues are never evicted. A failed attempt keeps its queue in memory for only {@link intervalMs}, so queues for invented user names
- * cannot accumulate.
+ * before its password is checked, so the wait does not reveal whether the password is correct. For the same reason, callers may use a cache
+ * of valid passwords only inside the check.
+ * Queues are never evicted. Queues for invented user names still cannot accumulate, because a failed attempt keeps its queue for only
+ * {@link intervalMs}.
  */
 export class LoginLimiter {
   readonly #clock: Clock;
@@ -80,8 +80,8 @@ export class LoginLimiter {
   async run<T>({ user, password, source, connection, isRenewal, signal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
     const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
     const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
-    // Forget the accepted password of this connection when an attempt uses any other password. Otherwise, clients that share the connection
-    // of a proxy could test guesses against the accepted password without waiting.
+    // Forget this connection's accepted password as soon as an attempt uses another password. Several clients may share one proxy
+    // connection. They could otherwise test guesses against the accepted password without waiting.
     if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
     let result: T | undefined;
     try {
@@ -125,12 +125,12 @@ class LoginQueue {
   readonly #onIdle: () => void;
   readonly #waiting: Waiter[] = [];
   /**
-   * Hashes of the latest wrong passwords. A client that repeats the same outdated password is not guessing, so all its repetitions together
-   * take only one token.
+   * Hashes of the latest wrong passwords. Repeating the same wrong password takes only one token, because a client with an outdated
+   * password is not guessing.
    */
   readonly #wrong = new BoundedMap<string, true>(burst);
   #running = 0;
-  /** Monotonic time at which the token bucket has regained all tokens that failed attempts have taken. */
+  /** Monotonic time at which the token bucket is full again after the failed attempts. */
   #fullAt = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -191,7 +191,9 @@ class LoginQueue {
     this.#fullAt = Math.max(this.#fullAt, this.#clock.monotonic()) + intervalMs;
   }
 
-  /** Starts the attempts that have a token, rejects those that have waited too long, and sets the timer for the next change. */
+  /**
+   * Starts the attempts for which a token is available, and rejects those that have waited too long. Then sets the timer for the next call.
+   */
   #advance(): void {
     const now = this.#clock.monotonic();
     const waiting = this.#waiting;

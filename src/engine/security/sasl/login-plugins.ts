@@ -20,12 +20,15 @@ export function classifyCallbackHandler(className: string): CallbackHandler {
   return kafkaHandlers.get(className.replace(kafkaPackage, '')) ?? 'plugin';
 }
 
-/** Whether a login module is Java code of another project. Apache Kafka runs a module only for the broker's own login. */
+/**
+ * Whether a login module is a third-party Java class, rather than part of Apache Kafka. Such a class does not verify clients: Kafka runs it
+ * only for the broker's own login.
+ */
 export function isPluginModule({ module }: JaasConfig): boolean {
   return module.includes('.') && !kafkaPackage.test(module);
 }
 
-/** The JAAS options that need no warning: those that this broker reads, and those that only describe the broker's own login. */
+/** The JAAS options that need no warning. Either this broker reads them, or they only affect the broker's own login. */
 const harmlessOptions =
   /^(user_.*|username|password|clientId|clientSecret|scope|serviceName|extension_.*|unsecuredLogin.*|ssl\.(keystore\..*|truststore\..*|key\.password|endpoint\.identification\.algorithm))$/;
 const validatorOptions = /^unsecuredValidator(PrincipalClaimName|ScopeClaimName|RequiredScope|AllowableClockSkewMs)$/;

@@ -15,8 +15,8 @@ export interface LoginPolicyOptions {
   readonly listener: ListenerSecurity;
   readonly settings: SaslSettings;
   /**
-   * The login of this broker on this listener. This user is verified against the password in the settings, because brokers must log in to
-   * each other before they can read the users in the metadata log.
+   * The credentials with which brokers log in on this listener. This user is verified against the password in the settings, not against the
+   * metadata log. Brokers must log in to each other before they can read that log.
    */
   readonly brokerLogin?: BrokerLogin | undefined;
   readonly clock: Clock;
@@ -28,8 +28,8 @@ export interface LoginPolicyOptions {
 }
 
 /**
- * Decides which passwords and tokens are accepted on one SASL listener, for both Kafka's protocol and HTTP. HTTP has no mechanisms, so it
- * accepts a credential if and only if one of the enabled mechanisms would.
+ * Decides which passwords and tokens one SASL listener accepts, for both Kafka's protocol and HTTP. HTTP has no SASL mechanisms, so it
+ * accepts exactly the credentials that some enabled mechanism would accept.
  */
 export class LoginPolicy {
   readonly settings: SaslSettings;
@@ -83,8 +83,8 @@ export class LoginPolicy {
   }
 
   /**
-   * Returns the credentials that a password may match. PLAIN accepts all SCRAM credentials of the user, and a SCRAM mechanism only its own.
-   * For the user of this broker's login, a SCRAM mechanism uses the credential from the settings instead.
+   * Returns the credentials that a password may match. PLAIN accepts all SCRAM credentials of the user. A SCRAM mechanism accepts only the
+   * credential for that mechanism. If the user is the one that brokers log in as, SCRAM uses the credential from the settings instead.
    */
   async #credentialsOf(user: string): Promise<Candidate[]> {
     const { mechanisms } = this.settings;

@@ -65,7 +65,7 @@ test.each([
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
 });
 
-test("without Kafka's handler or an expected issuer or audience, a listener warns that it refuses tokens with either claim", () => {
+test('a listener with no expected issuer, audience or callback handler warns that it rejects tokens with either claim', () => {
   const warnings: string[] = [];
 
   expect(read(signed, warnings).tokens).toMatchObject({ refusesClaims: true });

@@ -3,7 +3,7 @@ import { KafkaError } from '#protocol';
 import { type JaasConfig, parseJaasConfig } from './jaas-config.ts';
 import { classifyCallbackHandler, findIgnoredJaasParts, hasValidatorOptions } from './login-plugins.ts';
 
-/** The SASL mechanisms with which a client can log in. A broker that logs in wraps its login in the mechanism KAFKA-LITE-BROKER. */
+/** The SASL mechanisms with which a client can log in. Brokers use them too, wrapped in the mechanism KAFKA-LITE-BROKER. */
 export type SaslMechanism = (typeof saslMechanisms)[number];
 
 /** Settings of OAUTHBEARER (`sasl.oauthbearer.*`). */
@@ -17,7 +17,9 @@ export interface TokenSettings {
   readonly expectedIssuer: string | undefined;
   /** Empty if any audience is accepted. */
   readonly expectedAudience: readonly string[];
-  /** Whether tokens with an issuer or an audience are rejected. Set if the settings name no expected issuer and no expected audience. */
+  /**
+   * Whether to reject tokens that have an issuer or an audience. Set if neither an expected issuer nor an expected audience is configured.
+   */
   readonly refusesClaims?: true;
   /** Name of the claim that contains the user name. */
   readonly subjectClaim: string;
@@ -126,8 +128,8 @@ function readTokenSettings(listener: string, configs: ListenerConfigs, warn: War
     ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
   if (settings.keysUrl === undefined) return settings;
-  // Let the listener start even if no expected issuer and no expected audience are set. Kafka also starts then, unless it uses its callback
-  // handler for signed tokens. Tokens that users sign themselves need no issuer and no audience.
+  // Let the listener start even if neither an expected issuer nor an expected audience is set. Tokens that users sign themselves need
+  // neither claim. Kafka starts in this case too, unless it uses its callback handler for signed tokens.
   const saysNothing = expectedClaims.every(({ isSet, waiver }) => !isSet(settings) && !configs.isSet(waiver, 'OAUTHBEARER'));
   if (saysNothing && handler !== 'signed tokens') {
     const names = expectedClaims.map(({ setting }) => setting).join(' and ');
@@ -154,8 +156,8 @@ const expectedClaims = [
 ] as const;
 
 /**
- * Requires an expected issuer and audience, as Apache Kafka 4.4 does. An identity provider signs the tokens of all tenants and services with
- * the same keys, so a signature alone admits all their users (CVE-2026-110952).
+ * Requires an expected issuer and audience, as Apache Kafka 4.4 does. An identity provider uses the same keys for all its tenants and
+ * services. Checking only the signature would therefore admit the users of all of them (CVE-2026-110952).
  */
 function checkExpectedClaims(listener: string, settings: TokenSettings, configs: ListenerConfigs, warn: Warn): void {
   const missing = expectedClaims.filter(({ isSet }) => !isSet(settings));

@@ -21,7 +21,7 @@ export interface ScramServerOptions {
   readonly limits: LoginLimits;
   /** Returns the SCRAM credentials of the cluster. Resolves as soon as this broker has read them. */
   credentials(): Promise<ScramCredentialsImage>;
-  /** The credential of a user in the settings of the broker. It overrides the credential of the cluster. */
+  /** Returns a user's credential from the broker's settings. It overrides the credential that is stored in the cluster. */
   staticCredential?(user: string): Promise<ScramCredential> | undefined;
 }
 
@@ -37,7 +37,7 @@ interface Exchange {
 
 /**
  * SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802): the client proves that it knows the password, and the broker proves that it knows the keys.
- * An unknown user gets the same messages and the same error as a wrong password.
+ * The messages and the error are the same for an unknown user and for a wrong password.
  */
 export class ScramServer implements SaslServer {
   readonly #options: ScramServerOptions;

@@ -105,7 +105,7 @@ test('after a long time without logins, a withdrawn key is rejected even if the 
 test.each([
   [[next.jwk]],
   [[]],
-])('a key that the identity provider has withdrawn stops working at the first refresh after an outage of the provider', async (remaining) => {
+])('after an outage of the identity provider, a withdrawn key stops working at the first refresh', async (remaining) => {
   const { provider, clock, accepts } = await start(keySet(current.jwk));
   await accepts(current.sign());
   provider.answer = { status: 503, body: '' };
@@ -139,7 +139,7 @@ test('logins get a retriable error until the identity provider has responded onc
   expect(await accepts(current.sign())).toBe(true);
 });
 
-test('a token without a key id is checked against all signing keys, and key set entries of other kinds are ignored', async () => {
+test('a token without a key id is checked against all signing keys, and other entries in the key set are ignored', async () => {
   const [edwards, encrypting] = [createKey(undefined, 'EdDSA'), createKey('encrypting')];
   const { accepts } = await start(keySet({ kty: 'new' }, null, { ...encrypting.jwk, use: 'enc' }, edwards.jwk, current.jwk, next.jwk));
 

@@ -8,8 +8,8 @@ import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
 /**
- * Delays between two requests for the signing keys. They limit the load, because any unauthenticated client can cause a request by sending
- * a token with an unknown key. The delay is short only while the broker has no keys, because all logins fail in that state.
+ * Delays between requests for the signing keys. They limit the load, because any unauthenticated client can trigger a request with a token
+ * that names an unknown key. The delay is short only while the broker has no keys, because all logins fail until it gets them.
  */
 const retryDelays = backoffs.external;
 /** How long logins wait for a scheduled refresh before they use the keys that the broker has. */
@@ -41,7 +41,10 @@ export class SigningKeys {
   readonly #options: SigningKeysOptions;
   /** Undefined until the first key set was read. */
   #keys: readonly SigningKey[] | undefined;
-  /** Two monotonic times: when the next scheduled refresh is due, and when a token with an unknown key may next cause a request. */
+  /**
+   * `#refreshAt` is the monotonic time of the next scheduled refresh. `#retryAt` is the earliest time at which a token with an unknown key
+   * may trigger a request.
+   */
   #refreshAt = Number.NEGATIVE_INFINITY;
   #retryAt = Number.NEGATIVE_INFINITY;
   readonly #refresh = new InFlight<void>();

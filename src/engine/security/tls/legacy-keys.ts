@@ -5,7 +5,7 @@ import { derivePkcs12Bytes, type KeyDerivation } from './pkcs12.ts';
 
 type Decrypt = (encrypted: Buffer, derivation: KeyDerivation) => Buffer;
 
-/** The PKCS#8 ciphers that Java reads and Node's OpenSSL does not, by OID. `openssl pkcs8 -v1` writes them. */
+/** The PKCS#8 ciphers that Java supports but Node's OpenSSL does not, by OID. `openssl pkcs8 -v1` writes keys with these ciphers. */
 const ciphers: Readonly<Record<string, Decrypt>> = {
   '1.2.840.113549.1.5.3': decryptMd5Des,
   '1.2.840.113549.1.12.1.1': sha1Rc4(128),

@@ -10,8 +10,8 @@ interface Digest {
 type DeriveKey = (password: string, salt: unknown, id: number, iterations: number, bytes: number, digest?: Digest) => unknown;
 
 /**
- * Replaces the key derivation of node-forge with Node's native one. The JavaScript version blocks the event loop for a second, also when a
- * running broker reloads a changed file.
+ * Replaces the key derivation of node-forge with Node's native implementation. The JavaScript version blocks the event loop for a second.
+ * That would stall a running broker when it reloads a changed file.
  */
 function useNativeKeyDerivation(): void {
   const deriveKey = (forge.pkcs12 as unknown as { generateKey: DeriveKey }).generateKey;
@@ -72,8 +72,8 @@ export interface Pkcs12Content {
   /** The certificate of the first private key, followed by the certificates of its issuers. */
   readonly chain: readonly string[];
   /**
-   * The certificates that Java trusts if the file is a truststore: the trusted entries, and the certificate of each key without its
-   * issuers. In a file without keys, all certificates count, because OpenSSL does not mark them as trusted.
+   * The certificates that Java trusts if the file is a truststore. These are the trusted entries and the certificate of each key, but not
+   * that certificate's issuers. In a file without keys, all certificates are trusted, because OpenSSL does not mark trusted entries.
    */
   readonly trusted: readonly string[];
 }

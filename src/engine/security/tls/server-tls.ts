@@ -77,7 +77,7 @@ const faults = new Map([
 export function explainTlsFault(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   const code = isError(error) && 'code' in error ? String(error.code) : '';
-  // About 1 in 256 wrong passwords decrypts to a valid padding. OpenSSL then reports an invalid key.
+  // A wrong password can also look like an invalid key to OpenSSL. About 1 in 256 wrong passwords yields a valid padding by chance.
   const fault =
     faults.get(code) ??
     `ssl.keystore.location: the certificate or the private key is not valid (${code || String(error)}). If the key is encrypted, check ssl.key.password`;

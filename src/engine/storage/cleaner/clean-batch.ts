@@ -37,7 +37,7 @@ export interface CleaningRules {
 export interface CleanedBatch {
   /** The compacted batch; undefined if nothing remains of the batch. If compaction has removed no record, this is the original buffer. */
   readonly bytes: Buffer | undefined;
-  /** The aborted transaction. Set only if this batch is its abort marker and the log still has records of the transaction. */
+  /** The transaction that this batch aborts. Set only for an abort marker, and only while the log still has records of the transaction. */
   readonly aborted?: AbortedTransaction | undefined;
   /** Whether compaction has removed a tombstone or transaction marker from this batch, because its delete horizon has passed. */
   readonly purgesTombstones?: boolean;
@@ -57,8 +57,8 @@ export function* cleanBatch(batch: RecordBatch, transactions: TransactionTracker
 }
 
 /**
- * Returns the batch without its records. Compaction keeps the last batch of a segment even if no record remains in the batch, so that the
- * end offset of the segment does not change.
+ * Returns the batch without its records. Compaction keeps the last batch of a segment even if it is empty, so that the segment's end offset
+ * does not change.
  */
 export function removeAllRecords(batch: RecordBatch): Buffer {
   return batch.isControl ? batch.buffer : withoutRecords(batch);
@@ -88,7 +88,7 @@ function* cleanRecords(batch: RecordBatch, rules: CleaningRules, memory: MemoryL
   }
   reader.content.close();
   if (keptCount === 0) return { bytes: remainderOf(batch, rules), purgesTombstones: purges };
-  // The tombstones are kept for delete.retention.ms from now on, because this compaction removes all older records of the deleted keys.
+  // Start the delete.retention.ms period of the tombstones now, because this compaction removes all older records of the deleted keys.
   const setsHorizon = hasTombstones && batch.deleteHorizonMs === undefined && batch.lastOffset < rules.mappedUpTo;
   if (keptCount === batch.recordCount && !setsHorizon) return { bytes: batch.buffer };
   const deleteHorizonMs = setsHorizon ? newDeleteHorizon(rules) : batch.deleteHorizonMs;

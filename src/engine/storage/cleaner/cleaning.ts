@@ -35,9 +35,9 @@ export interface CleaningResult {
 }
 
 /**
- * One compaction of one log. First finds the latest offset of each key in the dirty section, which is the part of the log that was not
- * compacted yet. Then rewrites all segments from the log start to the end of the dirty section, the oldest first. Waits until a rewritten
- * segment is durable before it rewrites the next one, so that a deleted record always disappears before its tombstone.
+ * One compaction of one log. First finds the latest offset of each key in the dirty section, the part of the log that was not compacted
+ * yet. Then rewrites all segments up to the end of that section, oldest first. Each rewritten segment is made durable before the next is
+ * rewritten. So a deleted record always disappears before its tombstone.
  */
 export class Cleaning {
   readonly #host: LogHost;

@@ -25,10 +25,10 @@ export interface DirtySection {
 }
 
 /**
- * Finds the dirty section of a log, which always consists of whole segments. Returns undefined if there is nothing to compact. The dirty
- * section never includes the active segment, records above the last stable offset or the recovery point, or records younger than
- * min.compaction.lag.ms. It also excludes records that are not in the bucket yet, so that a restore point does not lose a value that a
- * later record replaces.
+ * Finds the dirty section of a log, which always consists of whole segments. Returns undefined if there is nothing to compact. The section
+ * excludes the active segment and records younger than min.compaction.lag.ms. It never extends beyond the last stable offset or the
+ * recovery point. It also excludes records that are not in the bucket yet. Otherwise a later record could replace a value that a restore
+ * point needs.
  */
 export function findDirtySection(log: CompactableLog, now: number): DirtySection | undefined {
   const { config } = log;
@@ -65,8 +65,8 @@ function firstTimestampOf({ firstTimestamp }: Segment): number {
 }
 
 /**
- * Returns true if compaction can merge the next segment of a log into `copy`, the new segment that is being written. The next segment must
- * fit even if none of its records are removed. Compaction merges segments to avoid many small segments.
+ * Whether compaction can merge the next segment into `copy`, the new segment that is being written. The next segment must fit even if none
+ * of its records are removed. Merging avoids many small segments.
  * @param moreBytes size of a batch that will be added to `copy` first
  * @param end end offset of the next segment
  */

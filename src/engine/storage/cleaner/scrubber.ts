@@ -10,8 +10,8 @@ const ioBufferBytes = 256 * 1024;
 /** Maximum read rate of the scrubber. Checking one terabyte at this rate takes three days. */
 const maxBytesPerSecond = 4 * 1024 * 1024;
 /**
- * Maximum time between the start of the broker and the start of the first check. Without this limit, the segments of a broker that restarts
- * every day would never be checked.
+ * Maximum delay of the first check after the broker starts. Without this limit, a broker that restarts every day would never check its
+ * segments.
  */
 const maxFirstDelayMs = 3_600_000;
 

@@ -27,8 +27,8 @@ interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, '
   /** Returns the offset to save for a log; undefined if the checkpoint file needs no entry for the log. */
   readonly offsetOf: (log: PartitionLog) => bigint | undefined;
   /**
-   * Whether each entry gets a {@link Stamp}, which ties the entry to one log. Without a stamp, a stale entry could hide records, or make
-   * followers delete their records.
+   * Whether each entry gets a {@link Stamp}, which identifies the log that the entry belongs to. Without a stamp, a stale entry could hide
+   * records, or make followers delete their records.
    */
   readonly isStamped?: boolean;
   /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
@@ -69,8 +69,7 @@ class DirectoryCheckpoint {
     });
     await prepare?.();
     await guarded(() => {
-      // Writes all checkpoint files except the checkpoint of removed tombstones. That checkpoint is written separately, whenever compaction
-      // removes tombstones.
+      // Skip logs that were deleted in the meantime, because a new partition with the same name may already exist.
       const existing = new Set(logs());
       return this.file.write(collected.flatMap((each) => (each && existing.has(each.log) ? each.entry : [])));
     });
@@ -86,7 +85,7 @@ class DirectoryCheckpoint {
   }
 }
 
-/** Writes the checkpoint files whose offsets a truncation may have lowered. */
+/** All checkpoint files of a data directory. Each file contains one offset per partition. */
 export class DirectoryCheckpoints {
   readonly recoveryPoints: DirectoryCheckpoint;
   readonly logStartOffsets: DirectoryCheckpoint;

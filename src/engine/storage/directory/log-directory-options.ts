@@ -7,7 +7,7 @@ import type { LogConfig } from '../format/log-config.ts';
 export interface LogDirectoryOptions {
   platform: Pick<Platform, 'disk' | 'clock' | 'log' | 'random'>;
   path: string;
-  /** Identifies this run of the broker. The data directory stores this id until the broker has saved its next broker epoch there. */
+  /** Id of this incarnation of the broker. The data directory keeps this id until the broker saves its next broker epoch. */
   incarnationId?: string;
   /** Configuration of topics for which {@link configFor} returns undefined. */
   config?: Partial<LogConfig>;
@@ -24,8 +24,8 @@ export interface LogDirectoryOptions {
   /** Memory for compaction and for searches by timestamp. Default: no limit. */
   decompression?: DecompressionAccount;
   /**
-   * Whether this is a migration from or to Apache Kafka. Apache Kafka may have crashed while it used the directory, or will open the
-   * directory next. See {@link LogHost.savesRecentBatches}.
+   * Whether this is a migration from or to Apache Kafka. In the first case, Kafka may have crashed while it used the directory. In the
+   * second case, Kafka opens the directory next. See {@link LogHost.savesRecentBatches}.
    */
   isMigration?: boolean;
   /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */

@@ -302,7 +302,7 @@ describe('opening and closing a data directory', () => {
     expect(await contentOf(restarted)).toEqual(['0:a', '1:b', '2:c', '3:d']);
   });
 
-  test('after a change to flush=os on a full disk, earlier records count as flushed only when a broker kill cannot lose them', async () => {
+  test('after a switch to flush=os on a full disk, earlier records count as flushed only once they would survive a broker kill', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);

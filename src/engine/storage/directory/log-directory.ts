@@ -284,8 +284,8 @@ export class LogDirectory {
   }
 
   /**
-   * Broker epoch of the last run in this directory, even if that run has crashed; -1n if it is unknown. The epoch is 0n if any partition
-   * may have lost records. The directory is stale if the broker has registered with a higher epoch since that run.
+   * Broker epoch of the last run in this directory, even if that run crashed. It is -1n if unknown, and 0n if any partition may have lost
+   * records. If the broker has since registered with a higher epoch, the directory is stale.
    */
   get lastBrokerEpoch(): bigint {
     return this.#lastRun.marker.brokerEpoch;
@@ -352,8 +352,8 @@ export class LogDirectory {
   }
 
   /**
-   * Describes an offset gap that recovery has found in a log, and that compaction does not explain; undefined if there is none. The log can
-   * be used, but another replica may have the missing records.
+   * Describes an unexpected offset gap that recovery has found in a log; undefined if there is none. Gaps from compaction do not count. The
+   * log is still usable, but another replica may have the missing records.
    */
   findMissingOffsets(log: PartitionLog): string | undefined {
     return this.#missingOffsets.get(log) ?? log.segments.list.find(({ damage }) => damage.missing)?.damage.missing?.fault;
@@ -550,8 +550,8 @@ export class LogDirectory {
   }
 
   /**
-   * Saves idle logs in advance: fsyncs the files of all logs without new records since the last call, one log after another. A clean
-   * shutdown then has to save only the logs that were written recently.
+   * Saves idle logs in advance, so that a clean shutdown only has to save recently written logs. A log is idle if it has had no new records
+   * since the last call. Its files are fsynced, one log at a time.
    */
   async saveIdleLogs(): Promise<void> {
     const { clock } = this.#host;
@@ -564,7 +564,7 @@ export class LogDirectory {
     }
   }
 
-  /** Calls {@link forgetEvictedRecords} for all logs. */
+  /** Marks records that were evicted from the page cache as unverified, in all logs. See {@link forgetEvictedRecords}. */
   async forgetEvictedRecords(): Promise<void> {
     const { scheduler } = this.#host.clock;
     for (const log of [...this.#usedLogs]) {

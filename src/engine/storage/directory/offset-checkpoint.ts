@@ -3,10 +3,7 @@ import { type PartitionOffset, readOffsetCheckpoint, writeOffsetCheckpoint } fro
 
 /** A checkpoint file of a data directory with one offset per partition, in Kafka's format. */
 export class OffsetCheckpoint {
-  /**
-   * Whether the checkpoint file was missing or corrupt at startup. If so, nothing can be concluded from the fact that a partition has no
-   * entry.
-   */
+  /** Whether the checkpoint file was missing or corrupt at startup. If so, a missing entry says nothing about its partition. */
   readonly wasMissing: boolean;
   readonly #disk: Disk;
   readonly #path: string;
@@ -63,7 +60,7 @@ export class OffsetCheckpoint {
 
   /**
    * Writes and fsyncs the checkpoint file, unless it already contains the same offsets. For an unchanged entry, pass the same object as in
-   * the previous call, which makes the comparison fast even with thousands of partitions.
+   * the previous call. This keeps the comparison fast with thousands of partitions.
    */
   async write(current: readonly PartitionOffset[]): Promise<void> {
     const entries = [...current, ...this.#preserved.values()];

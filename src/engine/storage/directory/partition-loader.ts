@@ -18,14 +18,14 @@ import type { Repairs } from '../recovery/repairs.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**
- * Maximum number of record bytes that recovery rewrites after a crash. Recovery rewrites records above the recovery point, because they may
- * not be on disk. Logs with flush=os may have many gigabytes of such records. All other logs together have at most the size of the journal,
- * plus about one second of writes.
+ * Maximum number of bytes that recovery rewrites after a crash. Recovery rewrites the records above the recovery point, because they may
+ * not be on disk. The limit matters for logs with flush=os, which may have many gigabytes of such records. All other logs together have at
+ * most the size of the journal, plus about one second of writes.
  */
 const maxRewrittenBytes = 1024 * 1024 * 1024;
 /**
- * Recovery always rewrites the records above the recovery point of a log if they have at most this many bytes. This applies to the metadata
- * log, for example.
+ * If a log has at most this many bytes above its recovery point, recovery always rewrites them. This applies to the metadata log, for
+ * example.
  */
 const alwaysRewrittenBytes = 1024 * 1024;
 
@@ -74,9 +74,9 @@ export class PartitionLoader {
   }
 
   /**
-   * Recovers the log of a partition after a start.
-   * @returns the log, or a {@link FailedPartition} if its files cannot be used. Undefined if a crash has interrupted the creation of the
-   * partition, so that it no longer has a directory
+   * Recovers the log of a partition at startup.
+   * @returns the log, or a {@link FailedPartition} if its files cannot be used. Undefined if the partition no longer has a directory,
+   * because a crash interrupted its creation
    */
   async load(topic: string, partition: number): Promise<PartitionLog | FailedPartition | undefined> {
     const { ending, checkpoints, host, repairs } = this.#options;
@@ -189,9 +189,9 @@ export class PartitionLoader {
   }
 
   /**
-   * Fsyncs the topic id files and the data directory. If the broker was killed, they may be only in the page cache. A power failure could
-   * then remove partitions that are already in use (S9). The partition directories need no fsync here, because recovery has fsynced them. A
-   * topic id needs none if its log has a saved recovery point, because the first flush has fsynced the topic id.
+   * Fsyncs the topic id files and the data directory. After the broker was killed, they may be only in the page cache. A power failure
+   * could then remove partitions that are already in use (S9). Skips the partition directories, which recovery has already fsynced. Also
+   * skips the topic id of a log with a saved recovery point, because that log's first flush has fsynced it.
    */
   #syncRecovered(): Promise<void> {
     const { host, checkpoints, hadFailure } = this.#options;

@@ -42,7 +42,7 @@ async function salvage(directory: LogDirectory) {
 
 const without = (content: readonly string[], from: number, to: number) => content.filter((_, offset) => offset < from || offset >= to);
 
-test('after a bit flip anywhere in a batch, a salvage loses only the offsets of that batch, and quarantines its segment', async () => {
+test("after a bit flip in a batch, a salvage loses only that batch's offsets, and quarantines the damaged segment", async () => {
   for (let position = 0; position < batchBytes; position++) {
     const world = startWorld();
     const content = await writeLog(world);

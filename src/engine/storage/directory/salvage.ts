@@ -1,9 +1,9 @@
 /**
- * Salvage: an operator replaces a corrupt log with a copy of its intact batches. Empty batches take the place of the damaged offsets, so
- * all other records keep their offsets, and the new log has no offset gap.
- * The records of the corrupt log never change. During the copy, its directory has a `-stray` name and contains a marker file. If the broker
- * finds this marker at startup, it discards the incomplete copy and renames the directory back. The broker then treats the log as corrupt
- * and skips its recovery, because the checkpoint files now describe the copy. The marker contains the offsets from before the salvage.
+ * Salvage: an operator replaces a corrupt log with a copy of its intact batches. Empty batches fill the damaged offsets, so all other
+ * records keep their offsets. The records of the corrupt log never change.
+ * During the copy, the corrupt log's directory has a `-stray` name. It also contains a marker file with the offsets from before the
+ * salvage. If the broker finds this marker at startup, it discards the incomplete copy and renames the directory back. The broker then
+ * treats the log as corrupt. It skips the log's recovery, because the checkpoint files now describe the copy.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -166,8 +166,8 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
         undecided.add(id);
         if (from < baseOffset) await visit(abort(id, from++, leaderEpoch));
       }
-      // Give the empty batches the leader epoch of the batch after the damage. If a follower has other records from an earlier epoch at
-      // these offsets, the follower then truncates those records.
+      // Give the empty batches the leader epoch of the batch after the damage. A follower that has records of an earlier epoch at these
+      // offsets then truncates them.
       for (; from < baseOffset; from += maxEmptyOffsets) {
         const endOffset = minOffset(baseOffset, from + maxEmptyOffsets);
         await visit(buildEmptyBatch({ baseOffset: from, endOffset, leaderEpoch, timestamp }));
@@ -239,8 +239,8 @@ export async function copyIntactBatches(source: CorruptLog, target: PartitionLog
 }
 
 /**
- * Removes the segments of the corrupt log that were copied completely into the new log. Otherwise they would count against the size limit
- * of the quarantine.
+ * Removes segments from the quarantined corrupt log after they were copied completely. Otherwise they would count against the size limit of
+ * the quarantine.
  */
 export async function removeSegments(disk: Disk, directory: string, baseOffsets: readonly bigint[]): Promise<void> {
   for (const baseOffset of baseOffsets)
@@ -272,8 +272,8 @@ function hasMarker(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Reads the salvage marker, which contains the state of a corrupt log from before an unfinished salvage. Returns undefined if the marker is
- * missing or unreadable.
+ * Reads the marker of an unfinished salvage. The marker contains the corrupt log's state from before the salvage. Returns undefined if the
+ * marker is missing or unreadable.
  */
 export function readMarker(disk: Disk, directory: string): (CorruptLogState & Omit<SalvagedReplica, 'leaderEpoch'>) | undefined {
   try {

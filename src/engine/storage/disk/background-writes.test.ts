@@ -54,7 +54,7 @@ test('when buffer memory runs low, only the files with the oldest buffered appen
   expect(writtenFiles()).toEqual([7, 8]);
 });
 
-test('if a write before the end of the delay fails, it is retried only after the maximum delay', async () => {
+test('if an early write of buffered appends fails, it is retried only after the maximum delay', async () => {
   const { disk, clock, errors, append, writtenFiles } = startFiles();
   disk.failNext('write', 'ENOSPC', { path: '/data/0' });
 
@@ -66,7 +66,7 @@ test('if a write before the end of the delay fails, it is retried only after the
   expect(writtenFiles()).toEqual([0]);
 });
 
-test('on a full disk, writes that free buffer memory check the disk space once per file, and resume when there is space', async () => {
+test('on a full disk with low buffer memory, the disk space is checked once per file, and writes resume when there is space', async () => {
   let isFull = true;
   let checks = 0;
   const { clock, append, writtenFiles } = startFiles(() => ++checks > 100 || !isFull);

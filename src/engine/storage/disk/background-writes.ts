@@ -39,8 +39,8 @@ export class BackgroundWrites {
   readonly #options: BackgroundWritesOptions;
   #bytes = 0;
   /**
-   * Files that have too few appended bytes for an immediate write, oldest first. They are written when {@link #timer} fires, or when too
-   * many bytes are in memory.
+   * Files with too few buffered bytes for an immediate write, oldest first. They are written when {@link #timer} fires, or when too many
+   * bytes are in memory.
    */
   readonly #waiting = new Set<PendingFile>();
   /** Files that are written next. */

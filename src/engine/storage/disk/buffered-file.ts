@@ -7,7 +7,7 @@ import type { VerifiedParts } from './verified-parts.ts';
 
 /** Linux reads up to 512 KiB more than requested (`read_ahead_kb`), and some file systems several megabytes. */
 const maxReadAheadBytes = 64 * 1024 * 1024;
-/** Maximum number of bytes per check of whether data is in the page cache. A check of this size takes less than a millisecond. */
+/** Maximum number of bytes to look up in the page cache at once. A lookup of this size takes less than a millisecond. */
 const lookedUpBytes = 16 * 1024 * 1024;
 /** Maximum size of a page of the page cache. */
 const maxPageBytes = 64 * 1024;
@@ -152,8 +152,8 @@ export class BufferedFile implements DiskFile {
   }
 
   /**
-   * Marks all parts that the page cache has evicted as no longer verified. Call this regularly, because another program may reload evicted
-   * parts from the disk, which would hide the eviction. Yields often, so that the caller can pause.
+   * Marks the parts of the file that were evicted from the page cache as unverified. Call this regularly, because an eviction goes
+   * unnoticed once another program has reloaded the part. Yields often, so that the caller can pause.
    */
   *forgetAllEvicted(): Generator<void> {
     for (const { from, to } of this.#verifiedParts.ranges(this.#writtenTo(), lookedUpBytes)) {
@@ -262,16 +262,16 @@ export class BufferedFile implements DiskFile {
   }
 
   /**
-   * Marks bytes as no longer verified if the page cache has evicted them. Call this before each read. The operating system reads evicted
-   * bytes from the disk again, together with the bytes after them. The disk may return different data than before, so all these bytes must
-   * be verified again.
+   * Marks bytes as unverified if they were evicted from the page cache. Call this before each read. The operating system reloads evicted
+   * bytes from the disk, and reads ahead after them. All these bytes must be verified again, because the disk may return different data
+   * than before.
    */
   #forgetEvicted(position: number, length: number): void {
     const end = position + length + maxReadAheadBytes;
     const pageStart = position - (position % maxPageBytes);
     if (length === 0 || !this.#verifiedParts.overlaps(pageStart, end) || this.#file.isInPageCache?.(position, length)) return;
-    // If the page at `position` is still in the page cache, keep the bytes before `position` verified. A sequential reader then does not
-    // invalidate the parts that readers at lower positions need.
+    // If the page at `position` is still cached, the bytes before `position` stay verified. Otherwise a sequential reader would invalidate
+    // parts that slower readers still need.
     this.#verifiedParts.remove(this.#file.isInPageCache?.(position, 1) ? position : pageStart, end);
   }
 

@@ -40,7 +40,8 @@ export function spaceForRecords(freeBytes: number, totalBytes: number): number {
 }
 
 /**
- * Finds a volume that lacks the space for the bytes that will be written to the given directories. The directories do not have to exist.
+ * Checks whether the given bytes fit into the given directories, and returns a volume that has too little space. Returns undefined if
+ * everything fits. The directories do not have to exist.
  */
 export function findFullVolume(
   needs: readonly { readonly disk: Disk; readonly path: string; readonly bytes: number }[],

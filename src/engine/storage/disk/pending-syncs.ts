@@ -8,8 +8,8 @@ import { SyncSampler } from './sync-sampler.ts';
 const maxMeasuredGapMs = 1000;
 
 /**
- * The kind of a tracked sync. A `checkpoint` write takes two fsyncs, or none if the file is unchanged. So its duration says little about
- * the speed of the disk.
+ * The kind of a tracked sync. The duration of a `checkpoint` write says little about the speed of the disk. Such a write takes two fsyncs,
+ * or none if the file is unchanged.
  */
 export type SyncKind = 'fsync' | 'checkpoint';
 

@@ -30,7 +30,8 @@ export function overwrite(file: DiskFile, bytes: Buffer, position: number): void
   try {
     file.write([bytes], position);
   } catch (error) {
-    // Some file systems need free space even to overwrite bytes. The broker must start on a full disk, so it relies on the fsync alone.
+    // Ignore a full disk, and rely on the fsync alone. Some file systems need free space even to overwrite bytes, but the broker must still
+    // start.
     if (!(error instanceof DiskError && error.isDiskFull)) throw new FailedWriteError(file.path, error);
   }
 }

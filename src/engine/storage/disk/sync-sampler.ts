@@ -10,8 +10,8 @@ const maxSampleAgeMs = 6000;
 /** Interval of a timer that runs while an fsync is measured. Missed ticks show that the event loop was busy. */
 const tickMs = 20;
 /**
- * Assumed number of fsyncs that run in parallel: the default size of Node's thread pool. If fsyncs get only one thread, their latency is
- * overestimated, but not by enough to make the disk count as slow.
+ * Assumed number of parallel fsyncs: the default size of Node's thread pool. If only one thread runs fsyncs, their latency is
+ * overestimated. That error is too small to make the disk count as slow.
  */
 const parallelSyncs = 4;
 /** Do not sample a long fsync while records arrive faster than 20 MB/s, because even a healthy disk needs time for that many bytes. */
@@ -69,8 +69,8 @@ export class SyncSampler {
   }
 
   /**
-   * Counts a completed operation without measuring it. Use this instead of {@link start} for an operation that is unsuitable as a sample,
-   * and call it when the operation ends.
+   * Counts a completed operation without measuring it. For an operation that is unsuitable as a sample, skip {@link start} and call this at
+   * the end.
    */
   readonly countSync = (): void => {
     this.#completedSyncs++;

@@ -22,14 +22,11 @@ import assert from 'node:assert/strict';
 import { maxOffset, minOffset } from '#protocol';
 
 /**
- * If more logs than this get large appends, the size above which an append bypasses the journal increases. Bypassing the journal costs one
- * fsync per log.
+ * If more logs than this get large appends, the journal accepts larger appends. The reason is that bypassing the journal costs one fsync
+ * per log.
  */
 const maxLogsWithSmallFsyncs = 16;
-/**
- * An append that is larger than this multiple of `log.journal.max.append.bytes` always bypasses the journal, no matter how many logs get
- * large appends.
- */
+/** Appends larger than this multiple of `log.journal.max.append.bytes` always bypass the journal, however many logs are busy. */
 const maxSizeFactor = 3;
 /**
  * A log file is fsynced in the background when the journal holds this many bytes of that log. Otherwise, all these bytes would be fsynced
@@ -126,11 +123,11 @@ export class Durability {
   }
 
   /**
-   * Whether an append should be made durable by the journal rather than by an fsync of the log file. The journal needs one fsync for all
-   * logs, but its records are written twice. An fsync of the log file costs about as much as writing some tens of kilobytes. So large
-   * appends bypass the journal.
-   * @param busyLogs number of logs that currently get large appends. With few such logs, one fsync of a log file covers several appends.
-   * With many, it does not, so the size limit for the journal is higher
+   * Whether an append should be made durable by the journal rather than by an fsync of the log file. The journal needs only one fsync for
+   * all logs, but records are then written twice. So large appends bypass the journal: an fsync costs only as much as writing some tens of
+   * kilobytes.
+   * @param busyLogs number of logs that currently get large appends. With many busy logs, the journal accepts larger appends, because each
+   * fsync of a log file would cover fewer appends
    */
   belongsInJournal(bytes: number, busyLogs: number): boolean {
     const factor = Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
@@ -143,8 +140,8 @@ export class Durability {
   }
 
   /**
-   * Whether `offset` can be saved as the log start offset now. If `offset` may be inside a batch that is durable only in the journal, the
-   * answer is no, because recovery could not restore that batch.
+   * Whether `offset` can be saved as the log start offset now. False if `offset` may be inside a batch that is durable only in the journal.
+   * Recovery could not restore that batch.
    */
   mayStartAt(offset: bigint): boolean {
     return this.#deferredOffset <= this.#syncedOffset || offset <= this.#syncedOffset || offset >= this.#logEndOffset;
@@ -225,8 +222,8 @@ export class Durability {
   }
 
   /**
-   * Whether records count as flushed as soon as they are in the page cache, as with flush.mode=os. This is still false right after a change
-   * to that mode, because earlier records may not have reached the page cache yet.
+   * Whether records count as flushed as soon as they are in the page cache (flush.mode=os). Stays false for a while after a change to that
+   * mode, because earlier records may still be buffered in memory.
    */
   #trustsPageCache(): boolean {
     return this.mode === 'os' && this.#deferredOffset <= this.#syncedOffset;

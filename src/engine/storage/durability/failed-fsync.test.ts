@@ -284,7 +284,7 @@ test('a start rewrites only the records that may not be on disk', async () => {
   expect(await bytesWrittenByStart(world)).toBe(0);
 });
 
-test('after a disk error, the next start writes the records that may not be on disk only once, and copies no other log files', async () => {
+test('after a disk error, the next start rewrites possibly unsynced records only once, and copies no other log files', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world);
   const idle = await directory.createPartition('orders', 1, topicId);

@@ -31,7 +31,7 @@ test('large appends are durable without the journal, and appends in the same eve
   expect(await contentAfterPowerFailure(world)).toHaveLength(3);
 });
 
-test('A log counts as busy if it has received at least one of the last N large appends. This constant is approximately N.', async () => {
+test('a background flush is retried while the disk is full, and reports no failure', async () => {
   const { world, log, reports, append } = await startLog();
   world.disk.failNext('write', 'ENOSPC', { path: '.log', times: 100 });
   append(largeText);

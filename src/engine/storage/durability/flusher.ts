@@ -7,7 +7,7 @@ import type { JournaledLog } from '../journal/journal-file.ts';
 import { closedLogError, type Segments } from '../segment/segments.ts';
 import { Durability } from './durability.ts';
 
-/** A log counts as busy if it received at least one of the most recent large appends. This is roughly how many appends are considered. */
+/** Approximate number of recent large appends that are tracked. A log counts as busy if it received at least one of these appends. */
 const busyWindowAppends = 256;
 
 export interface FlusherOptions {

@@ -113,12 +113,12 @@ export function baseOffsetAt(bytes: Buffer, at: number): bigint | undefined {
 }
 
 /**
- * Distinguishes an offset gap that compaction has left from a corrupt base offset. The CRC of a batch does not cover the base offset. But
- * if the base offset is too high, the batch overlaps with the records after it. Returns a description of this overlap; undefined if there
- * is none.
+ * Detects a corrupt base offset in a batch that follows an offset gap. The CRC does not cover the base offset, so the gap may come from
+ * corruption instead of compaction. A base offset that is too high makes the batch overlap with the later records. Returns a description of
+ * this overlap; undefined if there is none.
  * @param gapStart offset after the previous batch
- * @param nextOffset base offset of the next batch or segment, or the log end offset. If `nextOffset` is not above `gapStart`, it is itself
- * corrupt, so no overlap is reported
+ * @param nextOffset base offset of the next batch or segment, or the log end offset. A value at or below `gapStart` is itself corrupt, and
+ * is ignored
  */
 export function describeOverlap(batch: RecordBatch, gapStart: bigint, nextOffset: bigint | undefined): string | undefined {
   if (nextOffset === undefined || nextOffset <= gapStart || nextOffset > batch.lastOffset) return undefined;

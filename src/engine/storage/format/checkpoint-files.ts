@@ -12,8 +12,8 @@ export interface PartitionOffset {
 }
 
 /**
- * Identifies the log for which a checkpoint entry or a producer snapshot was written. Recovery uses the stamp to recognize saved data that
- * belongs to a deleted topic or to truncated records. This works because a topic id, an offset and a leader epoch identify a record.
+ * The topic id and leader epoch that are saved with a checkpoint entry or a producer snapshot. Together with an offset, they identify a
+ * record. Recovery uses this stamp to detect saved data of a deleted topic or of truncated records.
  */
 export interface Stamp {
   readonly topicId: string;

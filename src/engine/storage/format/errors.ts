@@ -48,8 +48,8 @@ export class NoSpaceError extends KafkaError {
 }
 
 /**
- * This disk cannot store a partition under its name, or cannot distinguish the name from the name of another partition. Other brokers may
- * still be able to store the partition on their disks.
+ * This disk cannot store a partition, because it rejects the name or cannot tell it from another partition's name. The disks of other
+ * brokers may still accept the partition.
  */
 export class PartitionNameError extends KafkaError {
   constructor(message: string) {

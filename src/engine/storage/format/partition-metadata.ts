@@ -3,8 +3,8 @@ import { parseProperties } from '#text';
 
 export const partitionMetadataFileName = 'partition.metadata';
 /**
- * The last line of `partition.metadata` in a new partition, until the partition's first flush. Apache Kafka reads only the two lines before
- * this line.
+ * A new partition has this extra line at the end of `partition.metadata`, until its first flush. Apache Kafka reads only the first two
+ * lines of the file.
  */
 export const unflushedLine = '\nflushed: no';
 

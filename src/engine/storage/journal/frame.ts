@@ -22,7 +22,7 @@ const fromAt = 24;
 const toAt = 32;
 const entryHeaderBytes = 40;
 
-/** Length of the start of a record batch that the batch's CRC does not cover. It includes the CRC field itself. */
+/** Number of bytes at the start of a record batch that its CRC does not cover, including the CRC field. */
 const batchPrefixBytes = 21;
 
 /** One change to a log, as the journal stores it. */

@@ -50,8 +50,8 @@ export class JournalFile {
   }
 
   /**
-   * Durably overwrites the header of the first frame, so that recovery ignores the file. A file with its old header could bring back
-   * records that are truncated later. It would also look corrupt if a power failure interrupts the write of its first new frame.
+   * Durably erases the header of the first frame, so that recovery ignores the file. Otherwise, the file could bring back records that are
+   * truncated later. It could also look corrupt after a power failure during the write of a new first frame.
    * @throws as {@link append}
    */
   async eraseHeader(): Promise<void> {

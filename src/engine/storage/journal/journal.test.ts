@@ -295,7 +295,7 @@ test.each([
   { partitions: 2, expectedBytes: 1024 * 1024 },
   { partitions: 128, expectedBytes: 2048 * 1024 },
   { partitions: 300, expectedBytes: 4096 * 1024 },
-])('with $partitions active partitions, the journal switches files after $expectedBytes of 4 MiB', async ({
+])('with $partitions active partitions and a limit of 4 MiB, the journal switches files after $expectedBytes bytes', async ({
   partitions,
   expectedBytes,
 }) => {

@@ -32,8 +32,8 @@ const shrinkDelayMs = 1000;
  */
 const minFileShare = 1 / 4;
 /**
- * For each log with records in the active journal file, the file may grow by this share of `log.journal.file.bytes`: 1 MiB by default.
- * Switching files costs one fsync per log, so the journal must switch less often if there are many logs.
+ * Each log with records in the active journal file lets that file grow by this share of `log.journal.file.bytes` (1 MiB by default). So
+ * with many logs, the journal switches files less often. A switch costs one fsync per log.
  */
 const fileSharePerLog = 1 / 256;
 
@@ -177,8 +177,8 @@ export class Journal {
   }
 
   /**
-   * Fsyncs the files of a log with many new records, so that fewer logs must be fsynced when the journal switches to its other file. Does
-   * nothing while another log is being fsynced.
+   * Fsyncs a log with many new records now, so that less work remains when the journal switches files. Does nothing while another log is
+   * being fsynced.
    */
   syncEarly(log: JournaledLog): void {
     if (this.#isSyncingEarly) return;
@@ -262,8 +262,8 @@ export class Journal {
   async #writeFrame(logs: ReadonlyMap<JournaledLog, bigint>): Promise<void> {
     // Write nothing if the journal was already removed, because all records are then in the log files.
     if (this.#frame.isEmpty || !this.#isStarted) return;
-    // Do not switch files until a frame whose write has failed is overwritten. That frame may be complete on disk. The other file would
-    // then repeat the frame's sequence number, and recovery would reject that file.
+    // After a failed write, do not switch files until the failed frame is overwritten. The failed frame may be complete on disk. The other
+    // file would then repeat its sequence number, and recovery would reject that file.
     if (this.#other.isUnused && this.#isActiveFull() && !this.#hasFailedFrame) this.#changeFile();
     const file = this.#active;
     [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
@@ -282,8 +282,8 @@ export class Journal {
   }
 
   /**
-   * Copies the truncation entries of a frame whose write has failed into the next frame. They go before the newer entries, which may depend
-   * on the truncations.
+   * After a failed write, copies the truncation entries of the failed frame into the next frame. They go before the newer entries, which
+   * may depend on the truncations.
    */
   #repeatTruncations(lost: Buffer): void {
     const truncations = [...entriesOf(lost)].filter(({ records }) => records.length === 0);

@@ -50,8 +50,7 @@ export async function* readKeptEntries(disk: Disk, directory: string): AsyncGene
 export async function keepEntriesOf(failed: readonly FailedLog[], options: KeepOptions): Promise<void> {
   const { disk, directory, entries, isRestored } = options;
   if (failed.length === 0 && !hasKeptEntries(disk, directory)) return;
-  // If the topic id of an unreadable log is unknown, keep the entries that have the log's partition number, because any of them may belong
-  // to that log.
+  // If the topic id of an unreadable log is unknown, match entries by partition number alone. Any of these entries may belong to that log.
   const isNeeded = (entry: JournalEntry) =>
     !isRestored(entry) &&
     failed.some(({ topicId, partition }) => partition === entry.partition && (topicId ?? entry.topicId) === entry.topicId);

@@ -99,8 +99,8 @@ interface Restoration {
   /** Log end offset before the restoration. */
   readonly start: bigint;
   /**
-   * One offset for each truncation of this log that is still ahead in the journal. The offset is the lowest log end offset that this
-   * truncation or any later truncation leaves.
+   * One offset for each truncation of this log that the second pass has not reached yet. Each offset is the lowest target of that
+   * truncation and all later ones. Records at or above the first offset are not restored.
    */
   readonly truncatedTo: bigint[];
   /** Whether the records in the journal no longer belong to the log. */

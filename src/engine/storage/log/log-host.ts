@@ -40,9 +40,9 @@ export interface LogHost extends SegmentsHost {
   readonly damagedLogs: { add(log: { readonly name: string }): void };
   readonly quarantine: Pick<Quarantine, 'add'>;
   /**
-   * Whether a log's last producer snapshot is taken at an offset before the recent batches of its producers. Apache Kafka then replays
-   * these batches from the log, and can detect a duplicate of any of them. A snapshot at the log end would contain only the last batch of
-   * each producer.
+   * Whether the last producer snapshot of a log is taken before the producers' recent batches, instead of at the log end. Apache Kafka then
+   * replays these batches, and can detect a duplicate of any of them. A snapshot at the log end contains only the last batch of each
+   * producer.
    */
   readonly savesRecentBatches: boolean;
   /** See LogDirectoryOptions.hasBucket. */

@@ -139,7 +139,7 @@ export interface ReplicaLog extends Log {
 
 export interface UploadedOffsets {
   readonly endOffset: bigint;
-  /** Like `stableOffset`, but confirmed: this broker has itself read the entry in the bucket that contains this offset. Default: 0. */
+  /** Like `stableOffset`, but confirmed: this broker has read the backup entry with this offset from the bucket. Default: 0. */
   readonly provenOffset?: bigint;
   /** All transactions with records below this offset have their marker in the bucket. */
   readonly stableOffset: bigint;

@@ -290,8 +290,7 @@ export class PartitionLog implements ReplicaLog {
 
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>> {
     if (this.failure) throw this.failure;
-    // An unused log may use the shared reader only for offset 0. Any other offset needs the log's own reader, because the error for an
-    // invalid offset must name this log.
+    // Use the reader that unused logs share only for offset 0. Any other offset may cause an error, whose message must name this log.
     const { reader } = request.fetchOffset === 0n ? this.#parts : this.#ownParts();
     return reader.read(request) as LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
   }
@@ -434,8 +433,8 @@ export class PartitionLog implements ReplicaLog {
     const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
     const needsSpace = monitor.isFull || monitor.state === 'low';
     const retention = retentionOf(config, this.tiering === 'on');
-    // Do not delete a damaged range that may contain a transaction marker, unless disk space is needed. Without a repair of the range, the
-    // transaction would stay open forever.
+    // Keep a damaged range that may contain a transaction marker, unless disk space is needed. If the range were deleted before its repair,
+    // the transaction would stay open forever.
     const undecided = needsSpace
       ? undefined
       : segments.damagedRanges.find(({ startOffset, undecidedFrom = startOffset }) => undecidedFrom < startOffset);
@@ -626,9 +625,8 @@ export class PartitionLog implements ReplicaLog {
     }
     tail.publish(batches);
     for (const batch of batches) {
-      // After an offset gap, the first offset of the leader epoch is unknown, so use the start of the gap.
-      // If this start offset is too low, followers only truncate more records than necessary.
-      // If the start offset were too high, the logs of followers could diverge from the leader's log.
+      // After an offset gap, let the leader epoch start at the beginning of the gap, because its real start is unknown. A start that is too
+      // low only makes followers truncate more than necessary. A start that is too high could make their logs diverge.
       epochs.assign(batch.partitionLeaderEpoch, offset);
       offset = batch.lastOffset + 1n;
       const aborted = producers.apply(batch, now);
@@ -645,8 +643,9 @@ export class PartitionLog implements ReplicaLog {
 
   /**
    * Rejects a batch with a sequence number above 0 in a log that has never had a record. Such a batch has overtaken the producer's first
-   * batch, which could then never be appended (KAFKA-15591, I1). Unlike Kafka 4.5, skips this check for a recreated topic. Producers
-   * continue their old sequence in such a topic, and librdkafka and kafkajs never recover from the error.
+   * batch. Accepting it would block that first batch forever (KAFKA-15591, I1).
+   * Unlike Kafka 4.5, this broker skips the check for a recreated topic. Producers continue their old sequence there, and librdkafka and
+   * kafkajs never recover from the error.
    */
   #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
     if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;

@@ -1,7 +1,7 @@
 /**
- * Remembers the offsets below which compaction has removed tombstones and transaction markers. A follower that did not fetch a tombstone
- * before its removal would keep the deleted record forever. Such a follower must copy the whole log again. Each removal has a number, so
- * that a follower copies the log only once for the same removal.
+ * Remembers the offsets below which compaction has removed tombstones and transaction markers. A follower that has missed a removed
+ * tombstone must copy the whole log again. Otherwise it would keep the deleted record forever. Removals are numbered, so that each causes
+ * at most one such copy per follower.
  */
 export class PurgedTombstones {
   /**

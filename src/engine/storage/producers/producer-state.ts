@@ -6,8 +6,8 @@ import { type DamagedRange, findAffectedTransactions } from '../segment/damaged-
 /** An idempotent producer has at most this many batches in flight to one leader. Apache Kafka remembers only this many batches. */
 const maxInFlightBatches = 5;
 /**
- * Duplicate detection ignores a batch that is this many offsets before the producer's last batch. The limit is reached long before the
- * sequence numbers wrap around.
+ * Duplicate detection ignores batches that are at least this many offsets before the producer's last batch. So a sequence number that has
+ * wrapped around cannot match an old batch.
  */
 const maxRetryDistance = 2n ** 30n;
 const maximumSequence = 0x7fffffff;
@@ -58,13 +58,13 @@ export class ProducerStates {
   /** Transactions whose marker may still be above the high watermark, in the order of their markers. */
   #completed: CompletedTransaction[] = [];
   /**
-   * The headers of damaged batches that are missing from the producer states. A damaged header may be wrong, so it is never used to
-   * acknowledge a retry as a duplicate.
+   * The headers of damaged batches that were not applied to the producer states. Such a header may be wrong, so a retry that matches it is
+   * never acknowledged as a duplicate.
    */
   #damaged: RecordBatch[] = [];
   /**
-   * End offset of the last damaged range that was skipped when the states were built. A producer that has no batch after this offset must
-   * wait until the range is repaired. Its next batch may be a retry of a batch in that range.
+   * End offset of the last damaged range that was skipped when the states were built. Producers without a batch after this offset must wait
+   * for the repair, because they may be retrying a damaged batch.
    */
   #unknownBelow: bigint | undefined;
   /**
@@ -103,8 +103,8 @@ export class ProducerStates {
   }
 
   /**
-   * Checks that a transactional duplicate belongs to the open transaction (I3). librdkafka and kafkajs reuse the sequence numbers of an
-   * unacknowledged batch in their next transaction. Apache Kafka treats the new batch as a retry, and drops it.
+   * Checks that a duplicate of a transactional batch belongs to the open transaction (I3). If a batch was not acknowledged, librdkafka and
+   * kafkajs reuse its sequence numbers in their next transaction. Apache Kafka mistakes the new batch for a retry, and drops it.
    * @param original the result of {@link duplicateOf}
    * @throws KafkaError OUT_OF_ORDER_SEQUENCE_NUMBER
    */
@@ -146,8 +146,8 @@ export class ProducerStates {
   }
 
   /**
-   * Updates the producer states for a damaged range, whose batches cannot be read and passed to {@link apply}. @returns the `undecidedFrom`
-   * of the range: the offset from which the outcome of transactions is unknown
+   * Updates the producer states for a damaged range. Use this instead of {@link apply}, because the batches of the range cannot be read.
+   * @returns the offset from which the outcome of transactions is unknown (the range's `undecidedFrom`)
    */
   skip(range: DamagedRange): bigint {
     this.#unknownBelow = range.endOffset;
@@ -345,9 +345,9 @@ export function toProducerBatch(batch: RecordBatch): ProducerBatch {
 }
 
 /**
- * Adds a batch to the producer's recent batches, of which up to ten are kept (I3). The last five batches that an earlier leader has
- * appended are evicted last. The Java producer may still wait for the responses to these five batches, while it sends any number of batches
- * to the new leader.
+ * Adds a batch to the producer's recent batches, and keeps at most ten of them (I3). The last five batches from an earlier leader are
+ * evicted last, because the Java producer may still retry them. It can send any number of batches to the new leader while it waits for
+ * these five responses.
  */
 function remember(state: ProducerState, batch: ProducerBatch): void {
   const { batches } = state;

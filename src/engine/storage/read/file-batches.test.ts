@@ -125,7 +125,7 @@ test.each([
   batches.close();
 });
 
-test('batches that were found evicted from the page cache are verified again, even if another program has reloaded them', async () => {
+test('batches whose eviction from the page cache was noticed are verified again, even if another program reloads them', async () => {
   const { world, directory, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   await directory.forgetEvictedRecords();

@@ -71,8 +71,8 @@ export class FileBatches implements FileRange {
 }
 
 /**
- * Finds the batches from `fetchOffset` on if they can be sent directly from the page cache. This requires that their checksums were verified
- * before, because nobody verifies them while they are sent.
+ * Finds batches from `fetchOffset` on that can be sent directly from the page cache. Their checksums must already be verified, because
+ * sending does not verify them.
  * @param upTo only batches that end before this offset are returned
  * @returns undefined if the batches must be read into memory instead
  */
@@ -97,7 +97,10 @@ export function findFileBatches(
   }
 }
 
-/** Finds the last indexed batch boundary at or before `maxPosition`, such that all batches before the boundary end before `upTo`. */
+/**
+ * Finds where the batches to send end, using the offset index. The result is a batch boundary at or before `maxPosition`. All batches
+ * before this boundary end below `upTo`.
+ */
 function findEnd(
   segment: Segment,
   nextBaseOffset: bigint | undefined,

@@ -187,8 +187,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /**
-   * Checks the result of a search by timestamp, and returns `found` unchanged. @throws DamagedRangeError if an earlier matching record may
-   * be in a damaged range that the time index does not cover
+   * Returns the result of a search by timestamp unchanged, unless damage makes it unreliable.
+   * @throws DamagedRangeError if an earlier match may be hidden in a damaged range that the time index does not cover
    */
   #confirm(found: TimestampedOffset | undefined): TimestampedOffset | undefined {
     const { damagedRanges, logStartOffset } = this.#options.segments;

@@ -45,7 +45,7 @@ test.each([
   { text: '0', message: 'contains no format number' },
   { text: '1.1', message: 'contains no format number' },
   { text: '\0\0', message: 'contains no format number' },
-])('a directory with format file %# is refused and unchanged: $message', async ({ text, message }) => {
+])('a directory with an unsupported format file (case %#) is rejected and stays unchanged: $message', async ({ text, message }) => {
   const world = await killedWithRecords();
   await world.disk.replace(formatFile, Buffer.from(text));
   world.disk.remove('/data/.lock');
@@ -56,7 +56,7 @@ test.each([
   expect(readFiles(world)).toEqual(before);
 });
 
-test('a journal of another format is refused and kept, although the directory has our format number', async () => {
+test('a journal in another format is rejected and not deleted, even if the format number of the directory is supported', async () => {
   const world = await killedWithRecords();
   await setJournalFormat(world, '9', Number.POSITIVE_INFINITY);
   const before = readFiles(world);

@@ -362,7 +362,7 @@ describe('failed disk operations', () => {
   test.each([
     { next: 'with a journal', options: {} },
     { next: 'with log.journal.file.bytes=0', options: { journalFileBytes: 0 } },
-  ])('a killed broker $next keeps its journal on a full disk, and says how many bytes it needs', async ({ options }) => {
+  ])('after a kill, a start $next on a full disk keeps the old journal, and reports how many bytes it needs', async ({ options }) => {
     const world = startWorld();
     const { log } = await createLog(world, {}, { journalFileBytes: 1024 * 1024 });
     // The last record fills most of the journal file, so that its unused part is too small for the log file.
@@ -435,7 +435,7 @@ describe('failed disk operations', () => {
     }
   });
 
-  test('unreadable offsets count as damaged until the disk can read them again, but at startup they make the partition fail', async () => {
+  test('a read error marks offsets as damaged until they are readable again, but at startup it fails the partition', async () => {
     const world = await logOfKilledProcess();
     const directory = await openDirectory(world);
     const log = directory.partition('orders', 0)!;

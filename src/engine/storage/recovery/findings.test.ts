@@ -316,7 +316,10 @@ test('a log whose first segment was removed keeps its log start offset, so that 
 test.each([
   { stampEpoch: 0, offsets: [0, 1, 2, 3], result: 'is ignored' },
   { stampEpoch: 1, offsets: [3], result: 'hides the records below it' },
-])('with leader epoch 1 only in the journal, a log start offset of epoch $stampEpoch $result', async ({ stampEpoch, offsets }) => {
+])('if leader epoch 1 exists only in the journal, a log start offset that was saved with epoch $stampEpoch $result', async ({
+  stampEpoch,
+  offsets,
+}) => {
   const stopped = new Stopped('orders');
   const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
   log.appendAsFollower(batchAt(0));
@@ -334,7 +337,7 @@ test.each([
   expect(verified.findings.some(({ kind }) => kind === 'staleLogStart')).toBe(stampEpoch === 0);
 });
 
-test('truncated records in the journal do not disprove a log start offset', async () => {
+test('recovery keeps a saved log start offset even if the journal has truncated records of a higher leader epoch', async () => {
   const stopped = new Stopped('orders');
   const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
   log.appendAsFollower(batchAt(0));

@@ -249,7 +249,7 @@ export interface Finding {
   readonly partitions?: readonly string[];
   /** The files to which the action of this finding applies, in this order. */
   readonly files?: readonly string[];
-  /** A byte range at the end of a file. The action of this finding applies to this range after it was applied to the {@link files}. */
+  /** A byte range at the end of a file. The action of this finding applies first to the {@link files}, and then to this range. */
   readonly tail?: ByteRange;
   /** A partition directory to which the action applies. */
   readonly directory?: string;

@@ -48,8 +48,8 @@ export function inspectInterruptedChanges(files: PartitionFiles): Finding[] {
     const paths = names.filter(matches).map((name) => `${directory}/${name}`);
     if (paths.length > 0) findings.push({ kind, path: paths[0]!, detail: `found ${paths[0]}`, files: paths });
   };
-  // The log cleaner renames all of its copies to '.swap' before it deletes an original segment.
-  // If the name of any copy still ends with '.cleaned', all original segments therefore still exist.
+  // If any copy is still named '.cleaned', all original segments still exist. The log cleaner renames all its copies to '.swap' before it
+  // deletes an original.
   const [firstCleaned] = offsetsOfFiles(names, `.log${cleanedSuffix}`);
   const swaps = offsetsOfFiles(names, `.log${swapSuffix}`).filter((offset) => firstCleaned === undefined || offset < firstCleaned);
   const complete = swaps.map((offset) => segmentFileName(offset, '.log') + swapSuffix);

@@ -92,8 +92,8 @@ export function outdatedJournal(path: string, logName: string): Finding {
 }
 
 /**
- * Classifies unusable journal frames as a torn write or as corruption. A crash can tear only the frame that was being written. So two or
- * more unusable frames mean corruption, because the first frame was complete and acknowledged.
+ * Classifies unusable journal frames as a torn write or as corruption. Two or more unusable frames mean corruption, because a crash can
+ * tear only the last frame.
  */
 function kindOf(unusableFrames: number): Finding['kind'] {
   return unusableFrames > 1 ? 'corruptJournal' : 'tornJournal';

@@ -68,8 +68,8 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
 }
 
 /**
- * The state that a log will have after the actions of its findings are applied. If a finding makes the log unusable, or renames or creates
- * a segment, all fields except the findings are invalid.
+ * The state of a log after the actions of its findings are applied. Only the findings are valid if one of them makes the log unusable,
+ * renames a segment or creates a segment.
  */
 export interface InspectedLog {
   readonly findings: readonly Finding[];
@@ -92,8 +92,8 @@ export interface InspectedLog {
 
 /**
  * Reads a log and classifies the problems that it finds; see findings.ts. Changes no files, except for the indexes that it rebuilds. Reads
- * every batch from the first segment that cannot be trusted. A segment cannot be trusted if it is above the recovery point after a crash.
- * It cannot be trusted either if the log does not confirm its saved indexes, leader epochs or producer snapshot.
+ * every batch from the first untrusted segment on. After a crash, segments above the recovery point are untrusted. A segment is also
+ * untrusted if its saved indexes, leader epochs or producer snapshot do not match the log.
  * @throws DiskError
  */
 export function inspectLog(evidence: LogEvidence): InspectedLog {
@@ -226,9 +226,9 @@ class Inspection {
       this.#add('unknownLogStart', segments[0]!.location, `${directory} starts at offset ${first}`);
       return first;
     }
-    // Create an empty segment for the missing offsets, so that they become a damaged range. Do not do this above the recovery point, where
-    // an empty segment would look like a lost write. If the index file of the lost segment remains, reuse its base offset, because the log
-    // start offset may be inside a batch.
+    // Create an empty segment for the missing offsets, so that they become a damaged range. Skip this above the recovery point, where an
+    // empty segment would look like a lost write. Take the base offset from the lost segment's index file, if that file still exists. The
+    // log start offset is less reliable, because it may be inside a batch.
     const base = offsetsOfFiles(names, '.index').findLast((offset) => offset <= expected) ?? expected;
     const isRange = first <= recoveryPoint && truncated === undefined && first - base <= maxRelativeOffset;
     const create = { path: `${directory}/${segmentFileName(base, '.log')}`, bytes: Buffer.alloc(0) };
@@ -357,8 +357,7 @@ class Inspection {
       this.#removeFrom(index, 'interruptedTruncation', detail);
       return false;
     }
-    // Accept the gap if it is too large for the relative offsets of an index. Only in that case does an append start a new segment after a
-    // gap.
+    // Accept a gap that is too large for the relative offsets of an index. An append leaves a gap between segments only in this case.
     const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
     if (isTooLarge) return true;
     // End the log at the gap, which removes the later segments. If these segments have flushed records, do this only if the journal can
@@ -388,8 +387,8 @@ class Inspection {
   }
 
   /**
-   * Whether Apache Kafka was the last to write this log. This can be true even after an earlier start of this broker, if that start could
-   * not read the log. The newest producer snapshot is then still Kafka's, which shows because it has no stamp.
+   * Whether Apache Kafka was the last to write this log. This stays true if this broker has started since then, but could not read the log.
+   * That case is recognized by the newest producer snapshot: Kafka's snapshots have no stamp.
    */
   get #followsKafka(): boolean {
     const { disk, directory, names, followsKafka } = this.#evidence;
@@ -484,8 +483,8 @@ class Inspection {
   }
 
   /**
-   * Determines the leader epochs of a damaged range. Two of these three sources must agree: the batches around the range, the leader epoch
-   * checkpoint, and the batch header in the range. Otherwise returns undefined.
+   * Determines the leader epochs of a damaged range. There are three sources: the batches around the range, the leader epoch checkpoint,
+   * and the batch header in the range. Returns undefined unless two of them agree.
    */
   #findEpochsOf({ startOffset, endOffset, from, to, head }: DamagedRange, index: number): readonly EpochEntry[] | undefined {
     const { latestEpoch: before = 0 } = this.#epochs;
@@ -512,8 +511,8 @@ class Inspection {
   }
 
   /**
-   * Detects a batch whose leader epoch is too high because of corruption, before that epoch is added to the log's epochs. The sign of this
-   * is that the next batch has a lower epoch again.
+   * Detects a batch whose leader epoch is too high because of corruption. The usual sign is a lower epoch in the next batch. Call this
+   * before the epoch is added to the log's epochs.
    */
   #describeRaisedEpoch(
     { baseOffset, sizeInBytes, partitionLeaderEpoch: epoch }: RecordBatch,
@@ -534,8 +533,8 @@ class Inspection {
   }
 
   /**
-   * Detects a leader epoch that is too low, because one bit was cleared in the first batch of the epoch. The expected epoch comes from the
-   * leader epoch checkpoint. That checkpoint may be stale, so the next batch must confirm it.
+   * Detects a flipped bit that has lowered the leader epoch in the first batch of an epoch. The expected epoch comes from the leader epoch
+   * checkpoint. That checkpoint may be stale, so the next batch must confirm it.
    */
   #describeLoweredEpoch(batch: RecordBatch, index: number, position: number): string | undefined {
     const { baseOffset, partitionLeaderEpoch: epoch } = batch;
@@ -573,8 +572,8 @@ class Inspection {
   }
 
   /**
-   * Returns the kind of finding for a lost write. If a later segment has indexes, flushed records are lost, because only a flush writes
-   * indexes. The recovery point may then be stale.
+   * Returns the kind of finding for a lost write. If a later segment has indexes, the lost records had been flushed, because only a flush
+   * writes indexes. This check works even if the recovery point is stale.
    */
   #kindOfLostWrite(later: readonly Segment[]): FindingKind {
     return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
@@ -635,8 +634,8 @@ class Inspection {
   #confirmsSnapshot(offset: bigint): boolean {
     const { disk, directory, topicId } = this.#evidence;
     if (this.#segments.length === 0 || this.#corruptSnapshots.has(offset)) return false;
-    // Drop a snapshot that was built while some batches were damaged. It may lack these batches, which an operator may have restored since
-    // then. Keep the snapshot of the first segment in any case, because it cannot be rebuilt.
+    // Drop a snapshot that was built while some batches were damaged. The snapshot may lack these batches, and an operator may have
+    // restored them since. Always keep the snapshot of the first segment, because it cannot be rebuilt.
     const provisional = this.#firstProvisionalOffset;
     if (provisional !== undefined && offset >= provisional && offset > this.#segments[0]!.baseOffset) return false;
     return confirmsSnapshot(
@@ -705,8 +704,8 @@ function isZeroHeader(file: DiskFile, position: number): boolean {
 }
 
 /**
- * Whether the bytes contain sequences of zeros, as after a crash that has prevented some disk sectors from being written.
- * @param bytes start with an invalid batch. A write may have ended with this batch, even if the bytes after it are invalid too
+ * Whether the bytes contain a run of zeros that suggests a lost write. A crash leaves such zeros in disk sectors that were never written.
+ * @param bytes start with an invalid batch. The end of this batch counts as a possible end of a write
  * @param position file position of the first byte
  */
 function hasZeroedSectors(bytes: Buffer, position: number): boolean {

@@ -150,8 +150,8 @@ async function* readBatches(file: DiskFile, baseOffset: bigint): AsyncGenerator<
     const end = position + (batch?.sizeInBytes ?? 0);
     const isValid = batch?.isValidCrc() === true;
     yield isValid ? batch : undefined;
-    // Skip a damaged batch by its length field if possible, instead of searching for the next batch. A search could mistake the value of a
-    // record for a batch. The length is correct if the batch at the resulting position continues the offsets.
+    // Prefer the length field to skip a damaged batch, because a search could mistake a record's value for a batch. Trust the length if it
+    // leads to a batch with the next offset.
     const isLengthCorrect = isValid || (batch !== undefined && (await batchAt(end))?.baseOffset === batch.lastOffset + 1n);
     position = isLengthCorrect ? end : (findValidBatchAfter(file, position + 1, file.size, baseOffset) ?? file.size);
   }

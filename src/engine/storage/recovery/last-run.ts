@@ -59,7 +59,8 @@ export class LastRun {
     const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
     this.followsKafka = isUsedByOther || running?.isRecovering === true;
     this.#marker = {
-      // A copy of a new directory is older than its first registration, so its epoch is not unknown.
+      // A directory without partitions or markers counts as outdated, not as unknown. It may be a copy from before the broker's first
+      // registration.
       brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
       // Store that recovery is running. If this recovery is interrupted, the next start must be just as cautious.
@@ -90,8 +91,8 @@ export class LastRun {
   }
 
   /**
-   * The broker epoch to write into the clean shutdown marker if this run has not registered with the controller. It is -1 if the previous
-   * run ended uncleanly, so that this shutdown does not hide that. An outdated directory stays marked as outdated.
+   * The broker epoch for the clean shutdown marker, if this run has not registered with the controller. After an unclean previous run, it
+   * is -1, so that the unclean shutdown is still reported. An outdated directory stays marked as outdated.
    */
   get epochWithoutRegistration(): bigint {
     const { brokerEpoch } = this.#marker;

@@ -158,7 +158,7 @@ describe.each(endings)('after a %s', (ending) => {
       }
     });
 
-    test('a log stays intact if only its checkpoints and the files beside its .log files are lost', async () => {
+    test('a log stays intact if it loses its checkpoints, indexes and snapshots, but keeps its .log files', async () => {
       const bench = await new Bench().create(kind);
       const expected = await listRecords(bench.log);
       await bench.stop(ending);

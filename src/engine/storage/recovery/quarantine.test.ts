@@ -25,7 +25,7 @@ test('quarantined files and parts of files survive a power failure, and the next
   expect(world.disk.stat('/data/other')).toBeUndefined();
 });
 
-test('intact records stay in quarantine above the size limit, after their replica has moved, and after a restart (C3)', async () => {
+test('intact records stay in quarantine despite the size limit, a move of their replica, and a restart (C3)', async () => {
   const world = startWorld();
   const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
   await (await openDirectory(world)).quarantine.add(owner, 'kept', { ranges, keptFor: 'id' });
@@ -58,7 +58,7 @@ test('above its size limit, the quarantine removes the oldest directories, but n
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([ofKafka, newest]);
 });
 
-test('a quarantine directory that alone exceeds the size limit stays until the newer directories together exceed it', async () => {
+test('an oversized quarantine directory stays until the total size of the newer directories exceeds the size limit', async () => {
   const world = startWorld();
   const { quarantine } = await openDirectory(world, { quarantineBytes: 10 });
   const sizes: number[][] = [];

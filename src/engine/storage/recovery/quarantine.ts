@@ -58,12 +58,12 @@ export interface QuarantineOptions {
 }
 
 /**
- * Keeps bytes that the broker cannot use, so that an operator can inspect them. These are invalid bytes at the end of a log, segments after
- * lost records, corrupt partitions, and journal frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Such
- * directories do not prevent Apache Kafka from starting.
- * Above the size limit, the oldest directories are removed, except for those passed to `keep`. A directory that alone exceeds the limit may
- * be the only copy of a large log. So it stays until the newer directories together exceed the limit. Otherwise, quarantining the torn
- * write of the next crash would remove it.
+ * Keeps bytes that the broker cannot use, so that an operator can inspect them: invalid bytes at the end of a log, segments after lost
+ * records, corrupt partitions, and journal frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka
+ * can start with such directories.
+ * Above the size limit, the oldest directories are removed, except for those passed to `keep`. A single directory that is larger than the
+ * limit stays until the newer directories together exceed the limit. It may be the only copy of a large log, so one small torn write must
+ * not evict it.
  */
 export class Quarantine {
   /** Bytes that were quarantined since the broker started. */

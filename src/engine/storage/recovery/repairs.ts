@@ -27,17 +27,17 @@ export class Repairs {
   }
 
   /**
-   * Logs each finding of log recovery, and applies its action from findings.ts to the affected files. Changes to records are durable when
-   * the promise resolves.
+   * Handles the problems (findings) that log recovery has detected. Logs each finding, and applies the action that findings.ts defines for
+   * it. Changes to records are durable when the promise resolves.
    * @throws CorruptLogError if the action of any finding is `fail`. No file has changed in that case
-   * @throws DiskError ENOSPC if the disk has no space for a quarantine copy of bytes that may have been acknowledged
+   * @throws DiskError ENOSPC if there is no space to quarantine data that may have been acknowledged
    * @throws DiskError, FailedWriteError
    */
   async carryOut(owner: Owner, findings: readonly Finding[]): Promise<void> {
     const { disk, logger, lastRun } = this.#options;
     const failure = findings.find(({ kind }) => findingRows[kind].action === 'fail');
     if (failure) throw this.fail(failure);
-    // First record on disk which partitions may have lost records. After the repair, the files no longer show that loss.
+    // Before the repair, persist which partitions may have lost records. The repaired files will no longer show the loss.
     for (const { kind, partitions } of findings) {
       if (!findingRows[kind].mayLoseRecords) continue;
       const names = partitions ?? (owner === journalOwner ? undefined : [partitionDirectoryName(owner.topic, owner.partition)]);
@@ -45,7 +45,7 @@ export class Repairs {
     }
     for (const finding of findings) {
       const { action, means, isNormal } = findingRows[finding.kind];
-      // If a finding is harmless, log only its first occurrence at info level, and the rest at debug level. Thousands of partitions can
+      // If a finding is normal after a crash, log only its first occurrence at info level, and the rest at debug level. Thousands of partitions can
       // have the same finding, for example after Apache Kafka has used the data directory.
       const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
       this.#logged.add(finding.kind);
@@ -61,7 +61,7 @@ export class Repairs {
   }
 
   /**
-   * Logs a finding whose action in findings.ts is `fail`.
+   * Logs a fatal problem that log recovery has detected (action `fail` in findings.ts).
    * @returns the error that takes the affected partition offline
    */
   fail({ kind, path, detail }: Finding): CorruptLogError {
@@ -88,8 +88,8 @@ export class Repairs {
     // If a log has lost its end (`shortenedLog`), there may be no bytes to quarantine. Create a quarantine directory anyway, with only the
     // reason in it, so that `doctor` reports the loss.
     if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
-    // The disk has no space for the quarantine copy. If the bytes are the end of a partition's log, fail that log, so that the next start
-    // tries again. Other bytes, such as those of the journal, are removed without a copy. The journal must be replayed even on a full disk.
+    // The disk has no space for the quarantine copy. If the unusable bytes are at the end of a partition's log, fail the log, so that the
+    // next start tries again. Otherwise remove the bytes without a copy. For example, the journal must be replayed even on a full disk.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
@@ -99,8 +99,8 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // Sync the directory after removing the files. Otherwise a power failure could bring the removed files back, alongside newer records or
-    // alongside their compacted replacement.
+    // Sync the directory, so that a power failure cannot bring the removed files back. They would conflict with newer records, or with the
+    // compacted segment that replaces them.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

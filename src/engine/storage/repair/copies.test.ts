@@ -21,7 +21,7 @@ test.each([
   { source: 'is compacted less', batches: all, expected: 'equivalent 2,3,4' },
   { source: 'may have a value whose tombstone is purged here', batches: all, purgedHere: 9n, expected: purged },
   { source: 'has the damaged batch among others', batches: all, purgedHere: 9n, head: at(3).fill(1, 68, 69), expected: 'original 3' },
-])('a repair uses a copy that $source only if this is safe (S10)', ({
+])('if a copy $source, a repair uses it only when that is safe (S10)', ({
   batches,
   hasGaps = true,
   purgedHere = 0n,

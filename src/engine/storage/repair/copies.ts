@@ -9,12 +9,14 @@ import { ascendWithin, type DamagedRange, type OffsetRange } from '../segment/da
 import { buildFiller, isFiller } from './filler.ts';
 
 /**
- * The committed batches that another replica or the bucket has for a range of offsets. If offsets in the range are missing, compaction has
- * removed them.
+ * Committed batches for a range of offsets, read from another replica or from the bucket. Any offset gaps in the range are the result of
+ * compaction.
  */
 export interface Copy extends OffsetRange {
   readonly records: Buffer;
-  /** Below this offset, the log cleaner may have removed tombstones and transaction markers from the log that these batches come from. */
+  /**
+   * An offset in the source log of these batches. Below this offset, the log cleaner may have removed tombstones and transaction markers.
+   */
   readonly purgedOffset: bigint;
 }
 
@@ -38,8 +40,8 @@ export interface LocalLog {
 }
 
 /**
- * The reason why batches from another replica or the bucket are unsafe for a repair, although they are intact and have the right leader
- * epochs. The text becomes the end of a message for the operator.
+ * The reason why a repair rejects batches from another replica or the bucket as unsafe. Applies only to batches that are intact and have
+ * the right leader epochs. The text is appended to a message for the operator.
  */
 export type Refusal =
   | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
@@ -72,17 +74,17 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   const hasSameSize = startOffset === range.startOffset && endOffset === range.endOffset && sum('sizeInBytes') === range.originalBytes;
   const patch = { startOffset, endOffset, batches };
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
-  // Reject the copy if it could bring a deleted key back (S10). That can happen in two ways. The copy may contain an old value whose
-  // tombstone the local log has already removed. Or the copy may lack the tombstone for an old value that the local log still contains.
+  // Reject these batches if they could bring a deleted key back (S10). They may contain an old value, while the local log has already
+  // removed its tombstone. Or they may lack a tombstone, while the local log still has the old value.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
   if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
   return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
 /**
- * Whether `batch`, from another replica or the bucket, is the intact version of the one damaged local batch. The offsets alone cannot tell,
- * because a log that was compacted less has additional batches in the same range. So the size must match. At least two of these three
- * values must match too: the CRC, the base offset and the first bytes of the records.
+ * Whether `batch` is an intact copy of the damaged local batch. The sizes must be equal, and at least two of these must match: the CRC, the
+ * base offset and the first bytes of the records. Comparing offsets is not enough, because a less compacted replica has additional batches
+ * in the same range.
  */
 function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): boolean {
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;

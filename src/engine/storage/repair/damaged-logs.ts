@@ -18,8 +18,8 @@ export class DamagedLogs {
   readonly #cleaner: LogCleaner;
   readonly #reported: Set<PartitionLog>;
   /**
-   * Remembers the searches of corrupt logs that found no intact batches, so that they are not repeated. A search can read a whole segment,
-   * and the replica that needs the batches asks again every few seconds.
+   * The searches that found no intact batches in a corrupt log. They are cached because a search can read a whole segment, and the
+   * requesting replica retries every few seconds.
    */
   readonly #failedSearches = new BoundedMap<string, true>(maxRememberedSearches);
 
@@ -33,8 +33,8 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // This log is no longer waiting for a repair, so unblock its producers. For example, retention may have deleted the damaged range
-      // before the first repair attempt.
+      // Unblock the producers of this log, because the log no longer waits for a repair. For example, retention may have deleted the
+      // damaged range before the first repair attempt.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
@@ -42,10 +42,10 @@ export class DamagedLogs {
   }
 
   /**
-   * Rereads the first batch of each damaged range, and forgets the range if that batch is intact now. This happens after a temporary I/O
-   * error, for example. The other batches of the range are verified when they are next read.
-   *
-   * A range is kept if the producer states were rebuilt without its batches (`undecidedFrom` is set). Only a repair corrects those states.
+   * Rereads the first batch of each damaged range, and forgets the range if that batch is intact now. For example, the I/O error may have
+   * been temporary. The other batches of the range are verified when they are next read.
+   * Keeps a range if the broker skipped it while rebuilding the producer states (`undecidedFrom` is set). Only a repair corrects those
+   * states.
    * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
    */
   checkAgain(log: PartitionLog): void {

@@ -8,8 +8,8 @@ import type { EpochCache } from '../format/epoch-cache.ts';
 import type { OffsetRange } from '../segment/damaged-ranges.ts';
 
 /**
- * A replacement for a transaction marker (KIP-98) that was lost in a damaged range. Without a replacement, the transaction would stay open,
- * and the marker of the producer's next transaction would decide both transactions.
+ * A replacement for a transaction marker (KIP-98) that was lost in a damaged range. Without it, the transaction would stay open, and would
+ * be committed or aborted together with the producer's next transaction.
  */
 export interface LostMarker {
   readonly offset: bigint;

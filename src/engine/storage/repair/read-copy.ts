@@ -22,8 +22,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // If the offset is in a gap between two segments, start reading after the gap. The offsets in such a gap are lost. If the response
-    // covered them, the requesting replica would assume that compaction had removed them.
+    // If the offset is in a gap between two segments, start the response after the gap. Otherwise the requesting replica would assume that
+    // compaction had removed these offsets, although they are lost.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;
@@ -68,8 +68,8 @@ export async function readCopyFromFiles(
       if (batch.baseOffset >= endOffset || bytes >= maxBytes || (bytes > 0 && damagedFrom !== undefined)) break;
       await clock.scheduler.pause();
       if (batch.baseOffset < startOffset) continue;
-      // The batches must have consecutive offsets. The requesting replica would assume that compaction had caused a gap, and would lose the
-      // records in that gap.
+      // The batches must have consecutive offsets. Otherwise the requesting replica would mistake the gap for compaction, and would lose
+      // the missing records.
       assert(bytes === 0 || batch.baseOffset === batches.at(-1)!.lastOffset + 1n, 'a copy of a corrupt log has a gap (S17)');
       batches.push(batch);
       bytes += batch.sizeInBytes;

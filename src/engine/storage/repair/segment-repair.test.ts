@@ -294,7 +294,7 @@ test('an abort marker with garbage in its header is not mistaken for a data batc
   expect(await bench.readCommitted()).toEqual(['2:next']);
 });
 
-test('giving up a damaged offset aborts no transaction if its batch is too large to be a marker, even with no header', async () => {
+test('giving up a damaged batch aborts no transaction if it is too large to be a marker, even if its header is destroyed', async () => {
   const bench = await new Bench().write([data(4n, 'kept'), batchOf(['x'.repeat(100)]), marker(4n, 'COMMIT')]);
   await bench.damage(1, (bytes) => bytes.fill('A', 0, 70));
   await bench.restart('a kill');
@@ -322,7 +322,9 @@ test('a batch whose base offset is too high is detected as damaged, even if the 
   await expect(readBatches(bench.log, 12n, 1, 24n)).rejects.toThrow('offsets 12 to 15 are damaged');
 });
 
-test.each(endings)('if the first batch of a leader epoch shows the previous epoch, it is detected as damaged after %s', async (ending) => {
+test.each(
+  endings,
+)('a batch that starts a leader epoch is detected as damaged after %s if a bit flip gives it the previous epoch', async (ending) => {
   const bench = await new Bench().write(plain(), (index) => (index < 8 ? 2 : 3));
   await bench.damage(8, (bytes) => (bytes[15]! ^= 1));
   await bench.restart(ending);
@@ -363,7 +365,7 @@ test("if a broker starts with a destroyed batch header, the producer's retry of 
   expect(append(at(4n, 1))).toMatchObject({ firstOffset: 1n, duplicate: true });
 });
 
-test("if a broker starts with a producer's last batch damaged, the producer can continue, and its retry is no duplicate", async () => {
+test("after a start with a producer's last batch damaged, its next batch is accepted, but a retry fails until the repair", async () => {
   const at = (baseSequence: number) => batchOf(['value'], { producerId: 4n, producerEpoch: 0, baseSequence });
   const bench = await new Bench().write([at(0), at(1)]);
   await bench.damage(1);

@@ -47,7 +47,7 @@ export class SegmentRepair {
    */
   readonly #view: SegmentView<Segment>;
 
-  /** @throws StaleViewError if `ranges` are no longer all among the damaged ranges of one segment */
+  /** @throws StaleViewError if the known damage has changed, so that no segment has all of `ranges` any more */
   constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
     assert(ranges.length > 0, `a repair of ${log.name} has no damaged range (S17)`);
     const view = log.segments.view(0n);
@@ -146,10 +146,8 @@ export class SegmentRepair {
 
   /**
    * Updates the compaction state of the log before the patches are written. If a patch has offset gaps, marks the log as allowing gaps.
-   *
-   * A patch of kind `equivalent` comes from a log that was compacted differently, so it can bring old values back. The method therefore
-   * marks the log as dirty from the start of such a patch. The cleaner then removes the old values before it removes their tombstones
-   * (S10).
+   * A patch of kind `equivalent` comes from a log that was compacted differently, so it can bring old values back. So mark the log as dirty
+   * from the patch's start offset. The cleaner then removes the old values before their tombstones (S10).
    */
   async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
     const { compaction } = this.#log;
@@ -161,8 +159,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Writes the repaired version of the segment to `copy`. Intact batches are copied, and damaged ranges are replaced with the batches in
-   * `patches`. Damaged offsets that no patch covers get placeholder batches, which still read as damaged.
+   * Writes the repaired segment to `copy`. Copies the intact batches, and replaces the damaged ranges with the batches in `patches`.
+   * Damaged offsets without a patch are filled with placeholder batches, and remain damaged.
    */
   *#write(copy: SegmentCopy, patches: readonly Patch[]): Steps<void> {
     const target = copy.segment;
@@ -180,8 +178,8 @@ export class SegmentRepair {
       yield;
       if (part instanceof RecordBatch) add(part.buffer);
       if (part instanceof RecordBatch || part === undefined) continue;
-      // Abort this attempt if a reader has meanwhile found damage in batches that were already copied. The new segment would otherwise
-      // contain those offsets twice. Also abort if two damaged ranges overlap, which corrupt base offsets can cause.
+      // Abort this attempt if a reader has just found damage in batches that were already copied. Otherwise those offsets would be written
+      // twice. Also abort if two damaged ranges overlap. Corrupt base offsets can cause such an overlap.
       const { baseOffset, endOffset: segmentEnd, damage } = this.#segment;
       if (part.startOffset < target.endOffset || !ascendWithin(damage.all, { startOffset: baseOffset, endOffset: segmentEnd }))
         throw new StaleViewError('the damage has changed');
@@ -239,8 +237,8 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // Set `undecidedFrom` on the damaged ranges of the old segment too, because their transaction outcomes are equally unknown. Readers use
-    // the old segment until the repaired segment replaces it, and that replacement may fail.
+    // Also set `undecidedFrom` on the damaged ranges of the old segment, where the transaction outcomes are unknown too. Readers still use
+    // the old segment until it is replaced, and the replacement may fail.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -308,9 +306,9 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the latest producer states that are unaffected by damage. Normally these are the current states. If a replay had to skip a
-   * damaged range, they are the states from before the first skipped range. A skipped range may contain an abort marker, so later states
-   * can wrongly show that transaction as committed.
+   * Returns the latest producer states that are unaffected by damage. Normally these are the current states. But if a replay has skipped
+   * damaged ranges, returns the states from before the first of those ranges. Later states can wrongly show a transaction as committed,
+   * because its abort marker may have been skipped.
    */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
@@ -337,9 +335,7 @@ export class SegmentRepair {
     return types;
   }
 
-  /**
-   * Copies the bytes of the damaged ranges to the quarantine. Skips each range for which the patches restore exactly the original batches.
-   */
+  /** Saves the damaged bytes in a quarantine directory. Skips a range if the repair restores exactly its original batches. */
   async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
@@ -357,8 +353,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the leader epochs for the empty batches, markers and placeholders that a repair creates. The log's epoch cache does not cover
-   * offsets below the log start offset, so those offsets get `previousEpoch`.
+   * Returns the leader epochs to use for the batches that a repair creates (empty batches, markers and placeholders). Offsets below the log
+   * start offset get `previousEpoch`, because the log's epoch cache does not cover them.
    */
   #epochsAfter(previousEpoch: number): EpochCache {
     const { epochs } = this.#log;
@@ -384,7 +380,7 @@ export class SegmentRepair {
       if (part === undefined || (part instanceof RecordBatch ? part.lastOffset >= from : part.endOffset > from)) yield part;
   }
 
-  /** @param violation the end of the error message, which starts with "the repair of FILE" */
+  /** @param violation the text that follows "the repair of FILE" in the error message */
   #assert(condition: boolean, violation: string): void {
     if (!condition) assert.fail(`the repair of ${this.#segment.location} ${violation}`);
   }

@@ -90,8 +90,8 @@ export class DamageScan {
   }
 
   /**
-   * Finds where a scan can start: searches the offset index backwards from `from` for an intact batch. A scan cannot start inside damage,
-   * because only the preceding intact batch tells at which offset a damaged range starts.
+   * Returns the starting point for a scan: an intact batch, found by searching the offset index backwards from `from`. A scan must not
+   * start inside a damaged range, because the range's start offset is derived from the preceding intact batch.
    */
   *#findStart(from: number): Generator<undefined, Boundary> {
     const { offsetIndex, baseOffset, damage } = this.#segment;
@@ -111,16 +111,16 @@ export class DamageScan {
   }
 
   /**
-   * Finds how far the damage that begins at `start` extends, in file positions and in offsets.
+   * Finds the end of the damage that begins at `start`, as a file position and as an offset.
    * @param end the start of the next known damaged range, or the end of the segment
-   * @returns undefined if the invalid bytes cover no offsets, because the next intact batch continues at the offset of `start`
+   * @returns undefined if no offsets are lost, that is, if the next intact batch has the offset of `start`
    */
   *measure(start: Boundary, end: Boundary, fault: string): Generator<undefined, DamagedRange | undefined> {
     const { position: from, offset: startOffset } = start;
     const head = Buffer.from(this.#read(from, maxMarkerBytes, end));
     const header = head.length < recordBatchHeaderSize ? undefined : new RecordBatch(head);
-    // To find the next intact batch, first try the length field of the damaged batch. Search byte by byte only if that fails, because such
-    // a search could mistake a record's value for a batch.
+    // To find the next intact batch, first follow the length field of the damaged batch. A byte-by-byte search is only the fallback,
+    // because it could mistake a record's value for a batch.
     const { position: to, offset: endOffset } = (header && this.#followLength(header, start, end)) ?? (yield* this.#findIntact(start, end));
     assert(from < to && to <= end.position && endOffset <= end.offset, `damage in ${this.#segment.location} exceeds its bounds (S16)`);
     if (endOffset <= startOffset) return undefined;
@@ -142,8 +142,8 @@ export class DamageScan {
   }
 
   /**
-   * Returns where a damaged batch ends, according to its length field. Returns undefined if that field cannot be trusted, because no intact
-   * batch with the expected next offset starts there.
+   * Returns where a damaged batch ends, according to its length field. The field is trusted only if it points to an intact batch with the
+   * expected next offset. Otherwise returns undefined.
    */
   #followLength({ sizeInBytes, lastOffset, lastOffsetDelta }: RecordBatch, start: Boundary, end: Boundary): Boundary | undefined {
     const position = start.position + sizeInBytes;

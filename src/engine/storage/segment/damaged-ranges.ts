@@ -22,8 +22,8 @@ export interface OffsetRange {
  */
 export interface DamagedRange extends OffsetRange {
   /**
-   * `from` and `to` are the file positions of the damage; `to` is exclusive. If the range stands for offsets that are missing between this
-   * segment and the next, both equal the file size.
+   * The damage covers the file positions `from` (inclusive) to `to` (exclusive). For an offset gap between this segment and the next, both
+   * positions equal the file size.
    */
   readonly from: number;
   readonly to: number;
@@ -34,9 +34,9 @@ export interface DamagedRange extends OffsetRange {
   /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * Set if the broker had to skip this range when it rebuilt the indexes or the producer states. Such a range is called *undecided*,
-   * because it may contain transaction markers that the broker has not seen. The outcome of transactions is then unknown from the offset
-   * `undecidedFrom` up to the range.
+   * Set if the broker skipped this range when it rebuilt the indexes or the producer states. The broker may then have missed transaction
+   * markers, so the range is called *undecided*. The outcome of transactions is unknown between the offset `undecidedFrom` and the start of
+   * the range.
    */
   undecidedFrom?: bigint | undefined;
 }
@@ -68,8 +68,8 @@ export class DamagedRanges {
   }
 
   /**
-   * Whether the broker had to skip any of these ranges when it rebuilt the indexes or the producer states. The indexes and later producer
-   * snapshots may then be wrong, so the next start must rebuild them.
+   * Whether the broker skipped a damaged range of this segment while rebuilding the indexes or the producer states. If so, the indexes and
+   * the later producer snapshots may be wrong, and the next start must rebuild them.
    */
   get hasUnreplayed(): boolean {
     return this.#all.some(({ undecidedFrom }) => undecidedFrom !== undefined);
@@ -128,8 +128,8 @@ export function describeOffsets({ startOffset, endOffset }: OffsetRange): string
 }
 
 /**
- * Returns the open transactions whose commit or abort marker (KIP-98) may have been in a damaged range. By default, these are all open
- * transactions. The result is smaller if the damaged bytes still show that they held no marker, or whose marker they held.
+ * Returns the open transactions whose commit or abort marker (KIP-98) may have been in a damaged range. By default, returns all open
+ * transactions. Returns fewer if the damaged bytes still show that the range had no marker, or show which producer the marker belonged to.
  * @param producers the producer states at the start of the range
  */
 export function findAffectedTransactions(range: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
@@ -139,8 +139,8 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
   if (head === undefined) return open;
   if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // Treat the damaged batch as a data batch, not a marker, if its header has a sequence number and no control flag. A marker would look
-  // like this only if both fields were corrupt. Also require a plausible timestamp and record count, to rule out random bytes.
+  // Assume that the damaged batch is not a transaction marker if its header has a sequence number and no control flag. In a marker, both
+  // fields would have to be corrupt to look like this. Also require a plausible timestamp and record count, to rule out random bytes.
   if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
     return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {

@@ -87,8 +87,8 @@ export class IndexFile {
   }
 
   /**
-   * Whether a damaged page has lost all entries but its first. No checksum may then be written for this index file, so that the next start
-   * rebuilds the index.
+   * Whether a page was damaged, so that only its first entry is left. If so, do not write a checksum for this index file. The next start
+   * then rebuilds the index.
    */
   get hasLostEntries(): boolean {
     return this.#hasLostEntries;

@@ -331,10 +331,9 @@ export class Segments {
   }
 
   /**
-   * Checks whether the next batches need a new segment, because the active segment is full or too old, or cannot index their offsets.
-   * @returns the base offset for {@link roll}; undefined if the batches fit. The base offset is the log end offset even if the batches
-   * start after an offset gap, so that recovery can detect lost records. Only if the gap is too large for an index entry is it the offset
-   * of the first batch
+   * Checks whether the next batches need a new segment. They do if the active segment is full or too old, or cannot index their offsets.
+   * @returns the base offset for {@link roll}; undefined if the batches fit. This is normally the log end offset, even before an offset
+   * gap, so that recovery can detect lost records. If the gap is too large for an index entry, it is the base offset of the first batch
    */
   baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
     const { active, config } = this;
@@ -395,9 +394,9 @@ export class Segments {
 
   /**
    * Removes the batch that contains `offset`, and all later batches. Empties the log if that batch starts below the log start offset. New
-   * batches go into a new segment. In a shortened file, sectors that a crash loses could show old data instead of zeros.
-   * @returns the offset below which no records were removed. If an offset gap precedes the removed batches, this offset is above the new
-   * log end offset. A segment never ends with a gap, because recovery would mistake the gap for lost records
+   * batches go into a new segment, because a crash could bring back old data in the shortened file.
+   * @returns the offset below which no records were removed. It is above the new log end offset if an offset gap precedes the removed
+   * batches. The gap is removed too, because recovery would mistake a gap at the end of a segment for lost records
    * @throws CorruptLogError
    */
   truncateTo(offset: bigint): bigint {

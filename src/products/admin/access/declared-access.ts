@@ -70,8 +70,8 @@ export async function addDeclaredUsers(
     const { name } = user;
     const state = await findDeclaredUserState(user, options);
     if (state === 'removed' || state === 'other password') return state;
-    // Add a missing SCRAM mechanism only if the user is not yet recorded as applied: a crash has then interrupted its creation. If the user
-    // is recorded, an administrator has removed the mechanism.
+    // Add a missing SCRAM mechanism only if the user is not yet recorded as applied. In that case, a crash has interrupted the creation of
+    // the user. Otherwise, an administrator has removed the mechanism.
     for (const [password, mechanisms] of passwordsOf(user)) {
       const isIncomplete = mechanisms.some((mechanism) => image().scramCredentials.get(name, mechanism) === undefined);
       if (isIncomplete && !isRecordedIn(image(), 'cluster.init.users', options)(name))

@@ -61,7 +61,7 @@ export async function setPassword(cluster: Cluster, { user, password, mechanisms
   }
 }
 
-/** Removes the credential of a user for one mechanism. @param code of the mechanism */
+/** Removes the credential of a user for one mechanism. @param code Kafka's code for the SCRAM mechanism */
 export async function removeCredential(cluster: Cluster, user: string, code: number): Promise<void> {
   await alterCredentials(cluster, user, { deletions: [{ name: user, mechanism: code }], upsertions: [] });
 }

@@ -5,7 +5,7 @@ import { OffsetSet, type Span } from './offset-set.ts';
 const span = fc.record({ from: fc.bigInt(0n, 30n), until: fc.bigInt(0n, 30n) });
 const offsetsOf = ({ from, until }: Span) => Array.from({ length: Number(until - from) }, (_, index) => from + BigInt(index));
 
-test('an offset set that is restored from its commit lacks exactly the offsets that were never added', () => {
+test('an offset set contains the same offsets after toCommit and fromCommit', () => {
   fc.assert(
     fc.property(fc.array(span), span, (added, asked) => {
       const set = new OffsetSet();

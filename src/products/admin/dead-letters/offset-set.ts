@@ -38,8 +38,8 @@ export class OffsetSet {
   }
 
   /**
-   * Counts the spans at the start of the list that match. Uses binary search for speed, because a broker adds all ranges of an HTTP request
-   * without yielding to the event loop.
+   * Counts the matching spans at the start of the list. Uses binary search, because a broker adds all ranges of an HTTP request without
+   * yielding to the event loop.
    */
   #countLeading(matches: (span: Span) => boolean): number {
     let [low, high] = [0, this.#spans.length];

@@ -26,7 +26,7 @@ const maxOffset = 2n ** 63n - 1n;
 /** Why a dead letter cannot be resent. */
 export interface Refusal {
   readonly reason: string;
-  /** The topic named in the dead letter's headers. Set only if the dead letter could be resent once the user allows this topic. */
+  /** The topic named in the dead letter's headers. Set only if the resend needs the user to allow this topic. */
   readonly unconfirmedTopic?: string;
 }
 
@@ -53,9 +53,9 @@ export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number,
 }
 
 /**
- * Returns a function that finds the partition for a copy of a record (see {@link keptPartition}), given the source partition and offset.
- * The key of the copy is not enough: the user may have edited the key, or read the record in another cluster. So the function reads the
- * original record. If compaction has removed the original, it uses later records with the same key.
+ * Returns a function that chooses the partition for a copy of a record; see {@link keptPartition}. The function reads the original record
+ * at the source partition and offset. It cannot rely on the copy alone: the user may have edited the key, or read the record in another
+ * cluster. If compaction has removed the original, the function uses a later record with the same key.
  */
 export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
   const lastReads = new BoundedMap<number, Span & { readonly byKey: ReadonlyMap<string | undefined, LogRecord> }>(100);
@@ -100,8 +100,8 @@ export class Originals {
     if (origin === undefined) return { reason: 'the headers name no original topic' };
     const topic = await this.#findTopic(origin.topic);
     if (typeof topic === 'string') return { reason: topic };
-    // Accept the topic in the headers only if the user or a share group confirms it. Otherwise, a forged dead letter could write to any
-    // topic with the rights of the resending user.
+    // Accept the topic named in the headers only if the user has allowed it, or the share group reads it. Otherwise, a forged dead letter
+    // could write to any topic with the rights of the resending user.
     const isNamed = this.#namedTopics.includes(topic.name);
     const unconfirmed = { reason: `only their headers say that they are from ${topic.name}`, unconfirmedTopic: topic.name };
     if (!isNamed && !(origin.group && (await this.#findTopicsOfGroup(origin.group)).has(topic.name))) return unconfirmed;

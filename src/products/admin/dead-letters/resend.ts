@@ -60,18 +60,18 @@ export interface ResendResult {
 }
 
 /**
- * A record to resend, with the offsets of the dead-letter topic that are done once it is written. These are the offset of its dead letter,
- * and any offset gap before it.
+ * A record to resend. `span` has the offsets of the dead-letter topic to mark as done after the write: the offset of the dead letter, and
+ * any gap before it.
  */
 interface Pending extends Original {
   readonly span: Span;
 }
 
 /**
- * Sends dead letters back to the topic and partition in their headers, if a share group reads that topic or the user allows it. The dead
- * letters stay in the dead-letter topic. So the progress is committed after each write, as offsets of the group {@link resendGroupOf}.
- * Records can be written twice if a resend is killed between the write and the commit, or if two resends run at once. Transactions would
- * not help: share groups read aborted records by default.
+ * Sends dead letters back to the topic and partition in their headers. A share group must read that topic, or the user must allow it. The
+ * dead letters are not deleted. Instead, the progress is committed after each write, as offsets of the group {@link resendGroupOf}.
+ * Records can be written twice if a resend is killed before a commit, or if two resends run at once. Transactions would not help, because
+ * share groups read aborted records by default.
  * @throws KafkaError, NetworkError, UnknownOutcomeError
  */
 export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, options: ResendOptions = {}): Promise<ResendResult> {

@@ -19,7 +19,10 @@ import {
   type ValueType,
 } from '#schemas';
 
-/** A value of a {@link ValueType}. Dates are days since 1970, times are in their unit, decimals are unscaled, and JSON is text. */
+/**
+ * A value of a {@link ValueType}. A date is the number of days since 1970. A time uses the unit of its type. A decimal is its unscaled
+ * integer, and JSON is text.
+ */
 export type Cell = null | boolean | number | bigint | string | Buffer | Cell[] | Map<string, Cell> | StructCell;
 export interface StructCell {
   [name: string]: Cell | undefined;

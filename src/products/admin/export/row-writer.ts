@@ -5,9 +5,7 @@ import { type ExportedRecord, type PartTypes, Table } from './table.ts';
 
 /** The columns are derived from the schemas of the first records. This is the size of that sample, in bytes. */
 const sampleBytes = 4 * 1024 * 1024;
-/**
- * Constants for estimating the memory of a row: bytes per column or header, and bytes per character of JSON that is parsed into objects.
- */
+/** Estimated memory use of a row, in bytes: per column, per header, and per character of parsed JSON. */
 const bytesPerCell = 32;
 const bytesPerHeader = 160;
 const bytesPerJsonCharacter = 4;

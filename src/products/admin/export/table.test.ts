@@ -36,7 +36,7 @@ test.each([
   { old: 'long', now: 'float', kind: 'double' },
   { old: 'string', now: 'bytes', kind: 'json' },
   { old: 'long', now: { type: 'long', logicalType: 'timestamp-millis' }, kind: 'json' },
-])('a field whose type has changed from $old to $now gets a column of the type $kind', ({ old, now, kind }) => {
+])('if the type of a field changes from $old to $now, its column gets the type $kind', ({ old, now, kind }) => {
   const value = mergeTypes(avroType({ field: now }), avroType({ field: old }));
 
   expect(new Table({ key: undefined, value }).columns.get('field')).toEqual({ kind });
@@ -48,7 +48,7 @@ test.each([
   { schema: { type: 'number' }, json: '12345678901234567890123', path: 'value.field' },
   { schema: { type: 'string', format: 'date-time' }, json: '"yesterday"', path: 'value.field' },
   { schema: { type: 'array', items: { properties: { a: { type: 'string' } } } }, json: '[{"b":1}]', path: 'value.field[0].b' },
-])('if $json does not fit the columns of $schema, the row contains the whole JSON', ({ schema, json, path }) => {
+])('if the value $json does not fit the columns of the schema $schema, the row contains the whole JSON', ({ schema, json, path }) => {
   const whole = `{"other":true,"field":${json}}`;
 
   const row = rowOf(typeOf('JSON', { properties: { other: { type: 'boolean' }, field: schema } }), whole);

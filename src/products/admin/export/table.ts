@@ -28,9 +28,8 @@ const header: ValueType = { kind: 'struct', fields: new Map(Object.entries({ key
 
 /**
  * The columns of an export, which are the same in all formats.
- *
- * **Invariant: a row has all data of its record.** If the typed columns cannot hold a key or value, another column has its JSON or its
- * bytes, and `error` says why.
+ * **Invariant: a row has all data of its record.** If a key or value does not fit the typed columns, it is stored in another column as JSON
+ * or bytes. The column `error` then gives the reason.
  */
 export class Table {
   readonly columns: ReadonlyMap<string, ValueType>;

@@ -13,7 +13,7 @@ import { findTopicGroups } from './topic-groups.ts';
 
 /** Start offsets and groups are omitted if they are not available quickly. */
 const requestTimeoutMs = 3_000;
-/** Limits the number of topics for which groups are searched, because each topic needs a request to every coordinator. */
+/** Maximum number of topics whose consumer groups are looked up. Each topic costs one request to every coordinator. */
 const maxTopicsWithGroups = 10;
 
 /**

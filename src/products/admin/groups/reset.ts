@@ -24,8 +24,8 @@ export type ResetTarget =
   | { readonly to: 'offset'; readonly offset: bigint }
   | { readonly to: 'shift'; readonly by: bigint }
   /**
-   * Offset of the first record with this timestamp (in milliseconds since 1970) or a later one. If all records are older, the log end
-   * offset.
+   * The offset of the first record at or after this timestamp (in milliseconds since 1970). If all records are older, the target is the log
+   * end offset.
    */
   | { readonly to: 'time'; readonly timestamp: bigint }
   /** An explicit offset for each partition. */
@@ -72,9 +72,9 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
 }
 
 /**
- * Computes the new offsets of a group without committing them, like `kafka-consumer-groups.sh --reset-offsets --dry-run`. An offset before
- * the log start is replaced by the log start offset, and an offset after the log end by the log end offset. With the target `current`, a
- * partition without a committed offset gets the log end offset.
+ * Computes the new offsets of a group without committing them, like `kafka-consumer-groups.sh --reset-offsets --dry-run`. Each offset is
+ * clamped to the range from the log start offset to the log end offset. With the target `current`, a partition without a committed offset
+ * gets the log end offset.
  * @throws KafkaError NON_EMPTY_GROUP if the group has members; INVALID_REQUEST for a shift without a committed offset; the error of a
  * partition whose offsets cannot be read
  */

@@ -82,7 +82,7 @@ test.each([
     { reason: 'connecting to kafka-2:9092: the certificate has expired', isSecurityError: true },
     'cannot connect to kafka-2:9092: the certificate has expired',
   ],
-])('doctor explains why only this machine cannot reach a broker: %j', (failure, expected) => {
+])('if a broker is unreachable only from this machine, doctor explains why: %j', (failure, expected) => {
   expect(format({ brokers: [broker(2, failure)] })[0]).toBe(`fail Broker 2: ${expected}`);
 });
 
@@ -100,7 +100,7 @@ test('doctor notes partitions with 1 replica in a cluster of 3 brokers', () => {
   );
 });
 
-test('doctor notes an observer in a cluster with one voter, unless that voter is a dedicated controller', () => {
+test('doctor prints a note about an observer if the cluster has a single voter that is not a dedicated controller', () => {
   const cluster = { brokers: [broker(1), broker(2)], voters: voters.slice(0, 1), observers: [2] };
 
   expect(format(cluster).join()).toContain('note Observers');

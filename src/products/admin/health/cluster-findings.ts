@@ -25,7 +25,7 @@ export function withVerdict(findings: readonly Finding[], problems: readonly Pro
 /** Describes what `doctor` has seen from this machine. Problems of the cluster itself come from the cluster's health report instead. */
 export function clusterFindings(cluster: InspectedCluster): Finding[] {
   const { brokers, controller, mayDescribe, voters, observers, directories, goals, lacksGoals } = cluster;
-  // If no voter is a broker, all brokers are meant to be observers.
+  // If all voters are dedicated controllers, it is normal that every broker is an observer.
   const hasSeparateControllers = voters?.every((voter) => brokers.every(({ id }) => id !== voter.id));
   // Skip voters that are fenced brokers, because the cluster's health report already lists them.
   const unexplained = voters?.filter((voter) => brokers.every(({ id, isFenced }) => id !== voter.id || !isFenced)) ?? [];

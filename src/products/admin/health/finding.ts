@@ -14,7 +14,7 @@ export interface Finding {
   readonly advice?: string | undefined;
 }
 
-/** Reports a check whose requests have failed. Throws any other error. */
+/** Turns a Kafka error or a network error into a "not checked" warning. Rethrows any other error. */
 export function notChecked(what: string, error: unknown): Finding[] {
   if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;
   return [{ what, level: 'warn', seen: `not checked: ${error.message}` }];

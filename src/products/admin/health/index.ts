@@ -1,6 +1,6 @@
 /**
- * The findings of `doctor`. They come from the cluster's health report, and from further checks that need a client or would take a broker
- * too long.
+ * The findings of `doctor`. Some come from the cluster's health report. The others come from checks that need a client, or that are too
+ * slow to run in a broker.
  */
 
 import { type Cluster, ClusterWithTimeouts, ifAvailable } from '#client';
@@ -53,8 +53,8 @@ export async function checkHealth(cluster: Cluster, probes: BrokerProbes, comman
     ...peers,
     ...others.flat(),
   ];
-  // Omit the group problems of the cluster's health report. groupFindings applies the same rule to the groups that this user may describe,
-  // and also lists all causes of their lag.
+  // Omit lagging groups from the health report, because `groupFindings` reports them with all causes of their lag. That function applies
+  // the same rule, but only to groups that this user may describe.
   const { problems } = verdict ?? judgeFromOutside(inspected);
   return withVerdict(
     findings,

@@ -11,7 +11,8 @@ export function quorumFindings(size: number, voters: readonly VoterStatus[], obs
   const findings = [sizeFinding(size, lacksGoals), ...voters.flatMap(voterFindings)];
   if (observers.length === 0) return findings;
   const seen = `${formatBrokerIds(observers)} ${observers.length === 1 ? 'follows' : 'follow'} the metadata log without a vote`;
-  // Observers are normal in a large cluster. With only one voter or an even number of voters, an observer should become a voter.
+  // Observers are normal in a large cluster. But if the quorum has one voter or an even number of voters, an observer should become a
+  // voter.
   const isNormal = size > 2 && size % 2 === 1;
   return [
     ...findings,

@@ -64,8 +64,8 @@ export function judgeFromOutside({
   const ofCluster = judgeCluster({
     brokers: brokers.map(({ id, isFenced, reason }) => ({
       id,
-      // An unreachable broker gets the state `silent` only if there is no controller. If there is a controller and the broker were down,
-      // the broker would be fenced.
+      // Mark an unreachable broker as `silent` only if there is no controller. A controller would have fenced the broker if it were really
+      // down.
       state: isFenced ? 'fenced' : reason !== undefined && lacksController ? 'silent' : 'running',
       isCordoned: directories.some(({ broker, isCordoned }) => broker === id && isCordoned),
       hasSlowDisk: false,

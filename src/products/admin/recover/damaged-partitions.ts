@@ -10,8 +10,8 @@ export interface DamagePlan {
   readonly partition: Pick<OfflinePartition, 'topic' | 'topicId' | 'partition' | 'leaderEpoch'>;
   readonly leader: number;
   /**
-   * The damaged ranges. If the operator accepts the loss of a range, transactions that are open between its `undecidedOffset` and the range
-   * may be aborted.
+   * The damaged ranges. Accepting the loss of a range may abort transactions. This affects the transactions that are open between
+   * `undecidedOffset` and the damaged range.
    */
   readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
   /** The replicas that are down. They may have intact copies. */

@@ -16,7 +16,7 @@ export type Evidence = { readonly endOffset: bigint } & (
 /** The offsets at the end of a partition that an election loses. New records reuse them. */
 export interface LostTail {
   readonly startOffset: bigint;
-  /** Proof of the highest offset that is known to have existed. Null if nothing shows that there were any records from `startOffset` on. */
+  /** Proof of the highest offset that is known to have existed. Null if no record at or after `startOffset` is known to have existed. */
   readonly evidence: Evidence | null;
   /** True if it is certain that the partition had no records beyond the end offset in `evidence`. */
   readonly isEndExact: boolean;
@@ -29,8 +29,8 @@ export interface Loss {
   /** The offsets that are lost at the end of the log. Null if the replica is known to have all records up to the end. */
   readonly tail: LostTail | null;
   /**
-   * Offsets that the replica has, but that may be uncommitted. A later leader, whose log is unknown, may have committed other records at
-   * these offsets. Null if no later leader can have done so.
+   * Offsets at which this replica may have uncommitted records. A later leader may have committed different records there, and that
+   * leader's log is unknown. Null if this cannot have happened.
    */
   readonly unconfirmed: OffsetRange | null;
 }
@@ -96,7 +96,7 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
   if (complete === undefined && furthestGroup !== null && furthestGroup.offset > leader.logEndOffset)
     evidence.push({ source: 'group', group: furthestGroup.group, endOffset: furthestGroup.offset });
 
-  // The partition has no leader in its current leader epoch. So records of the previous epoch were written by the last leader.
+  // The current leader epoch has no leader, so the epoch before it belongs to the last leader.
   const followsLastLeader = hasCommittedRecords(leader) || lastEpochOf(leader) >= partition.leaderEpoch - 1;
   const confirmedEnd = maxOffset(leader.highWatermark, complete?.logEndOffset ?? 0n);
   const unconfirmed = followsLastLeader || confirmedEnd >= startOffset ? null : { startOffset: confirmedEnd, endOffset: startOffset };

@@ -31,7 +31,7 @@ export function isElectable(plan: Recovery): plan is ElectablePlan {
   return plan.election !== undefined;
 }
 
-/** Runs the planned unclean elections, and accepts the loss of the planned damaged offsets. Both actions can lose records. */
+/** Runs the planned unclean elections, and accepts the loss of the damaged ranges in the plans. Both actions can lose records. */
 export async function executeRecoveries(cluster: Cluster, plans: readonly Recovery[]): Promise<Failures> {
   const failures: Failures = new Map(plans.filter((plan) => !isElectable(plan) && !isDamagePlan(plan)).map((plan) => [plan, 'no replica']));
   const check = (plan: Recovery, outcome: Outcome) => {

@@ -59,8 +59,8 @@ export async function restorePartition(
       end = endOffset;
     }
   };
-  // Start early enough that `point.read` sees all open transactions, because it adds the markers that end them. If some of these markers
-  // are already appended, start at the beginning: they affect the offsets of the remaining markers.
+  // Start reading early enough to include all open transactions, because `point.read` adds the markers that end them. If some of these
+  // markers are already appended, read from the beginning. Those markers affect the offsets of the remaining markers.
   const isWithinMarkers = end > stored.endOffset && state.lastStableOffset < end;
   const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
   let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));
@@ -81,7 +81,10 @@ export async function restorePartition(
   return oldestMs;
 }
 
-/** The batches from offset `end` on that fit into one request. Empty batches fill the gaps, because a log cannot skip offsets. */
+/**
+ * Returns as many batches as fit into one request, starting at offset `end`. Fills gaps with empty batches, because a log cannot skip
+ * offsets.
+ */
 function nextRequest(batches: readonly RecordBatch[], end: bigint): RecordBatch[] {
   const request: RecordBatch[] = [];
   let [next, bytes] = [end, 0];

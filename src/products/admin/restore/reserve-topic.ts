@@ -16,8 +16,8 @@ import { describeSettings } from '../describe-settings.ts';
 import { sendRestoredRecords } from './partition-restore.ts';
 
 /**
- * A temporary restore id. It blocks producers until all leaders have confirmed that an existing topic is empty. If a topic with this
- * restore id has records, they do not come from the restore.
+ * A temporary restore id for an existing topic. It blocks producers until all leaders have confirmed that the topic is empty. The restore
+ * writes no records while this id is set.
  */
 const checkingId = 'checking';
 
@@ -45,8 +45,9 @@ export function setRestoreId(cluster: Cluster, name: string, restoreId: string |
 }
 
 /**
- * Reserves a topic for this restore: the topic has no other records, and no producer can write to it. Also accepts an existing topic that
- * has never had records, because clients often recreate a deleted topic at once. Such a topic keeps its replicas and its own settings.
+ * Reserves a topic for this restore, so that it contains only restored records and producers cannot write to it. An existing topic is
+ * accepted if it has never had records, because clients often recreate a deleted topic at once. Such a topic keeps its replicas and its own
+ * settings.
  * @throws TopicInUseError; KafkaError; NetworkError
  */
 export async function reserveTopic(cluster: Cluster, layout: TopicLayout, restoreId: string): Promise<KnownTopic> {

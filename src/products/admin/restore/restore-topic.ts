@@ -105,10 +105,7 @@ async function planLayout(cluster: Cluster, name: string, source: TopicImage, co
   return { name, partitions: source.partitions.length, replicationFactor, settings };
 }
 
-/**
- * Raises the log start offsets to those of the restore point. This removes the empty batches that fill the offsets before the first
- * records.
- */
+/** Raises the log start offsets to those of the restore point. This removes the empty batches that pad each log up to its first record. */
 async function raiseStartOffsets(cluster: Cluster, topic: string, stored: readonly RestoredPartition[]): Promise<void> {
   const starts = stored.flatMap(({ partition, startOffset: offset }) => (offset > 0n ? [{ topic, partition, offset }] : []));
   for (const result of await deleteRecordsBefore(cluster, starts)) if ('error' in result) throw result.error;

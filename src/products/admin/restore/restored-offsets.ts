@@ -18,8 +18,8 @@ export interface RestoredGroups {
 }
 
 /**
- * A record of `__consumer_offsets`. `value` is undefined for a tombstone, and if the offset was committed for an earlier topic with the
- * same name.
+ * A record of `__consumer_offsets`. `value` is undefined in two cases: the record is a tombstone, or the offset belongs to an earlier topic
+ * with the same name.
  */
 interface Commit {
   readonly key: string;

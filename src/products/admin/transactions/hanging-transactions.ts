@@ -1,8 +1,8 @@
 /**
  * Finds hanging transactions. A transaction hangs if it is open in a partition, but no coordinator tracks it for that partition. Such a
  * transaction never times out (KIP-664). Kafka's tool suspects only transactions that have been idle for 15 minutes. This code needs no
- * such delay, because it reads the partition both before and after it asks the coordinators. A coordinator completes a transaction only
- * after the partition has the marker, so a completed transaction is closed at the second read.
+ * such delay: it reads the partition, asks the coordinators, and then reads the partition again. If a transaction has completed in between,
+ * the second read shows it as closed, because a coordinator writes the markers first.
  */
 
 import {
@@ -43,7 +43,7 @@ export interface HangingTransactions {
 }
 
 /**
- * Searches a topic for hanging transactions, or all topics that the client may describe.
+ * Finds the hanging transactions in one topic, or in all topics that the client may describe.
  * @throws KafkaError if the topic does not exist, or as {@link keepHanging} does
  */
 export async function findHangingTransactions(cluster: Cluster, topic?: string): Promise<HangingTransactions> {
@@ -99,7 +99,9 @@ function willGetMarker({ described, ...place }: AttributedTransaction): boolean 
   return described.state === 'Ongoing' && described.partitions.some((each) => nameOf(each) === nameOf(place));
 }
 
-/** Throws unless the client may describe all transactional ids, because ListTransactions silently omits the others. */
+/**
+ * Throws unless the client may describe all transactional ids. ListTransactions silently omits the ids that the client may not describe.
+ */
 async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction): Promise<void> {
   // Test the name `*`, because only an ACL for all transactional ids matches it. Any broker can answer, because a broker checks access even
   // if it is not the coordinator.
@@ -112,8 +114,8 @@ async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction)
 }
 
 /**
- * Checks that each partition of __transaction_state has a leader, and that this broker knows that it is the leader. No broker lists the
- * transactions of a partition without a leader.
+ * Checks that each partition of __transaction_state has a leader that responds to offset requests. If a partition has no leader, no broker
+ * lists its transactions.
  * @returns a string that changes whenever a coordinator moves
  */
 async function readCoordinatorEpochs(cluster: Cluster): Promise<string> {

@@ -93,8 +93,8 @@ async function findAccess(
 }
 
 /**
- * Checks that all named users exist. @param access the ACLs and quotas to remove. A user who has only ACLs or quotas counts as existing,
- * because an earlier removal may have failed halfway.
+ * Checks that all named users exist. A user with only ACLs or quotas counts as existing, because an earlier removal may have failed
+ * halfway. @param access the ACLs and quotas to remove
  */
 async function checkNames(cluster: Cluster, names: readonly string[], users: readonly User[], access: Access | undefined): Promise<void> {
   const found = new Set([

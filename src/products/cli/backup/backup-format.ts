@@ -4,8 +4,8 @@ import { escapeControlCharacters } from '#util';
 
 const maxListed = 20;
 /**
- * The latest time that is formatted: the last millisecond of the year 9999. A long retention period can end later than a Date can
- * represent.
+ * The latest time that can be formatted: the last millisecond of the year 9999. Without this limit, the end of a long retention period
+ * could overflow a Date.
  */
 const maxTimeMs = 253_402_300_799_999;
 

@@ -63,7 +63,7 @@ async function readOrders(options: Parameters<typeof startCluster>[0]): Promise<
   return (await cluster.records('orders')).map(({ value }) => String(value));
 }
 
-test('restore uses the latest complete restore point, and mentions a newer incomplete point and a lowered replication factor', async () => {
+test('`restore` picks the latest complete restore point, and mentions a newer incomplete point and a lower replication factor', async () => {
   const { data, restore } = prepare();
 
   const { code, output, errors } = await restore();
@@ -85,7 +85,7 @@ test('restore --incomplete restores the newest records, and warns that the resto
   expect(await readOrders({ directory: data })).toEqual(['first', 'second', 'third']);
 });
 
-test('restore names a damaged object, and the restore point that it suggests instead works in the same directory', async () => {
+test('if an object is damaged, `restore` names it and suggests another restore point, which works in the same directory', async () => {
   const { bucket, data, restore } = prepare();
   writeFileSync(join(bucket, lastPack), readFileSync(join(bucket, lastPack)).reverse());
 

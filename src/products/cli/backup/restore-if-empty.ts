@@ -1,4 +1,4 @@
-/** `--restore-if-empty` lets the same command line do the first start, normal restarts, and the start after the loss of all data. */
+/** With `--restore-if-empty`, one command line works for the first start, for normal restarts, and for a start after all data was lost. */
 import type { Disk, Platform } from '#platform';
 import { CliError } from '../cli-error.ts';
 import { type BucketFlags, findBucketUrl } from '../common/bucket-flags.ts';

@@ -78,9 +78,8 @@ async function choosePoint(cluster: Cluster, source: RestoreSource, flags: Resto
 }
 
 /**
- * Chooses among several topics that had the same name at different times. Prefers the deleted topic, because clients often recreate a
- * topic, and the cluster already has the recreated topic. Fails if several of the topics were deleted, because a wrong guess would give
- * consumers the wrong records.
+ * Chooses among several topics that had the same name at different times. Prefers the deleted topic, because the current topic was probably
+ * just recreated by a client. Fails if several of the topics were deleted, because a wrong guess would give consumers the wrong records.
  */
 async function chooseIncarnation(cluster: Cluster, name: string, all: readonly TopicIncarnation[]): Promise<TopicIncarnation | undefined> {
   const liveId = (await lookUpTopic(cluster, name))?.id;

@@ -13,15 +13,13 @@ export interface InitRun {
   readonly description: Description;
   readonly settings: BrokerSettings;
   /**
-   * Resolves when this broker has created the admin user of a secure cluster, or has found that it need not. Undefined if the cluster is
-   * not secure.
+   * Resolves when this broker has created the admin user, or has found that this is unnecessary. Undefined if the cluster is not secure.
    */
   readonly securing: Promise<void> | undefined;
 }
 
 /**
- * Applies the content of the init file while the broker does not serve clients yet, and then admits the clients. Retries while the cluster
- * is unavailable.
+ * Applies the init file, and only then lets the broker serve clients. Retries while the cluster is unavailable.
  * @returns false if the broker was stopped in the meantime
  * @throws CliError if the cluster rejects a part of the init file
  */
@@ -47,8 +45,8 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
         topics.byName(name) === undefined && brokers.all().length < replicas && replicas <= maxBrokers,
     );
     if (waiting !== undefined) return `topic ${waiting.name} needs ${waiting.replicationFactor} brokers`;
-    // In a new cluster, wait for the admin user, because the admin is not created if another user exists first. Only the metadata can tell
-    // whether the cluster is new, because this broker may have restarted.
+    // In a new cluster, wait until the admin user exists. If another user were created first, the admin would never be created. Use the
+    // metadata to tell whether the cluster is new, because this broker may have restarted.
     const isNew = topics.size === 0 && !hasHadUsers(image());
     return securing !== undefined && isNew && description.users.length > 0 ? 'the admin does not exist yet' : undefined;
   };

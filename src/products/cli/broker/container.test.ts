@@ -18,7 +18,7 @@ test("with only the image's default listener, the broker still requires --secure
   expect(await read({ KAFKA_LITE_INSECURE: 'true' })).toMatchObject({ id: 1, port: 9092, directory: '/data', notes: [] });
 });
 
-test('only in the image, a user-defined PLAINTEXT listener lets the broker start without logins, with a warning', async () => {
+test('a user-defined PLAINTEXT listener without logins causes a warning in the image, and an error outside the image', async () => {
   expect((await read(open)).notes).toEqual([expect.stringMatching(/^no login is needed on PLAINTEXT\. Everyone/)]);
   await expect(readContainer({ ...open, KAFKA_NODE_ID: '1' })).rejects.toThrow('Choose --secure or --insecure');
 });
@@ -100,7 +100,7 @@ test.each([
   expect(properties.get('listener.name.other.plain.sasl.jaas.config')?.match(/user_\w+/g) ?? []).toEqual(expected);
 });
 
-test('the users in KAFKA_CLIENT_USERS are added with --secure, and get a warning if no listener has logins', () => {
+test('KAFKA_CLIENT_USERS adds users if --secure is set, and causes a warning if no listener has logins', () => {
   const environment = { KAFKA_CLIENT_USERS: 'one', KAFKA_CLIENT_PASSWORDS: 'x' };
   const readWith = (secure: boolean) =>
     readContainerSettings(brokerStartOf({ logLevel: 'info', secure }, { ...isolatedHost, environment }, memoryDisk()), memoryDisk());
@@ -109,7 +109,7 @@ test('the users in KAFKA_CLIENT_USERS are added with --secure, and get a warning
   expect(readWith(false).variables).toMatchObject({ users: new Map(), notes: [expect.stringContaining('has no effect')] });
 });
 
-test("a broker's own SCRAM login is added as a user only if Kafka would have needed that user in ZooKeeper", () => {
+test('the inter-broker login is added as a user only if it uses SCRAM and the broker has ZooKeeper settings', () => {
   const scram = {
     ...sasl,
     KAFKA_INTER_BROKER_LISTENER_NAME: 'OTHER',
@@ -173,7 +173,7 @@ test('one message lists all problems', async () => {
   await expect(read(environment)).rejects.toThrow(/KAFKA_OPTS.*KAFKA_CONTROLLER_QUORUM_VOTERS: 2@box:9092,.*KAFKA_NUM_PARTITIONS/s);
 });
 
-test('a broker with ZooKeeper settings and replication is rejected with replacement settings, unless it is the only voter', async () => {
+test('ZooKeeper settings with replication cause an error that shows the KRaft settings, unless the broker is the only voter', async () => {
   const environment = { ...open, KAFKA_ZOOKEEPER_CONNECT: 'keeper:2181', KAFKA_CFG_DEFAULT_REPLICATION_FACTOR: '2' };
 
   await expect(read(environment)).rejects.toThrow(
@@ -182,7 +182,7 @@ test('a broker with ZooKeeper settings and replication is rejected with replacem
   expect((await read({ ...environment, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@box:9092' })).peers).toEqual([]);
 });
 
-test('if one of several brokers loses its ZooKeeper settings, it does not start as a separate cluster', async () => {
+test('a broker whose settings imply several brokers but name neither ZooKeeper nor voters does not form its own cluster', async () => {
   await expect(read({ ...open, KAFKA_BROKER_ID: '3', KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' })).rejects.toThrow('one of several');
 });
 
@@ -207,7 +207,7 @@ test('warnings name the ignored Java system properties, and the ignored login mo
   expect(notes).toContain('/jaas.conf: ignoring org.example.Ldap');
 });
 
-test("Bitnami's variable for client certificates reaches the broker's checks, even with a misspelled listener", async () => {
+test("Bitnami's variable for client certificates becomes a broker setting, even if the listener name is misspelled", async () => {
   const { properties } = await read({ ...open, KAFKA_TLS_CLIENTZ_CLIENT_AUTH: 'required' });
 
   expect(properties.get('listener.name.clientz.ssl.client.auth')).toBe('required');

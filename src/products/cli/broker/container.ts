@@ -7,8 +7,8 @@ import { readSecurityFlags } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
 /**
- * Passes the flags of `broker` to the code in container/. That code supports the conventions of other Kafka images, but only for values
- * that the flags leave unset.
+ * Converts the flags of `broker` to the input of the code in container/. That code supports the conventions of other Kafka images, but the
+ * flags take precedence.
  */
 export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
   return {

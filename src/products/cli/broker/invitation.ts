@@ -17,7 +17,7 @@ export interface TypedInvitation extends Invitation {
 }
 
 /**
- * Reads `HOST:PORT#TOKEN` from `--join`, from `KAFKA_LITE_JOIN`, or from the file that one of them names. Prompts for the text if `--join`
+ * Reads `HOST:PORT#TOKEN` from `--join` or `KAFKA_LITE_JOIN`. Both may also name a file with that text. Prompts for the text if `--join`
  * has no value.
  * @param options.hasJoined whether the broker already has its certificate. Such a broker needs no token, so there is no prompt, and a
  * deleted file is not an error
@@ -76,8 +76,8 @@ export function acceptInvitation(
 }
 
 /**
- * Chooses the default listeners of a joining broker. If it runs on another machine than the first broker, it uses the same port, and
- * accepts connections from the other brokers. If it runs on the same machine, it chooses a free port, and keeps that port across restarts.
+ * Chooses the default listeners of a joining broker. If the inviting broker is on another machine, the joining broker listens on the same
+ * port, on all addresses. If both are on the same machine, the joining broker chooses a free port, and keeps it across restarts.
  */
 export async function chooseListeners({ broker }: Invitation, { network }: Platform): Promise<string> {
   if (!isLoopback(broker.host)) return `SASL_SSL://:${broker.port}`;

@@ -14,9 +14,9 @@ export interface ClusterSize {
 }
 
 /**
- * Reads the initial state to create from --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the environment variables that declare users. If
- * none of them is set, no further code is loaded.
- * @returns the description of that state, and the settings from the environment merged with the description's `config`
+ * Reads the initial state of the cluster from --init, KAFKA_LITE_INIT, KAFKA_CREATE_TOPICS and the environment variables that declare
+ * users. If none of them is set, no further code is loaded.
+ * @returns the description of that state, and the settings from the environment, merged with the description's `config`
  * @throws CliError that lists all mistakes
  */
 export async function loadInit(

@@ -31,7 +31,7 @@ test.each([
   expect(read({ listen }).advertisedHost).toBe(advertisedHost);
 });
 
-test('a broker rejects the data directory of `up`, and suggests its own subdirectory', () => {
+test("a broker rejects the data directory of `up`, and suggests the broker's subdirectory instead", () => {
   const disk = memoryDisk();
   for (const id of [1, 2]) {
     disk.makeDirectory(`/data/${id}`);

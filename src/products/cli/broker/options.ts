@@ -123,12 +123,13 @@ export function readBrokerFlags(
 }
 
 /**
- * Estimates the number of brokers in this broker's cluster. The estimate is certain only for a new broker without peers, which is alone.
+ * Estimates the number of brokers in this broker's cluster. The estimate is certain only for a new broker without peers, whose cluster has
+ * exactly one broker.
  */
 export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment: EnvironmentSettings, host: HostEnvironment): ClusterSize {
   try {
     const { peers, directory, properties } = readBrokerFlags(flags, disk, environment, host);
-    // If the node has only one role, its peers are controllers, so they do not show the number of brokers.
+    // The peers of a broker-only or controller-only node are the controllers. They say nothing about the number of brokers.
     const { isBroker, isController } = rolesOf(properties);
     if (!isBroker || !isController) return { expected: 1, isCertain: false };
     const isNew =
@@ -142,7 +143,9 @@ export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment:
   }
 }
 
-/** Replaces the authorizer of a ZooKeeper-based Kafka with the standard authorizer, which has the same ACLs and settings. */
+/**
+ * If the settings name Kafka's ZooKeeper-based authorizer, replaces it with the standard authorizer. Both have the same ACLs and settings.
+ */
 export function replaceOldAuthorizer(properties: Map<string, string>): void {
   if (oldAuthorizers.includes(readConfig('broker', properties, 'authorizer.class.name')))
     properties.set('authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer');

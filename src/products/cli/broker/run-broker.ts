@@ -48,7 +48,7 @@ import type { BrokerSettings } from './options.ts';
 import { hasSecureListener } from './security-choice.ts';
 import { createRejectionListener } from './unhandled-errors.ts';
 
-/** Maximum delay of the message "Broker 1 running on :8080" while the broker is not ready yet. */
+/** How long to wait for the broker to become ready before "Broker 1 running on :8080" is printed anyway. */
 const readinessTimeoutMs = 1500;
 
 /** The data directory of a broker with --memory, on a virtual disk. */
@@ -96,7 +96,7 @@ export async function runBroker(
     const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
     const handleFatalError = (error: unknown) => {
       if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
-      // Restart the broker. The new start joins the cluster that the stored rejoin request names.
+      // Restart the broker, so that it joins the cluster named in the stored rejoin request.
       starting = starting.then((broker) => broker.stop()).then(start);
       serve(starting);
     };
@@ -195,8 +195,8 @@ function createPlatform(
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
-  // Under `up`, filter the audit output, unless there is an audit log file. With a file, the output gets only the lines that are not in the
-  // file, so none of them may be omitted.
+  // Under `up`, filter the audit output, but only if there is no audit log file. With a file, the output gets only lines that are missing
+  // from the file, and these must not be lost.
   const isQuiet = supervisor !== undefined && !properties.get('audit.log.file');
   return {
     ...platform,

@@ -45,7 +45,7 @@ test.each(['authority', 'authorityKey', 'keyStore'] as const)('the error for a c
   await expect(start({})).rejects.toThrow(`${files.path(file)} is not valid PEM`);
 });
 
-test('a broker that trusts the new CA but has no certificate from it uses a token of the new CA, and ignores an older token', async () => {
+test('a broker that trusts the new CA but lacks a certificate from it uses a join token only if the token is from that CA', async () => {
   const files = await start({ secure: true });
   await files.createAuthority();
   const [older, newer] = files.authorities().map(({ id, key }) => {

@@ -113,7 +113,8 @@ function readSecureFlags(
   const merged = { ...environment, settings: new Map([...generated, ...environment.settings]) };
   const settings = readBrokerFlags(flags, disk, merged, host);
   if (hasSecureListener(settings)) return settings;
-  // None of the user's listeners is secured, which is typical of settings for a container image. So enable TLS and logins on all listeners.
+  // If none of the user's listeners is secured, enable TLS and logins on all of them. Settings for a container image typically have no
+  // secured listener.
   const map = [settings.listenerName, ...settings.moreListeners.map(({ name }) => name)].map((name) => `${name}:SASL_SSL`).join(',');
   return readBrokerFlags({ ...flags, config: [...(flags.config ?? []), `listener.security.protocol.map=${map}`] }, disk, merged, host);
 }
@@ -136,7 +137,9 @@ function readId(flags: BrokerFlags, { disk }: Platform, environment: Environment
   return flags.id ?? properties.get('node.id') ?? properties.get('broker.id');
 }
 
-/** Finds the data directory of a stopped broker that joined a cluster without `--id`, so that the same command starts that broker again. */
+/**
+ * Finds the data directory of a stopped broker that joined a cluster without `--id`. Repeating the join command then restarts that broker.
+ */
 function findStoppedBroker(platform: Platform): string | undefined {
   const stopped = findSecureBrokers(platform).filter((files) => {
     const hasJoined = parseProperties(files.find('settings') ?? '').has('node.id');
@@ -163,8 +166,8 @@ export function findSecureBrokers(platform: Pick<Platform, 'disk' | 'clock'>): S
 }
 
 /**
- * The names and addresses in the certificate of a broker: all advertised ones, those that it listens on, and localhost. A broker that
- * listens on all addresses can be reached at each address of its machine.
+ * Returns the names and addresses for a broker's certificate: localhost, and every host that the broker advertises or listens on. If the
+ * broker listens on all addresses, each address of its machine is included.
  */
 function certificateHosts(
   { hosts, advertisedHost, moreListeners }: Pick<BrokerSettings, 'hosts' | 'advertisedHost' | 'moreListeners'>,

@@ -35,8 +35,8 @@ function readBoolean(variable: string, environment: HostEnvironment['environment
 type ListenerSettings = Pick<BrokerSettings, 'hosts'> & Partial<Pick<BrokerSettings, 'listenerName' | 'moreListeners' | 'properties'>>;
 
 /**
- * Rejects unsecured listeners that other machines can reach, unless the user passes `--insecure`. Such listeners are also allowed if
- * another listener has TLS or SASL. The user has then configured security, and may want an open listener for a trusted network.
+ * Rejects unsecured listeners that other machines can reach, unless the user passes `--insecure`. They are also allowed if another listener
+ * has TLS or SASL, because the user may want an open listener for a trusted network.
  * @throws CliError that shows the complete command line with `--secure` and with `--insecure`
  */
 export function requireSecurityChoice(settings: ListenerSettings, { insecure = false }: SecurityFlags, args: readonly string[]): void {
@@ -75,7 +75,7 @@ function explainChoice(command: string): string {
 In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
 }
 
-/** Warns about listeners without TLS and logins that the user has configured in the container image. */
+/** In the container image, warns if the user has configured listeners without TLS and logins. */
 export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
   const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
   const open = listeners.filter(({ name, hosts }) => !isSecure(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);

@@ -8,7 +8,7 @@ test.each([
   { error: new NetworkError('ECONNRESET', 'connection reset'), stops: false },
   { error: asKafkaError(new TypeError('x is undefined')), stops: true },
   { error: new TypeError('x is undefined'), stops: true },
-])('whether a broker stops after the unhandled error "$error": $stops', ({ error, stops }) => {
+])('the unhandled error "$error" stops the broker: $stops', ({ error, stops }) => {
   const fatal: unknown[] = [];
 
   createRejectionListener(silentLogger, (reason) => fatal.push(reason))(error);

@@ -3,9 +3,9 @@ import { KafkaError } from '#protocol';
 import { isError } from '#util';
 
 /**
- * Creates a listener for unhandled promise rejections, which by default end the process. The listener logs Kafka errors and network errors
- * as bugs, and the broker continues. Clients can cause such errors, and must not be able to stop a broker. Any other error stops the
- * broker, because its state may be corrupt.
+ * Creates a listener for unhandled promise rejections, which by default end the process. Kafka errors and network errors are only logged as
+ * bugs, because a client could otherwise stop the broker by causing such an error. Any other error stops the broker, because its state may
+ * be corrupt.
  */
 export function createRejectionListener(log: Logger, onFatal: (error: unknown) => void): (error: unknown) => void {
   return (error) => {

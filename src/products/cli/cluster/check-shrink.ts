@@ -13,8 +13,8 @@ export interface CheckShrinkFlags extends AdminFlags {
 }
 
 /**
- * `cluster check-shrink`: the hook of the Helm chart. Fails if the cluster still has a broker whose id is `--to` or higher. If an upgrade
- * removes no pods, the check passes even if the cluster does not respond. Such an upgrade may be the fix for an outage.
+ * `cluster check-shrink`: the hook of the Helm chart. Fails if the cluster still has a broker whose id is `--to` or higher. An upgrade that
+ * removes no pods passes even if the cluster does not respond, because that upgrade may fix the outage.
  */
 export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
   const [from, to] = [parseNodeId('--from', flags.from), parseNodeId('--to', flags.to)];

@@ -99,7 +99,7 @@ ${exitCodesHelp()}`,
 
 /**
  * Adds the flags of a command that sets a goal. @param help.yes the help text of --yes. Undefined if the command never asks for
- * confirmation; the flag is then still accepted
+ * confirmation. Such a command still accepts --yes
  */
 export function addGoalOptions(command: Command, help: { yes?: string } = {}): Command {
   return addClusterOptions(command)

@@ -31,7 +31,7 @@ export function formatPlan(plan: GoalPlan, { listsMoves }: { listsMoves: boolean
   ].join('');
 }
 
-/** Formats the first moves as a table, and counts the others. */
+/** Formats the first moves as a table, followed by the number of omitted moves. */
 export function formatMoves(headers: readonly string[], rows: readonly (readonly string[])[], total = rows.length): string {
   const listed = rows.slice(0, maxListedMoves);
   return formatTable(headers, listed) + (total > listed.length ? `... and ${total - listed.length} more\n` : '');
@@ -59,8 +59,8 @@ export function describeFewerReplicas({ fewerReplicas }: GoalPlan): string | und
 }
 
 /**
- * Warns that the cluster will not survive the loss of a voter. Returns undefined if it will survive that, or if the number of voters does
- * not decrease.
+ * Returns a warning if the plan reduces the number of voters to 1 or 2, because the cluster then needs every voter. Otherwise, returns
+ * undefined.
  */
 export function describeFewVoters({ votersBefore, votersAfter }: GoalPlan): string | undefined {
   if (votersAfter.length > 2 || votersAfter.length >= votersBefore.length) return undefined;

@@ -16,7 +16,9 @@ export interface ClusterUnregisterFlags extends GoalFlags {
   moveReplicas?: boolean;
 }
 
-/** `cluster retire`: moves the replicas and votes of running or dead brokers to other brokers, and removes them from the cluster. */
+/**
+ * `cluster retire`: removes running or dead brokers from the cluster. First moves their replicas and their voter roles to other brokers.
+ */
 export function clusterRetire(idTexts: readonly string[], flags: GoalFlags): Promise<ExitCode> {
   const ids = [...new Set(idTexts.map(parseBrokerId))].sort((a, b) => a - b);
   const run = async (cluster: Cluster) => runGoal(cluster, retirementGoal(ids, await mayHaveCaKey(cluster)), flags);

@@ -18,7 +18,7 @@ export interface Goal {
   pending(progress: GoalProgress): 'all' | 'some' | 'none';
   /** True if --cancel changes something. */
   isCancellable(progress: GoalProgress): boolean;
-  /** Whether a goal that has disappeared was reached, and not cancelled. The controller removes a goal in both cases. */
+  /** Called after the controller has removed the goal. Returns true if the goal was reached, and false if it was cancelled. */
   isReached(progress: GoalProgress, cluster: Cluster): boolean | Promise<boolean>;
 }
 
@@ -58,7 +58,7 @@ export const balanceGoal: Goal = {
 const metadataDelayMs = 3_000;
 const metadataPollMs = 100;
 
-/** @param replicationFactor may be undefined only to cancel the goal. The goal is then cancelled whatever its replication factor is */
+/** @param replicationFactor may be undefined only when the goal is being cancelled. Cancelling does not depend on the replication factor */
 export function replicationGoal(topic: string, replicationFactor: number | undefined): Goal {
   const find = ({ replicationFactors }: GoalProgress) => replicationFactors.find((goal) => goal.topic === topic);
   return {

@@ -90,7 +90,7 @@ function openAuthorityDirectory(path: string): SecurityFiles {
 
 /**
  * Returns the ids of the brokers that get new certificates.
- * @throws CliError if the rotation would shut out a broker that the user has not named, or a majority of the voters
+ * @throws CliError if the rotation would lock out a majority of the voters, or a broker that the user has not explicitly excluded
  */
 async function chooseBrokers(cluster: Cluster, excluded: readonly number[]): Promise<number[]> {
   const { brokers } = await cluster.send('anyone', describeCluster, {

@@ -56,7 +56,7 @@ test.each(['no-leader', 'too-few-brokers'])('the command fails if the obstacle %
   });
 });
 
-test('progress lines continue after an election, although the new controller counts from 0', async () => {
+test("the command keeps printing progress after a controller election, although the new controller's count restarts at 0", async () => {
   const gib = 1024n ** 3n;
   const { result, notices } = await run(retirementGoal([3]), (seconds) => {
     if (seconds < 6) return retiring({ completedBytes: gib, remainingBytes: 3n * gib, remainingMs: 90_000n });

@@ -84,7 +84,8 @@ class GoalDisplay {
   #bar: Progress | undefined;
   #countsBytes = false;
   /**
-   * The total amount of work for the progress bar. It never decreases, even though a new controller counts the completed work from 0 again.
+   * The total amount of work for the progress bar. The total never decreases, even if a new controller restarts its count of completed work
+   * at 0.
    */
   #total = 0;
   readonly #noted = new Set<string>();

@@ -36,8 +36,8 @@ function defaultBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessE
 }
 
 /**
- * True if a command has no address, and therefore uses the cluster of `up` on this machine. False for a command with client settings: it
- * needs an explicit address, so that it does not send its login to the wrong program.
+ * Whether a command defaults to the cluster of `up` on this machine. This is the case if the command has neither an address nor client
+ * settings. With client settings, an explicit address is required, so that the login is not sent to the wrong program.
  */
 export function usesLocalBroker(flags: AdminFlags, environment: NodeJS.ProcessEnv = process.env): boolean {
   return !hasBootstrapServers(flags, environment) && readClientSettings(flags, environment).settings.size === 0;

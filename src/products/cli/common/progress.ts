@@ -3,7 +3,7 @@ import { formatDuration } from '#text';
 import { escapeControlCharacters } from '#util';
 import { printNotice } from '../print.ts';
 
-/** An estimate of the total work and the remaining time that comes from elsewhere, for example from the controller. */
+/** An estimate of the total work and the remaining time, supplied by the caller. It may come from the controller, for example. */
 interface Estimate {
   readonly total: number;
   /** The remaining time; negative if it is unknown. */

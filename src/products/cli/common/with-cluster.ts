@@ -87,8 +87,8 @@ async function findNotReadyReason(brokers: readonly Address[], credentials: Clie
 /** Converts an error of the Kafka client to a CliError with advice for the user. Returns other errors unchanged. */
 export function asCliError(error: unknown): unknown {
   if (error instanceof CopyRejected) return new CliError(error.message, exitCodes.failed, { cause: error });
-  // Only `topic copy` and `produce --resume` use transactions. Their transactional id is the name given in --name or --resume. So a second
-  // process with the same name fences the first process.
+  // This error means that a second process uses the same --name or --resume. Only `topic copy` and `produce --resume` use transactions, and
+  // they use that name as their transactional id.
   if (error instanceof KafkaError && (error.errorName === 'PRODUCER_FENCED' || error.errorName === 'INVALID_PRODUCER_EPOCH'))
     return new CliError(
       `Another process has started with the same name (--name or --resume), so this process stopped. No record is lost or duplicated.`,

@@ -29,8 +29,8 @@ export async function printSuggestions(program: Command, typedWords: readonly st
 }
 
 /**
- * True if the name has no special meaning in any shell. Other names are unsafe: Bash inserts suggestions without quotes, and any client can
- * create a group named `$(command)`.
+ * Whether a name has no special meaning in any shell. Only such names are safe to suggest, because Bash inserts suggestions without quotes.
+ * Any client could create a group named `$(command)`.
  */
 function isPlainWord(name: string): boolean {
   return /^\w[\w.:@%+/-]*$/.test(name);

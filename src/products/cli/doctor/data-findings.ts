@@ -40,8 +40,8 @@ export async function dataFindings(path: string): Promise<Finding[]> {
 }
 
 /**
- * Lists each finding that endangers records separately. Other findings get one line per kind, because thousands of partitions can have the
- * same finding.
+ * Returns a separate line for each finding that puts records at risk. Groups the other findings by kind, because thousands of partitions
+ * can have the same finding.
  */
 function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
   return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, cases]): Finding[] => {

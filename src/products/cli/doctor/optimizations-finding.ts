@@ -14,8 +14,8 @@ const optimizations: Record<string, () => Obstacle | undefined | Promise<Obstacl
 };
 
 /**
- * These reasons for an inactive optimization are unexpected, because they mean that Node has changed. All other reasons come from the
- * user's choice or from the system.
+ * An optimization that is off for one of these reasons is unexpected: Node must have changed. All other reasons come from the user's choice
+ * or from the system.
  */
 const unexpected: readonly (Obstacle | undefined)[] = ['unlisted V8 version', 'probe failed'];
 

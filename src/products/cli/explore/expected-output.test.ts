@@ -22,6 +22,6 @@ test.each([
   { rules: table, actual: 'b=1 a=2', lines: [], because: 'a table may leave out updates' },
   { rules: table, actual: 'c=1 b=1 a=2 c', lines: [], because: 'a tombstone deletes its key from a table' },
   { rules: table, actual: 'b=1 a=2 a=3', lines: ['out lacks: "a: 2"', 'out also has: "a: 3"'], because: 'the last update counts' },
-])('comparing the output $actual with the expected a=1 b=1 a=2 finds $lines.length differences: $because', ({ rules, actual, lines }) => {
+])('the output $actual differs from the expected a=1 b=1 a=2 in $lines.length places: $because', ({ rules, actual, lines }) => {
   expect(new ExpectedOutput('out', recordsOf('a=1 b=1 a=2'), rules).compare(recordsOf(actual))).toEqual(lines);
 });

@@ -14,7 +14,10 @@ export interface KeyRules {
    * example, omits them depending on when it commits.
    */
   readonly isTable: boolean;
-  /** The keys whose input records have a defined order, or 'all'. Other keys have none, because Kafka keeps no order across partitions. */
+  /**
+   * The keys whose input records have a defined order, or 'all'. For other keys the order is undefined, because Kafka keeps no order across
+   * partitions.
+   */
   readonly ordered: ReadonlySet<string | null> | 'all';
 }
 
@@ -49,8 +52,8 @@ export class ExpectedOutput {
   }
 
   /**
-   * Learns which fields to ignore. Compares each record of a second run with the most similar expected record, and ignores the fields that
-   * differ from then on.
+   * Learns which fields to ignore. Compares each record of a second run with the most similar expected record. Later comparisons ignore
+   * every field that differs here.
    */
   learnFrom(records: readonly ReadRecord[]): void {
     const expected = this.#records.map(fieldsOf);

@@ -39,8 +39,8 @@ const commitTimeoutMs = 40_000;
 /** As for `docker stop`. */
 const stopGraceMs = 10_000;
 /**
- * A shorter time between SIGTERM and SIGKILL, for a service that has ignored SIGTERM in a run without faults. Otherwise, each stop of that
- * service would take the full grace period.
+ * A shorter time between SIGTERM and SIGKILL. It applies if the service has already ignored SIGTERM in a run without faults. Otherwise,
+ * each stop of that service would take the full grace period.
  */
 const shortGraceMs = 200;
 const minOutputTimeoutMs = 10_000;
@@ -123,7 +123,7 @@ function nameFlag(message: string): string {
   return message.replace(option, (_, name) => `--${name === 'brokers' ? 'count' : name}=`);
 }
 
-/** Replaces "test" with "service" in a message of the explorer, because the user of this command has no test. */
+/** Replaces "test" with "service" in a message of the explorer, because the user of this command supplies a service, not a test. */
 function nameService(message: string): string {
   return message
     .replaceAll(/^The test /gm, 'The service ')
@@ -142,8 +142,8 @@ function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags)
 }
 
 /**
- * Returns the records of the init file, and removes them from their topics. They are written later, because a service that starts at the
- * latest offset would miss records that already exist.
+ * Returns the records of the init file, and removes them from their topics. They are written again later, because a service that starts at
+ * the latest offset would miss existing records.
  */
 async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<string, ReadRecord[]>> {
   const topics = cluster.declaredTopics.filter(({ records }) => records.length > 0);
@@ -175,7 +175,8 @@ class OutputTest {
     const cluster = this.#cluster;
     const number = ++this.#runs;
     const groups = await this.#untilConsuming();
-    // Note the records that the service has written before any input, such as a status at each start. They are not results of the input.
+    // Remember the records that the service writes before it gets any input, such as a status record at startup. They are not results of
+    // the input.
     const unrelated = this.#findWritten();
     for (const [topic, records] of this.#inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {

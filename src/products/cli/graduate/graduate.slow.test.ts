@@ -21,13 +21,13 @@ async function graduateWith(scope: string, minutes: number): Promise<{ directory
 test.each([
   'default',
   '1',
-])('graduate writes offsets.retention.minutes from the config of broker %s into server.properties for Apache Kafka', async (scope) => {
+])("`graduate` copies offsets.retention.minutes from the config of broker %s to Kafka's server.properties", async (scope) => {
   const { file } = await graduateWith(scope, 43_200);
 
   expect(readFileSync(file, 'utf8').split('\n')).toContain(setting(43_200));
 });
 
-test('after adopt, the offsets.retention.minutes in the metadata does not override a higher value set for Apache Kafka', async () => {
+test("after `adopt`, a higher offsets.retention.minutes in Kafka's server.properties overrides the value in the metadata", async () => {
   const { directory, file } = await graduateWith('default', 43_200);
   writeFileSync(file, readFileSync(file, 'utf8').replace(setting(43_200), setting(129_600)));
 

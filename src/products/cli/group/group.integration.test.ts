@@ -14,7 +14,7 @@ test.each([
   { flags: {}, text: '  No committed offsets.\n' },
   { flags: { members: true }, text: '  No active members.\n' },
   { flags: { state: true }, text: '' },
-])('group describe with $flags says what is missing for a group without offsets and members', ({ flags, text }) => {
+])('for a group without offsets and members, `group describe` with $flags says what is missing', ({ flags, text }) => {
   expect(overviewAsText({ group: emptyGroup, offsets: [] }, flags)).toBe(
     `readers: classic group, Empty, 0 members, coordinator 1\n${text}`,
   );
@@ -52,11 +52,11 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     return described.offsets.map((each: { currentOffset: number }) => each.currentOffset);
   };
 
-  test('group list says that there are no groups', async () => {
+  test('`group list` prints a message if there are no groups', async () => {
     expect(await group('list')).toEqual({ code: 0, output: 'No groups.\n', errors: '' });
   });
 
-  test('group reset commits offsets only if --execute is given, and creates the group if necessary', async () => {
+  test('`group reset` commits offsets only if --execute is given, and creates the group if necessary', async () => {
     const dryRun = await group('reset', 'made', '--topic=orders', '--to-offset=3');
     expect(dryRun).toEqual({
       code: 0,
@@ -81,7 +81,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     );
   });
 
-  test('group reset --from-file accepts the output of group reset --export', async () => {
+  test('`group reset --from-file` accepts the output of `group reset --export`', async () => {
     await group('reset', 'exported', '--topic=orders', '--to-offset=2', '--execute');
     const exported = await group('reset', 'exported', '--all-topics', '--to-current', '--export');
     expect(exported.output).toBe('orders,0,2\norders,1,0\n');
@@ -104,7 +104,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     expect(await describedOffsets('exported')).toEqual([2, 0]);
   });
 
-  test('group delete prints each deleted group, and suggests a similar name for an unknown group', async () => {
+  test('`group delete` prints each deleted group, and suggests a similar name for an unknown group', async () => {
     await group('reset', 'short', '--topic=orders', '--to-earliest', '--execute');
     await group('reset', 'lived', '--topic=orders', '--to-earliest', '--execute');
 
@@ -122,7 +122,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     expect((await group('list')).output).not.toMatch(/short|lived/);
   });
 
-  test('group reset and group delete fail if the group has members', async () => {
+  test('`group reset` and `group delete` fail if the group has members', async () => {
     const consumer = runMain(['consume', 'orders', `--meta=localhost:${port}`, '--group=busy']);
     running.push(consumer);
     await consumer.until('message 4\n');
@@ -171,11 +171,11 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
     },
     { args: ['reset', 'x', '--from-file=/nowhere'], error: '--from-file=/nowhere: cannot read the file' },
     { args: ['describe'], error: "missing required argument 'name'" },
-  ])('the command group $args exits with code 2: $error', async ({ args, error }) => {
+  ])('`group $args` exits with code 2: $error', async ({ args, error }) => {
     expect(await group(...args)).toMatchObject({ code: 2, output: '', errors: expect.stringContaining(error) });
   });
 
-  test('group reset exits with code 3 for an unknown topic and suggests a similar name', async () => {
+  test('`group reset` exits with code 3 for an unknown topic and suggests a similar name', async () => {
     expect(await group('reset', 'x', '--topic=order', '--to-latest', '--execute')).toMatchObject({
       code: 3,
       output: '',
@@ -184,7 +184,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
   });
 });
 
-test('group list exits with code 4 immediately if no broker responds', async () => {
+test('`group list` exits with code 4 immediately if no broker responds', async () => {
   expect(await runCommand('group', 'list', '--meta=localhost:1')).toMatchObject({
     code: 4,
     errors: expect.stringMatching(/localhost:1 does not respond: .* Check that a broker is running at this address/),

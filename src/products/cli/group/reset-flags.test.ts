@@ -23,7 +23,7 @@ test.each([
   { flags: { toDatetime: '2026-11-25' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25)) } },
   { flags: { byDuration: '1h' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25, 11)) } },
   { flags: { byDuration: 'PT1H' }, expected: { to: 'time', timestamp: BigInt(Date.UTC(2026, 10, 25, 11)) } },
-])('the group reset flags $flags are parsed as $expected', ({ flags, expected }) => {
+])('the flags $flags of `group reset` are parsed as $expected', ({ flags, expected }) => {
   expect(parseTarget(flags)).toEqual(expected);
 });
 
@@ -48,7 +48,7 @@ test.each([
   { flags: { toDatetime: '2026-13-25T00:00' }, error: 'not a datetime' },
   { flags: { byDuration: '1y' }, error: '--by-duration=1y: not a duration' },
   { flags: { byDuration: 'PT' }, error: 'not a duration' },
-])('the group reset flags $flags are rejected: $error', ({ flags, error }) => {
+])('the flags $flags of `group reset` are rejected: $error', ({ flags, error }) => {
   expect(() => parseTarget(flags)).toThrow(error);
 });
 

@@ -29,9 +29,9 @@ export async function clusterFlagsOf(args: ToolArguments): Promise<AdminFlags> {
 
 /**
  * Returns the broker address to use for a command that names only ZooKeeper. Our brokers do not register in ZooKeeper, so the address must
- * be known in this container. If ZooKeeper is on localhost, waits for the broker of this container, which may still be starting.
+ * be known in this container. If the ZooKeeper address is localhost, waits for this container's broker, which may still be starting.
  * @param option the option that names a broker, for the error
- * @throws CliError if this container knows no broker address. With a guessed address, the command could change the wrong cluster
+ * @throws CliError if no broker address is known. A guessed address could belong to the wrong cluster
  */
 export async function replaceZooKeeper(zooKeeper: string, option: string): Promise<string> {
   const { clock, disk } = nodePlatform();

@@ -16,7 +16,7 @@ import { topicsTool } from './topics.ts';
 const kafkaVersion = '4.4.0';
 
 /**
- * The tools from other Kafka images that this program implements. The remaining tools in {@link ownCommands} only print our equivalent
+ * Our implementations of the tools in other Kafka images. A tool that is listed only in {@link ownCommands} just prints our equivalent
  * command.
  */
 export const tools: Readonly<Record<string, Tool>> = {

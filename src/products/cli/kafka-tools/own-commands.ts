@@ -2,8 +2,8 @@ import { hideSecret, quoteForShell } from '#util';
 import { guardTranslation } from '../own-command.ts';
 
 /**
- * Our equivalent commands for each of Kafka's tools. A key is an option or an action of the tool, and the first match wins. The empty key
- * always matches. TOPIC and GROUP become the values that the user has typed.
+ * Maps each of Kafka's tools to our equivalent commands. Within a tool, each key is an option or an action, and the first matching key
+ * wins. The empty key always matches. TOPIC and GROUP are replaced with the values that the user has typed.
  */
 export const ownCommands: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   cub: { '': 'doctor' },

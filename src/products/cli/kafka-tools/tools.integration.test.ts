@@ -41,7 +41,7 @@ describe("Kafka's tools with a running broker", { timeout: 60_000 }, () => {
     expect(await outputOf('kafka-topics --describe --under-replicated-partitions')).toBe('');
   });
 
-  test('kafka-topics deletes only topics whose whole name matches, and fails without a match unless --if-exists is given', async () => {
+  test('kafka-topics deletes only topics whose whole name matches, and fails if none matches unless --if-exists is given', async () => {
     for (const name of ['tmp-1', 'tmp-2', 'tmp-12', 'x-tmp-1']) await outputOf(`kafka-topics --create --topic ${name}`);
 
     await outputOf('kafka-topics --delete --topic tmp-1,tmp-[2]');

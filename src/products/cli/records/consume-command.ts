@@ -19,7 +19,7 @@ import { connectToSchemas } from './record-schemas.ts';
 import { StopRequest } from './stop-request.ts';
 import { topicNameFrom } from './topic-name.ts';
 
-/** On a terminal, time without a record after which `consume` says that it is waiting. */
+/** On a terminal, `consume` says that it is waiting if no record has arrived for this long. */
 const silenceMs = 1000;
 
 /** `consume`: prints the records of a topic. */
@@ -64,7 +64,7 @@ export async function consumeTopic(
   return consumeRanges(cluster, topic, ranges, plan, output, sink);
 }
 
-/** Returns a message if reading a partition stops before the high watermark because of an open transaction; otherwise undefined. */
+/** Returns a message if an open transaction stops the read of a partition before the high watermark. Otherwise, returns undefined. */
 export async function describeOpenTransactions(
   cluster: Cluster,
   { name, partitions }: KnownTopic,
@@ -131,7 +131,7 @@ async function consumeRanges(
   return stopRequest.exitCode;
 }
 
-/** Shows a progress bar if the number of records or the end offsets are known, unless the records are printed on a terminal. */
+/** Shows a progress bar if the record count or the end offsets are known. Shows no bar if the records are printed on a terminal. */
 function createProgressBar(topic: KnownTopic, ranges: readonly ReadRange[], { count, until }: ConsumePlan): Promise<Progress> {
   if (process.stdout.isTTY) return progressBar(topic.name, 0);
   if (count !== undefined) return progressBar(topic.name, count);

@@ -118,7 +118,8 @@ function parseCount(text: string): number {
 }
 
 /**
- * Creates the filter of --key, --key-base64, --header, --contains and --where. It skips a record that is too large to search, with a warning.
+ * Creates the record filter for --key, --key-base64, --header, --contains and --where. If a record is too large to search, the filter skips
+ * it with a warning.
  * @returns undefined without these flags
  * @throws UsageError
  */

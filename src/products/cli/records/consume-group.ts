@@ -33,8 +33,8 @@ export async function consumeAsMember(
     topic: topic.name,
     deliver: async (topicPartition, record) => {
       const decoded = await output.decode?.(record);
-      // Never resolve for a record that is not printed, because --count is reached or the command has ended. The group member would commit
-      // the offset of the record as soon as `deliver` resolves.
+      // If --count is reached or the command has ended, the record is not printed, so never resolve. The group member would commit the
+      // record's offset as soon as `deliver` resolves.
       if (remaining === 0 || hasEnded) return new Promise(() => {});
       if (filter?.matches(record, decoded) === false) return;
       remaining--;

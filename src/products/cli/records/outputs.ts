@@ -29,8 +29,8 @@ const lineEnd = Buffer.from('\n');
 const noop = () => {};
 
 /**
- * @param terminal if set, JSON is formatted for a person. JSON values are then nested instead of escaped as strings, and the output is
- * indented unless the format is ndjson
+ * @param terminal if set, JSON is formatted for people: JSON values are nested instead of escaped as strings. The output is also indented,
+ * unless the format is ndjson
  * @throws UsageError
  */
 export function createOutput(

@@ -25,7 +25,7 @@ import { registryTransport } from '../common/registry-transport.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 
-/** How often a command that follows a topic looks for new schemas, as long as the cluster has no schemas. */
+/** While the cluster has no schemas, a command that follows a topic checks for new schemas at this interval. */
 const recheckMs = 1_000;
 
 export interface RegistryFlags {

@@ -93,7 +93,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     });
   });
 
-  test('produce accepts the ndjson output of consume, and with --resume writes each record exactly once', async () => {
+  test('`produce` accepts the ndjson output of `consume`, and with --resume writes each record exactly once', async () => {
     expect(await run(asNdjson(lines), 'produce', 'orders', '-i', 'ndjson', '--keep-partitions')).toEqual({
       code: 0,
       output: '',
@@ -123,7 +123,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     });
   });
 
-  test('produce writes keys, tombstones and headers, and consume selects records by offset, count and time', async () => {
+  test('`produce` writes keys, tombstones and headers, and `consume` selects records by offset, count and time', async () => {
     await run('a:1\nb:\nplain\n', 'produce', '-t', 'typed', '-K', ':', '-Z', '-H', 'x=y', '-p', '1', '--timestamp=5000', '-z', 'zstd');
 
     const format = ['-f', '%p %o %k=%v %h %T\\n', '--null=NULL'];
@@ -144,7 +144,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     expect((await run('', 'consume', 'typed', '-p', '0', '-o', '-1', '-e', '-f', '%v{hex}')).output).toBe('ff0a00');
   });
 
-  test('tail prints the last existing record and new records, and exits with code 130 on Ctrl-C', async () => {
+  test('`tail` prints the last existing record and new records, and exits with code 130 on Ctrl-C', async () => {
     await run('', 'topic', 'create', 'live', '--partitions=1');
     await run('old\nlast\n', 'produce', 'live');
     const tail = runMain(['tail', 'live', '-n', '1', server]);
@@ -159,7 +159,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     expect(tail.errors).toBe('');
   });
 
-  test('topic copy keeps a future timestamp, and tail finds the last copied record although a transaction marker follows it', async () => {
+  test('`topic copy` keeps a future timestamp, and `tail` finds the last copied record although a transaction marker follows it', async () => {
     const tomorrow = Date.now() + 86_400_000;
     await run('', 'topic', 'create', 'bookings', '--partitions=1', '--config=message.timestamp.after.max.ms=172800000');
     await run(asNdjson([{ value: 'today' }, { value: 'tomorrow', timestamp: tomorrow }]), 'produce', 'bookings', '-i', 'ndjson');
@@ -170,7 +170,7 @@ describe('produce and consume with a running broker', { timeout: 60_000 }, () =>
     expect(parseLines(output)).toMatchObject([{ value: 'tomorrow', timestamp: tomorrow }]);
   });
 
-  test.skipIf(spawnSync('script', ['--version']).status !== 0)('topic copy shows a progress bar on a terminal', async () => {
+  test.skipIf(spawnSync('script', ['--version']).status !== 0)('`topic copy` shows a progress bar on a terminal', async () => {
     await run('', 'topic', 'create', 'shown', '--partitions=1');
     await run('a\nb\n', 'produce', 'shown');
 

@@ -13,8 +13,8 @@ export interface SubjectFlags extends RegistryFlags {
 }
 
 /**
- * Returns the subject that the argument or --topic names; undefined if neither is given. A topic's subject is in the schema context of the
- * topic. With --registry, the context is unknown, because the command has no cluster to ask.
+ * Returns the subject that the argument or --topic names; undefined if neither is given. The subject of a topic includes the topic's schema
+ * context. With --registry, the command does not connect to a cluster, so it cannot look up that context.
  * @param options.needsTopic true to fail if the topic's context is unknown; false to use the default context
  * @throws CliError
  */

@@ -25,7 +25,7 @@ export async function schemaRegister(first: string | undefined, second: string |
       const stored: Registration =
         existing ??
         (await registry.register(subject, request, options).catch(async (error: unknown) => {
-          // Run the compatibility check after the rejection, because the error of the check lists each reason on its own line.
+          // If the registry rejects the schema, run the compatibility check to get a better error, with one reason per line.
           if (error instanceof RegistryError && error.is('INCOMPATIBLE_SCHEMA'))
             throwIfIncompatible(await checkSchemas(registry, schemas, options));
           throw error;

@@ -11,8 +11,8 @@ export interface RemoteError {
 type Action = 'start' | 'stop' | 'end';
 
 /**
- * Runs `explore` (one run of a test for each fault) for a test in the parent process. The parent resets the cluster, runs the test, and
- * stops and starts the services under test.
+ * Implements `explore` for a test that runs in the parent process. `explore` runs the test once for each fault. The parent resets the
+ * cluster, runs the test, and stops and starts the services under test.
  */
 export class RemoteExploration {
   readonly #explorer: Explorer;

@@ -15,7 +15,7 @@ import { type RemoteError, RemoteExploration, toProduceRecord } from './remote-e
 
 /** A request, read from one line of stdin. The library API validates the values. */
 interface Request {
-  /** Any value; the response repeats it. A caller uses the id to skip a late response to a request that the caller no longer waits for. */
+  /** Any value; the response repeats it. With this id, a caller can recognize and skip a late response to an abandoned request. */
   readonly id?: unknown;
   readonly command: string;
   readonly options?: ClusterOptions;
@@ -55,8 +55,8 @@ type Command = (cluster: KafkaCluster, request: Request, state: State) => unknow
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
-  // These commands must not block other requests either. During `explore` they wait for faults, and a fault may wait until the parent
-  // process has restarted its services.
+  // The following commands must not block other requests either. During `explore`, they wait for injected faults. A fault in turn may wait
+  // for the parent process to restart its services.
   ['produce', async (cluster, { topic, record }) => toPlaces(await cluster.produce(topic, toProduceRecord(record)))[0]],
   [
     'records',

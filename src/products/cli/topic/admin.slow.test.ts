@@ -90,7 +90,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     expect(await runCommand('topic', 'describe', server)).toMatchObject({ output: '', errors: 'No topics.\n' });
   });
 
-  test('topic alter increases the number of partitions, and rejects a smaller number and an unknown topic', async () => {
+  test('`topic alter` increases the number of partitions, and rejects a smaller number and an unknown topic', async () => {
     await runCommand('topic', 'create', 'growing', '-p', '2', server);
 
     expect(await runCommand('topic', 'alter', 'growing', '--partitions=4', server)).toEqual({
@@ -120,11 +120,11 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     { args: ['create', 'a', '--config=x'], error: '--config=x: not in the form name=value' },
     { args: ['create', 'a', '--config=retention.ms=soon'], error: 'or a value such as 30s, 12h, 7d' },
     { args: ['create', 'a', '--config=cleanup.policy=soon'], error: 'INVALID_CONFIG' },
-  ])('the command topic $args exits with code 2 and explains the error', async ({ args, error }) => {
+  ])('`topic $args` exits with code 2 and explains the error', async ({ args, error }) => {
     expect(await runCommand('topic', ...args, server)).toMatchObject({ code: 2, output: '', errors: expect.stringContaining(error) });
   });
 
-  test('config describes, sets and unsets topic settings, and rejects unknown setting names', async () => {
+  test('the `config` command describes, sets and unsets topic settings, and rejects unknown setting names', async () => {
     await runCommand('topic', 'create', 'configured', server);
 
     expect((await runCommand('config', 'describe', 'topic', 'configured', server)).output).toBe(
@@ -184,7 +184,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     });
   });
 
-  test('quorum describe shows the leader and the voters', async () => {
+  test('`quorum describe` shows the leader and the voters', async () => {
     const text = await runCommand('quorum', 'describe', server);
     expect(text.code).toBe(0);
     expect(text.output).toMatch(/^Leader 1 in epoch \d+; 1 voter, 0 observers; committed up to offset \d+\n/);
@@ -240,7 +240,7 @@ describe('topic describe for a cluster with offline brokers', () => {
   ];
   const topicId = 'b3JkZXJzLW9yZGVycy1vcg';
 
-  test('topic describe marks unhealthy partitions, and reads all pages of DescribeTopicPartitions', async () => {
+  test('`topic describe` marks unhealthy partitions, and reads all pages of DescribeTopicPartitions', async () => {
     const cursors: unknown[] = [];
     const server = await startFakeBroker({
       [metadata.key]: () => ({ brokers: [], topics: [] }),
@@ -272,7 +272,7 @@ describe('topic describe for a cluster with offline brokers', () => {
     expect(cursors).toEqual([null, { topicName: 'orders', partitionIndex: 2 }]);
   });
 
-  test('topic describe omits the ELR if the broker does not support DescribeTopicPartitions', async () => {
+  test('`topic describe` omits the ELR if the broker does not support DescribeTopicPartitions', async () => {
     const server = await startFakeBroker({
       [metadata.key]: () => ({
         brokers: [],
@@ -294,7 +294,7 @@ describe('topic describe for a cluster with offline brokers', () => {
     expect(output).toMatch(/ {2}1 +2 +1,2,3 +2 [ ?]+UNDER-REPLICATED; down: 1,3\n/);
   });
 
-  test('topic list and topic describe do not report under-replication because of a replica that a reassignment is adding', async () => {
+  test('while a reassignment adds a replica, `topic list` and `topic describe` do not report under-replication', async () => {
     const moving = { ...partitions[0]!, isrNodes: [1, 2] };
     const server = await startFakeBroker({
       [metadata.key]: () => ({ brokers: [], topics: [{ errorCode: 'NONE', name: 'orders', topicId, partitions: [moving] }] }),

@@ -7,6 +7,6 @@ test.each([
   [{ written: 5, left: 0, isContinued: true }, ', continuing an earlier run'],
   [{ written: 0, left: 0, isContinued: true }, ': all records were copied by an earlier run'],
   [{ written: 5, left: 1, isContinued: true }, ' (1 offset left, run the same command again to continue)'],
-])('topic copy with the result %o prints the explanation "%s"', (outcome, remark) => {
+])('for the result %o, `topic copy` prints the explanation "%s"', (outcome, remark) => {
   expect(explainCopiedCount(outcome)).toBe(remark);
 });

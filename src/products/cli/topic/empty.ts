@@ -12,7 +12,7 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { formatTotals } from './format.ts';
 
-/** `topic empty`: deletes the records that a topic has at the start of the command. The topic, its settings and its offsets remain. */
+/** `topic empty`: deletes the records that exist when the command starts. The topic, its settings and its offsets remain. */
 export async function topicEmpty(name: string, flags: AdminFlags & ConfirmFlags): Promise<ExitCode> {
   await withCluster(flags, async (cluster) => {
     const { length } = (await requireTopic(cluster, name)).partitions;

@@ -30,8 +30,8 @@ export interface TopicRecoverFlags extends AdminFlags {
 }
 
 /**
- * `topic recover`: shows partitions without a leader or with damaged offsets, and which records their recovery would lose. --execute
- * accepts the loss. It needs the plan's id in --plan, which proves that the operator has seen exactly this plan.
+ * `topic recover`: shows the partitions that have no leader or have damaged offsets, and the records that a recovery would lose. --execute
+ * accepts the loss. It requires the plan's id in --plan, as proof that the operator has seen exactly this plan.
  */
 export async function topicRecover(topic: string | undefined, flags: TopicRecoverFlags): Promise<ExitCode> {
   const partition = parseId('--partition', flags.partition);

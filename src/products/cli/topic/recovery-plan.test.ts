@@ -46,7 +46,7 @@ test('if the operator chooses a diverged replica, the lost offsets start where i
   ]);
 });
 
-test('uncommitted records from an epoch before that of the last leader are listed as possibly lost', () => {
+test("uncommitted records are listed as possibly lost if their epoch is older than the last leader's epoch", () => {
   expect(explain([down, live(2, { 1: 55 }, { highWatermark: 50n })])).toEqual([
     'Election: broker 2',
     unknownFrom(55),
@@ -72,7 +72,7 @@ test('the range of lost offsets is exact if the last leader knows its log end, r
   expect(explain([corrupt, live(2, { 3: 100 })])).toEqual(['Election: broker 2', 'Lost: nothing']);
 });
 
-test('a corrupt log that lost its last records counts only up to its recovery point, so a replica with more is elected', () => {
+test('if a corrupt log has lost its last records, a replica that now has a longer log is elected', () => {
   const corrupt = live(1, { 3: 30 }, { state: 'corrupt', formerEndOffset: 80n, isFormerEndExact: false });
 
   expect(explain([corrupt, live(2, { 3: 60 })])).toEqual([
@@ -81,7 +81,7 @@ test('a corrupt log that lost its last records counts only up to its recovery po
   ]);
 });
 
-test('electing an empty replica does not report offsets as lost that retention has already deleted', () => {
+test('if an empty replica is elected, offsets that retention has already deleted are not reported as lost', () => {
   const replicas = [live(1, {}, { state: 'replaced' }), live(2, { 3: 60 }, { logStartOffset: 20n })];
 
   expect(explain(replicas, { elect: 1 })[1]).toBe(

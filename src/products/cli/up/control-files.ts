@@ -81,8 +81,8 @@ export class ControlFiles {
   }
 
   /**
-   * Reads and deletes the status report, so that `up` writes a new report. @returns the deleted report. The first call may return the
-   * report of an `up` process that is dead
+   * Reads and deletes the status report, so that `up` writes a new report. @returns the deleted report. The first call may return a stale
+   * report from an `up` process that has died
    */
   takeReport(): UpReport | undefined {
     const text = readTextIfExists(this.#platform.disk, `${this.#directory}/report`);

@@ -114,8 +114,8 @@ function startWaiting(timeout: string, logFile: string, { clock, disk }: Platfor
 }
 
 /**
- * Runs this command again as a child process in a new session, detached from the terminal and the pipes. The child stops if its IPC channel
- * closes before the parent has sent the message `stay`.
+ * Runs this command again as a child process in a new session, detached from the terminal and the pipes. The parent must send the IPC
+ * message `stay` before it disconnects. Otherwise, the child stops.
  */
 async function spawnDetached(logFile: string): Promise<ChildProcess> {
   const [command, ...args] = ownCommand();

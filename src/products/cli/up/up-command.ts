@@ -51,7 +51,8 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
     try {
       if (!isDetached && !flags.memory) serve();
     } catch (error) {
-      // Only print a note, because the brokers may still start, for example if only their own directories are writable.
+      // If the control files cannot be written, only print a note. The brokers may still start, because their own directories may be
+      // writable.
       if (!(error instanceof DiskError)) throw error;
       printNotice(`note: \`down\` cannot stop this cluster: ${error.message}.`);
     }
@@ -133,8 +134,8 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return undefined;
     for (const broker of group) broker.start();
-    // Wait only until these brokers have started, because they may need the new brokers to become ready. A voter first waits for its new
-    // peers, and an init file may need those peers for replicas.
+    // Wait until these brokers have started, but not until they are ready, because they may need the new brokers for that. A voter first
+    // waits for its new peers, and an init file may need those peers for replicas.
     if (!(await untilAll(group, ({ hasStarted }) => hasStarted))) return undefined;
   }
   if (!(await untilAll(brokers, ({ problem }) => problem === undefined))) return undefined;

@@ -14,7 +14,7 @@ function diskWithBrokerData(...ids: number[]) {
   return disk;
 }
 
-test('up starts brokers with ids from 1 and consecutive ports, and passes each broker the addresses of the others', () => {
+test('`up` starts brokers with ids from 1 and consecutive ports, and passes each broker the addresses of the others', () => {
   const { brokers } = planCluster(upFlags, memoryDisk());
 
   expect(brokers.map(({ id, port, directory }) => ({ id, port, directory }))).toEqual([
@@ -33,19 +33,19 @@ test('up starts brokers with ids from 1 and consecutive ports, and passes each b
   ]);
 });
 
-test('up passes --config and --listen to every broker', () => {
+test('`up` passes --config and --listen to every broker', () => {
   const { brokers } = planCluster({ ...upFlags, count: '1', memory: true, listen: ['0.0.0.0'], config: ['a=1', 'b=2'] }, memoryDisk());
 
   expect(brokers[0]!.args.slice(5)).toEqual(['--memory', '--log-level=warn', '--listen=0.0.0.0', '--config=a=1', '--config=b=2']);
 });
 
-test('brokers started by up also listen on loopback, because they use loopback to connect to each other', () => {
+test('the brokers of `up` also listen on loopback, because they use loopback to connect to each other', () => {
   expect(planCluster({ ...upFlags, listen: ['10.0.0.7'] }, memoryDisk()).hosts).toEqual(['10.0.0.7', '127.0.0.1', '::1']);
   expect(planCluster({ ...upFlags, listen: ['0.0.0.0'] }, memoryDisk()).hosts).toEqual(['0.0.0.0']);
   expect(planCluster(upFlags, memoryDisk()).hosts).toEqual(['127.0.0.1', '::1']);
 });
 
-test('up --advertise sets the advertised host of all brokers, and each broker advertises its own port', () => {
+test('`up --advertise` sets the advertised host of all brokers, and each broker advertises its own port', () => {
   const plan = planCluster({ ...upFlags, count: '2', memory: true, listen: ['0.0.0.0'], advertise: 'kafka.example.org' }, memoryDisk());
 
   for (const { args } of plan.brokers) expect(args).toContain('--advertise=kafka.example.org');
@@ -60,19 +60,19 @@ test('--advertise without --listen prints a warning that the brokers listen only
   ]);
 });
 
-test('up detects which brokers have data from an earlier run', () => {
+test('`up` detects which brokers have data from an earlier run', () => {
   const { brokers } = planCluster({ ...upFlags, data: '/data' }, diskWithBrokerData(1, 2));
 
   expect(brokers.map(({ hasData }) => hasData)).toEqual([true, true, false]);
 });
 
-test('up warns about data of an earlier run with more brokers than --count', () => {
+test('`up` warns about data of an earlier run with more brokers than --count', () => {
   expect(planCluster({ ...upFlags, count: '1', data: '/data' }, diskWithBrokerData(1, 2, 3)).notes).toEqual([
     '/data also has data of brokers 2, 3. Use --count=3 to start them too, or remove them from the cluster: kafka-lite-cluster cluster retire 2 3. If they are retired, you can delete their data.',
   ]);
 });
 
-test('up rejects the data directory of a single broker', () => {
+test('`up` rejects the data directory of a single broker', () => {
   expect(() => planCluster({ ...upFlags, data: '/data/1' }, diskWithBrokerData(1))).toThrow(
     '--data=/data/1: contains the data of a single broker. Use its parent directory, or another directory.',
   );
@@ -89,7 +89,7 @@ test.each([
   { invalid: { advertise: 'kafka:9092' }, error: 'each broker advertises the port that it listens on. Use --advertise=kafka,' },
   { invalid: { advertise: '0.0.0.0' }, error: '--advertise=0.0.0.0: clients cannot connect to a wildcard address' },
   { invalid: { logLevel: 'loud' }, error: '--log-level=loud' },
-])('up rejects $invalid before it starts a broker: $error', ({ invalid, error }) => {
+])('`up` rejects $invalid before it starts a broker: $error', ({ invalid, error }) => {
   expect(() => planCluster({ ...upFlags, ...invalid }, memoryDisk())).toThrow(error);
 });
 
@@ -114,7 +114,7 @@ test('the ready message warns about log.flush.mode=os', () => {
   expect(JSON.parse(readyMessageAsJson(plan))).toMatchObject({ durable: false, dataDirectory: '/data' });
 });
 
-test('up --json prints the ready message as one line of JSON', () => {
+test('`up --json` prints the ready message as one line of JSON', () => {
   const line = readyMessageAsJson(planCluster({ ...upFlags, count: '1', memory: true }, memoryDisk()));
 
   expect(line.endsWith('\n')).toBe(true);

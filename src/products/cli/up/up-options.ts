@@ -31,7 +31,7 @@ export interface ClusterPlan {
   isDurable: boolean;
   /** The addresses that the brokers listen on. */
   hosts: readonly string[];
-  /** The host advertised to clients; undefined to advertise to each client the host that it connected to. */
+  /** The host advertised to clients. If undefined, each client is told the host that it connected to. */
   advertisedHost: string | undefined;
   /** The configs that all brokers get. */
   properties: ReadonlyMap<string, string>;

@@ -35,8 +35,8 @@ export function BrokerBanner({ error }: { error: Error | undefined }): JSX.Eleme
 }
 
 /**
- * Links to this page on other brokers. If the broker that served the page is retired, the page cannot send requests to the other brokers,
- * because they no longer trust the page's origin.
+ * Links to this page on other brokers. The user needs these links if the broker that served the page is retired. The other brokers then no
+ * longer trust the page's origin, so the page cannot send requests to them.
  */
 function OtherBrokers(): JSX.Element | null {
   const others = otherBrokers();

@@ -14,15 +14,15 @@ let brokers: readonly BrokerOrigin[] = [];
 let current = ownOrigin;
 let checking: Promise<void> | undefined;
 /**
- * Abort controllers by broker origin. They end the requests and streams to a broker that does not respond, which would otherwise wait
+ * One AbortController per broker origin. If a broker stops responding, its requests and streams are aborted, so that they do not wait
  * forever.
  */
 const abortControllers = new Map<string, AbortController>();
 
 /**
- * Whether requests include the browser's cookies and logins. Normally they are omitted, which avoids the browser's login dialog and logins
- * that the browser remembers from another page. They are included if a reverse proxy needs its own login. To detect such a proxy, request
- * /healthz without credentials: a broker never refuses that request.
+ * Whether requests include the browser's cookies and logins. By default they do not, so the browser shows no login dialog and reuses no
+ * login from another page. They are included only if a reverse proxy needs its own login. A request to /healthz without credentials detects
+ * such a proxy, because a broker never refuses that request.
  */
 const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
   credentials: 'omit',

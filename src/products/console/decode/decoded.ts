@@ -5,8 +5,8 @@ export interface Decoded extends ShownBytes {
   /** Id or GUID in the schema registry. */
   readonly schemaId?: number | string | undefined;
   /**
-   * Used instead of `problem` if the bytes may have no schema id at all. A schema id starts with a zero byte, but other binary data can
-   * too.
+   * A note that replaces `problem` if the bytes may just be plain binary data. Such data can start with a zero byte, and then only looks
+   * like a schema id.
    */
   readonly remark?: string | undefined;
 }

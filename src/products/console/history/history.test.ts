@@ -7,7 +7,7 @@ function history(seconds: number[], cpuByBroker: Record<number, (number | null)[
   return { timestamps: seconds.map((each) => each * 1000), brokers };
 }
 
-test('a newer response replaces the preliminary values at the end of the history, and older values remain', () => {
+test('a newer response replaces the preliminary last values of the history, and keeps the older values', () => {
   const continued = continueHistory(history([10, 20, 23], { 1: [1, 2, 2] }), history([20, 30, 31], { 1: [3, 4, 4] }));
 
   expect(continued).toEqual(history([10, 20, 30, 31], { 1: [1, 3, 4, 4] }));

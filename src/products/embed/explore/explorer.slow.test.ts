@@ -112,7 +112,7 @@ test('a fault is not tried if the record that it targets does not exist', async 
   expect(result).toMatchObject({ survived: [], notTried: [{ fault: 'failed-write:invoices#2' }] });
 });
 
-test('a test that sleeps instead of waiting for a condition still passes when a fault delays the service', async () => {
+test('a test that uses a fixed sleep still passes when a fault delays the service', async () => {
   await using cluster = await startCluster({ topics });
   const pausing = async (run: ExploreRun) => {
     const relayed = new Set<string>();

@@ -93,10 +93,7 @@ export class Explorer {
   }
 }
 
-/**
- * The runs in this process that are in progress and inject a fault. An uncaught error cannot be traced to one run, so it counts for all of
- * these runs.
- */
+/** The active runs in this process that inject a fault. An uncaught error cannot be traced to one run, so it counts for all of them. */
 const catchingRuns = new Set<Run>();
 let restoreListeners: (() => void)[] = [];
 

@@ -2,9 +2,8 @@ import { OptionError } from '../option-error.ts';
 import { type FaultKind, faultKinds } from './api.ts';
 
 /**
- * A fault and the place where it happens. The place is a record instead of the n-th request, because batching and timers vary between runs.
- * The fault's name is enough to reproduce a run, so no seed is needed. Examples: `failed-write:invoices#2`, `redelivery:orders-0@1`,
- * `offset-gaps:orders`.
+ * A fault and its target. The target is a record, not the n-th request, because batching and timers vary between runs. The fault's name is
+ * enough to reproduce a run, so no seed is needed. Examples: `failed-write:invoices#2`, `redelivery:orders-0@1`, `offset-gaps:orders`.
  */
 export interface PlannedFault {
   readonly kind: FaultKind;

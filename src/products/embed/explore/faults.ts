@@ -99,8 +99,8 @@ export const faults: Record<FaultKind, CreateFault> = {
   'failed-write'(stage, topic, number) {
     let state: 'armed' | 'failing' | 'over' = 'armed';
     const failed = new Set<string>();
-    // Let the writes of other records succeed, so that a later commit can skip the failed record. But also fail a write to a dead-letter
-    // topic: it would handle the failure correctly, and the fault would then test nothing.
+    // Let the writes of other records succeed, so that a later commit can skip the failed record. But fail writes to a dead-letter topic
+    // too. Otherwise the service would handle the failure correctly, and the fault would test nothing.
     const isUsual = (write: Write, content: string) =>
       write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
     const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
@@ -113,8 +113,8 @@ export const faults: Record<FaultKind, CreateFault> = {
           state = 'failing';
           stage.happen(`the next write to ${topic} fails, and so do its retries`);
           void stage.play(async () => {
-            // Before the restart, wait for the periodic commit, in case the service does not commit when it stops. An earlier restart would
-            // redeliver the record, and so hide that the service loses it.
+            // Wait for the periodic commit before restarting the service, because the service may not commit when it stops. Without a
+            // commit, the record would be redelivered, and its loss would go unnoticed.
             if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
             const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
             await stage.until(() => isQuiet(stage, 2 * stage.quietMs + recoveryMs), retryMs + recoveryMs);

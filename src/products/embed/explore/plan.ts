@@ -29,8 +29,8 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
       maxInputs,
     ).map((at) => ({ place, at })),
   );
-  // Use the first and the last record of each delivered batch. A service that commits after each record also commits at the end of the
-  // batch.
+  // Target the commits of the first and the last record of each delivered batch. The last record is committed whether the service commits
+  // per record or per batch.
   const commits = ofPartitions.flatMap(([place, all]) =>
     some(
       all.flatMap(({ from, until }) => [from, until - 1]),

@@ -49,8 +49,8 @@ export interface Trial {
   /** True to use short timeouts. A failure with short timeouts only suggests a bug, and must be confirmed before it is reported. */
   readonly isQuick?: boolean;
   /**
-   * True if `produce` returns only when the services have finished their work. Used for tests that call none of the cluster's waiting
-   * methods, and so might not wait until a fault is over.
+   * If true, `produce` returns only when the services have finished their work. This is for tests that call none of the cluster's waiting
+   * methods. Such a test might otherwise continue before the fault is over.
    */
   readonly waitsInProduce?: boolean;
 }
@@ -66,8 +66,8 @@ export interface RunResult {
   readonly failure?: { readonly type: FailureType; readonly error: unknown } | undefined;
   readonly hasHappened: boolean;
   /**
-   * Whether the test has waited for the services: one of the cluster's waiting methods has returned after the last input record and after
-   * the fault.
+   * Whether the test has waited for the services. True if one of the cluster's waiting methods returned after both the last input record
+   * and the fault.
    */
   readonly hasWaited: boolean;
   readonly hasRestarted: boolean;
@@ -96,7 +96,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   readonly #steps: Map<string, number>[] = [];
   readonly #scripts = new Set<Promise<void>>();
   /**
-   * Maps a member id to its group, from the time when the coordinator hands out the id until the member joins (KIP-394). DescribeGroups
+   * The group of each pending member, by member id. A pending member has received its id, but has not joined yet (KIP-394). DescribeGroups
    * does not show such members.
    */
   readonly #pendingMembers = new Map<string, string>();
@@ -270,7 +270,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     };
   }
 
-  /** Ends the run early. Calls in which the test is waiting for the cluster reject. */
+  /** Ends the run early, and rejects the test's pending waits on the cluster. */
   abort(error: unknown): void {
     this.#fail('test', error);
   }

@@ -127,7 +127,7 @@ test.each([
   });
 });
 
-test('if a test has not waited for a fault, it runs again with a produce() that waits for the fault', () => {
+test('a test that has not waited for a fault is run again, and `produce()` then waits for the fault', () => {
   const result = search((fault, { waitsInProduce }) => fault !== undefined && !waitsInProduce && { failure, hasWaited: false });
 
   expect(result).toMatchObject({ survived: expect.arrayContaining(['duplicate:orders#1']), notTried: [] });

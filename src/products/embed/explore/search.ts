@@ -120,8 +120,8 @@ export class Search {
         : 'survived';
     yield* this.#runWithoutFaults(baseline, `The test has passed without faults, but now fails without them. ${repeatAdvice}`);
     if (!full.hasHappened) return { reason: 'the test failed before the fault happened' };
-    // Repeat the failing run three times. With many faults, a flaky test is likely to fail twice in a row for some fault. Repeat a run that
-    // timed out only once, because such a run is slow and has already waited long.
+    // Repeat the failing run three times. With many faults, a flaky test is likely to fail twice in a row by chance. After a timeout,
+    // repeat the run only once, because it is slow.
     for (let left = full.failure.type === 'test' && !isTimeout(full.failure.error) ? 3 : 1; left > 0; left--) {
       const again = yield { ...trial, isQuick: true, waitsInProduce: !quick.hasWaited };
       if (again.failure === undefined) return { reason: 'the test failed only in some of the runs with it' };

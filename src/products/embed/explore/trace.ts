@@ -73,8 +73,8 @@ export class Trace {
   readonly #lastCommits = new Map<string, string>();
   readonly #deliveredUntil = new Map<string, number>();
   /**
-   * The connections and topics that had writes before any record was delivered to a consumer. Such writes come from the test itself, not
-   * from a service.
+   * The connections and topics that the test itself uses for writing. A write is attributed to the test if no consumer has received a
+   * record yet.
    */
   readonly #ofTest = new Set<object | string>();
 

@@ -19,8 +19,8 @@ export function refuseOtherMachines({ host, security }: ClusterOptions): void {
 }
 
 /**
- * Protects data directories that were ever restored from the backup of a secure cluster. Unless users log in with certificates, it throws
- * if other machines can connect, and warns otherwise. @throws OptionError
+ * Protects data that was restored from the backup of a secure cluster. Does nothing if users log in with certificates. Otherwise, throws if
+ * other machines can connect, and warns if only this machine can. @throws OptionError
  */
 export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
   const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);

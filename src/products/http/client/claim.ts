@@ -112,7 +112,8 @@ export class Claim {
         this.#token = renewed.claim;
         this.#lockMs = renewed.lockMs;
       } catch (error) {
-        // Only report a permanent error, because the share group may forbid renewals. The locks then stay valid until they expire.
+        // After a permanent error, report the error but keep the locks. The share group may just forbid renewals, and the locks then stay
+        // valid until they expire.
         if (isPermanent(error) && error.code !== 'CLAIM_ENDED') this.#context.report(error);
         else this.#loseLock(error);
         return;

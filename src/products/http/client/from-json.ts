@@ -9,8 +9,8 @@ const firstUnsafeInteger = 2 ** 53;
  */
 export function fromJson(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
-  // Older JavaScript engines do not pass the source text of a number to the reviver of JSON.parse. So save each large number in this array,
-  // and replace it in the text with a large placeholder number that encodes the array index.
+  // Replace each large number with a placeholder number that encodes an index into this array. The reviver of JSON.parse then restores the
+  // saved value. Older JavaScript engines do not give the reviver the source text of a number.
   const large: (bigint | number)[] = [];
   const marked = text.replace(stringOrNumber, (token) => {
     if (token.startsWith('"') || Math.abs(Number(token)) < firstUnsafeInteger) return token;

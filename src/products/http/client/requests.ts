@@ -157,10 +157,10 @@ function encodeSegment(name: string, value: unknown): string {
 }
 
 /**
- * Finds out whether a request failed because the server does not allow the origin of this web page (CORS). A browser reports a CORS
- * rejection like a lost connection. So this function sends `HEAD /healthz`, whose status every page may read. The status is 403 if the
- * origin is not allowed. A page cannot read a proxy's error response, so an outage behind a proxy is not mistaken for a CORS error.
- * @returns undefined outside a browser, and if the server is down or allows the origin
+ * Checks whether a request failed because of CORS, which a browser reports like a lost connection. Sends `HEAD /healthz`, whose status any
+ * page may read. Status 403 means that the server does not allow this page's origin. An outage behind a proxy is not mistaken for CORS,
+ * because a page cannot read the proxy's error response.
+ * @returns undefined outside a browser, if the server is down, or if it allows the origin
  */
 async function findRefusedOrigin(
   address: string,

@@ -56,7 +56,7 @@ async function stop(worker: AsyncDisposable): Promise<void> {
   await Promise.all([worker[Symbol.asyncDispose](), pass(1_000)]);
 }
 
-test('one request accepts, releases, delays or rejects each job of a claim, depending on how its handler has ended', async () => {
+test('one request acknowledges all jobs of a claim, each as accepted, released, delayed or rejected by its handler', async () => {
   const queue = queueOf(4);
   const thrown = [undefined, new Error('down'), new RetryJobError('busy', { delayMs: 1_500 }), new RejectJobError('invalid')];
   const handler = async ({ offset }: Job) => {

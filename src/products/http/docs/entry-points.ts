@@ -31,8 +31,8 @@ export const entryPointRoutes: readonly Route[] = [
 const redirectScript = `location.replace(location.origin + location.pathname.replace(/\\/?$/, '/console/'))`;
 
 /**
- * Redirects a browser to the console. Some proxies forward both `/kafka` and `/kafka/` as `/`, and do not report the prefix that they
- * removed. No HTTP redirect works for both URLs, so a script in the page chooses the target.
+ * Redirects a browser to the console. Some proxies forward both `/kafka` and `/kafka/` as `/`, and do not report the removed prefix. No
+ * single HTTP redirect works for both URLs. In that case, the response is a page whose script chooses the target.
  */
 function openConsole(request: FastifyRequest, reply: FastifyReply): FastifyReply {
   const { headers } = request;

@@ -43,7 +43,7 @@ test('every example command in the documentation has a valid body', () => {
   expect(invalid).toEqual([]);
 });
 
-test('the OpenAPI document defines a schema with a title only once, and keeps schemas derived from it separate', () => {
+test('the OpenAPI document defines each titled schema once, and does not confuse it with schemas derived from it', () => {
   const Topic = Type.Object({ name: Type.String(), partitions: Type.Integer() }, { title: 'Topic' });
   const route = jsonRoute({
     id: 'listTopics',

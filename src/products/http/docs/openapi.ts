@@ -123,8 +123,8 @@ class NamedSchemas {
     if (title === undefined) return copy;
     const known = (this.all[title] ??= copy);
     const { description } = copy;
-    // Inline a schema that differs from the known schema with this title. A derived schema, for example with fewer keys, may keep the
-    // original's title.
+    // Inline this schema if a different schema already has the same title. This happens when a derived schema, for example with fewer keys,
+    // keeps the original's title.
     if (JSON.stringify({ ...known, description }) !== JSON.stringify({ ...copy, description })) return copy;
     return { $ref: `#/components/schemas/${title}`, ...(description !== known.description && { description }) };
   }

@@ -25,8 +25,8 @@ export function httpProblemOfPartition(view: ClusterView, key: PartitionKey, err
     return new HttpProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', 'The topic was deleted during the request.');
   if (isValidationPostponed(error)) return new HttpProblem(503, 'SCHEMA_REGISTRY_FAILED', error.message);
   const partition = topic?.partitions[key.partition];
-  // If the partition has enough replicas, pass on the leader's own message. The leader then rejects records temporarily for another reason,
-  // for example during a restore.
+  // If the partition has enough replicas, pass on the leader's own error message. NOT_ENOUGH_REPLICAS then has another temporary cause,
+  // such as a restore in progress.
   if (error.errorName === 'NOT_ENOUGH_REPLICAS' && partition !== undefined && hasEnoughReplicas(view, topic!, partition))
     return new HttpProblem(503, error.errorName, `${asSentence(error.message)} ${retryAdvice}`);
   const reason = partition && explainUnavailability(view, `${topic!.name}-${key.partition}`, partition.leader, error);

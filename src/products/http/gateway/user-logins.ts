@@ -26,9 +26,9 @@ const rejectedLoginMs = 1_000;
 /** Maximum number of new logins that the cluster verifies at the same time. */
 const maxPendingLogins = 32;
 /**
- * Maximum number of concurrent login verifications for one user name. To a broker, all clients of a gateway have the same address, so the
- * broker puts all their logins as one user into one queue. This limit keeps that queue short. Further logins wait in the gateway, which
- * knows the real client addresses and serves them in turn.
+ * Maximum number of concurrent login verifications for one user name. A broker sees only the gateway's address, so it puts all logins of
+ * that user into one queue. This limit keeps that queue short. Further logins wait in the gateway, which serves the real client addresses
+ * in turn.
  */
 const maxPendingLoginsOfUser = 2;
 /** The cluster verifies a login again after this time, because Apache Kafka keeps the connections of a removed user open. */
@@ -150,8 +150,8 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
   }
 
   /**
-   * Verifies a login. If the cluster has not accepted this login before, it is queued, because only a limited number of verifications run
-   * at once. @throws TooManyLoginsError
+   * Verifies a login. A login that the cluster has not accepted before is queued, to limit the number of concurrent verifications. @throws
+   * TooManyLoginsError
    */
   #verifyInTurn(credentials: string, client: LoginClient, open: () => Promise<Session>): Promise<LiveLogin> {
     const verify = () => this.#verify(credentials, client.user, open);

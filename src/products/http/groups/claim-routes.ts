@@ -260,8 +260,8 @@ function checkHaveNoDelay(outcomes: readonly RecordOutcome[]): void {
 }
 
 /**
- * Reports a lost response as a retriable 503 instead of an unknown outcome. It is safe to repeat a claim request or a renewal: if the lost
- * request has locked records, they return to the queue.
+ * Reports a lost response as a retriable 503 instead of an unknown outcome. It is safe to repeat a claim request or a renewal. Any records
+ * that the lost request has locked return to the queue.
  */
 async function asRepeatable<Result>(run: () => Promise<Result>): Promise<Result> {
   try {

@@ -38,9 +38,9 @@ export const createTopicRoute = jsonRoute({
 });
 
 /**
- * Creates a topic, and retries if the controller fails. The failed controller may already have created the topic. After a retry,
- * TOPIC_ALREADY_EXISTS therefore counts as success if the topic did not exist before the request and has the requested number of
- * partitions. As a side effect, two clients that create the same topic during a controller failover can both get a success response.
+ * Creates a topic, and retries if the controller fails. The failed controller may already have created the topic, so a retry can get
+ * TOPIC_ALREADY_EXISTS. This error counts as success if the topic is new and has the requested number of partitions. So if two clients
+ * create the same topic during a controller failover, both may succeed.
  */
 async function createTopicWithRetries(
   context: RouteContext,

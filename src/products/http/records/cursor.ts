@@ -13,8 +13,8 @@ const maxOffset = 2n ** 63n - 1n;
 export interface CursorTopic {
   readonly id: string;
   /**
-   * Checksum of the topic name. If the topic id in a cursor is unknown, the checksum shows whether the cursor is for a different topic, or
-   * for a topic that was deleted and recreated.
+   * Checksum of the topic name. It is used if the cursor's topic id is unknown. A matching checksum means that the topic was deleted and
+   * recreated. Otherwise, the cursor belongs to another topic.
    */
   readonly nameChecksum: number;
   readonly partitions: readonly PartitionPosition[];

@@ -71,10 +71,7 @@ export class LogBatches {
   #fetched: UnreadBatches[] = [];
   #heldBytes = 0;
   #readBytes = 0;
-  /**
-   * Memory that the next fetch must reserve. It exceeds the fetch size if the decoded records of the last fetch did not fit into the
-   * reserved memory.
-   */
+  /** Memory that the next fetch must reserve. This is more than the fetch size if the last fetch ran out of memory while decoding. */
   #neededBytes = 0;
   /** Monotonic time until which a search is throttled, because its client has exceeded a quota. */
   throttledUntil = 0;

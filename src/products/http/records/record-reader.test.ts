@@ -70,7 +70,7 @@ async function readFor(reader: RecordReader, ms: number): Promise<{ values: stri
   return { values, loads };
 }
 
-test('a reader at the log end with an unknown leader epoch waits, even if TopicTail keeps older records for slower readers', async () => {
+test('a reader at the log end waits even if its leader epoch is unknown and the TopicTail still has older records', async () => {
   const slow = await appendForSlowReader('a', 'b');
   const reader = readerAt(2n);
 
@@ -81,7 +81,7 @@ test('a reader at the log end with an unknown leader epoch waits, even if TopicT
   reader.close();
 });
 
-test('a reader does not return records that the shared TopicTail fetched before the log was truncated', async () => {
+test('after a log truncation, a reader does not return the stale records in the shared TopicTail', async () => {
   const slow = await appendForSlowReader('a', 'b', 'c');
   const [log] = cluster.topics.get('orders')!;
   Object.assign(log!, { batches: [], highWatermark: 0n, lastStableOffset: 0n });
@@ -98,7 +98,7 @@ test('a reader does not return records that the shared TopicTail fetched before 
   reader.close();
 });
 
-test('a former leader that has not learned of the new leader does not make a reader rewind', async () => {
+test('a reader does not rewind because of a former leader that is unaware of the new leader', async () => {
   cluster.append('orders', 0, { records: [{ value: 'a' }, { value: 'b' }] });
   let isStale = true;
   cluster.intercept = ({ api, request }) => {

@@ -24,8 +24,8 @@ import type { TopicBatch } from './topic-batch.ts';
 import type { TopicTail, TopicTails } from './topic-tail.ts';
 
 /**
- * Maximum size in memory of the batches from a `TopicTail` that a search filters on this thread without yielding. Further batches are
- * fetched again from the log and go to the search thread.
+ * Maximum bytes of `TopicTail` batches that a search filters on this thread without yielding. Beyond this limit, batches are fetched again
+ * from the log and filtered on the search thread.
  */
 const maxComparedBytes = 256 * 1024;
 /** How often a read_uncommitted reader polls the end of the log. It cannot use the shared `TopicTail`, which has only committed records. */
@@ -36,8 +36,8 @@ interface ReadTopic extends TopicPositions {
   readonly partitions: ReadPosition[];
   tail: TopicTail | undefined;
   /**
-   * Progress in the shared `TopicTail`: the sequence number of the next batch to read, and the revision that the `TopicTail` had when the
-   * positions were last checked.
+   * The reader's progress in the shared `TopicTail`. `nextSequence` is the sequence number of the next batch to read. `revision` is the
+   * revision of the `TopicTail` at the last check of the positions.
    */
   nextSequence: number;
   revision: number;
@@ -381,8 +381,8 @@ export class RecordReader {
         const isTruncated = batch.from < position.offset && position.leaderEpoch >= 0 && batch.leaderEpoch > position.leaderEpoch;
         if (isTruncated || batch.from > position.offset) position.source = 'log';
         else if (batch.nextOffset <= position.offset) continue;
-        // If filtering the batch would exceed the limit of this thread or the client's quota, the search fetches the batch from the log
-        // instead of taking it from the `TopicTail`.
+        // If the search may not filter this batch on this thread, fetch it from the log instead. This happens above the thread's size limit
+        // or the client's quota, for example.
         else if (this.#options.search !== undefined && !this.#mayCompare(batch)) position.source = 'log';
         else return { position, batch };
       }

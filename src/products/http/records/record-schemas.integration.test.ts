@@ -293,7 +293,7 @@ describe('reading with a schema', () => {
     expect(lookups).toBeLessThan(150);
   });
 
-  test("a search decodes and finds a record whose schema is in the topic's own subject, even after many unknown schema ids", async () => {
+  test("a search finds a record that uses the topic's own subject, even after many records with unknown schema ids", async () => {
     const unknown = Array.from({ length: 120 }, (_, index) => ({ value: base64Of(`000009${1000 + index}01`) }));
     await write('orders', [...unknown, { value: base64Of(teaBytes) }]);
 

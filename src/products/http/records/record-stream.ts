@@ -95,8 +95,8 @@ export class RecordStream {
   async #writeRecords(): Promise<void> {
     const { decoded } = this.#services;
     const writing = this.#write(this.#formatRecords());
-    // After the write, release only the memory of the records that are decoded now. The next record may be decoded during the write, and
-    // its memory must stay counted.
+    // Remember how many records are decoded now, and release only their memory after the write. Another record may be decoded during the
+    // write, and its memory must stay counted.
     const { length } = decoded;
     await writing;
     decoded.release(length);

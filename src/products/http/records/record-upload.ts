@@ -207,8 +207,8 @@ export class RecordUpload {
   }
 
   /**
-   * True if the upload must wait until some of its records are written. An upload without pending records of its own never waits, because
-   * nothing would resume it.
+   * True if the upload must wait until some of its records are written. An upload with no pending records never waits, because no completed
+   * write would wake it up.
    */
   get #mustWaitForWrites(): boolean {
     const { memory, producer } = this.#options.context;

@@ -49,8 +49,8 @@ export class SearchSchemas {
   }
 
   /**
-   * If the list of unknown schema ids has reached its limit, adds the ids from the topic's own subjects. A search task reports only the
-   * first unknown ids that it finds, so the topic's own ids may be missing from the list.
+   * Adds the schema ids of the topic's own subjects if the list of unknown ids is full. A search task reports only a limited number of
+   * unknown ids, so a full list may lack the topic's own ids.
    */
   async #withOwnIds(topic: string, unknown: readonly UnknownSchema[]): Promise<UnknownSchema[]> {
     const all = [...unknown];

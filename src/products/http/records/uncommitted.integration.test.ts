@@ -47,7 +47,7 @@ const readStates = async (query = '') =>
     transaction === null ? value : `${value} ${transaction?.state} ${transaction?.producerId}`,
   );
 
-test('with read_uncommitted, each record has its transaction state, even after the start of an open transaction', async () => {
+test('with read_uncommitted, each record has its transaction state, even if it follows a transaction that is still open', async () => {
   write('a', 1n);
   end(1n, 'ABORT');
   write('b', 2n);

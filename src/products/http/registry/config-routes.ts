@@ -76,8 +76,8 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         const { registry, rights } = context;
         await rights.authorize('configure', subject);
         const config = parseConfig(body);
-        // To set an alias, the client needs all permissions on the alias target. Otherwise, an admin who later changes this subject would
-        // really change the target, which the client may not touch.
+        // To set an alias, the client needs all permissions on the alias target. Later changes to the alias go to the target. So without
+        // this check, a client could make an admin change a protected subject by accident.
         if (config.alias) for (const action of subjectActions) await rights.authorize(action, config.alias);
         const describe = () => `change the config of ${nameOf(subject)}: set ${Object.keys(config).join(', ')}`;
         const owner = await rights.findOwner();
@@ -146,10 +146,7 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
   ];
 }
 
-/**
- * Changes a registry mode. If the change ends IMPORT mode, also stores the schema context of each topic, as the takeover of another
- * registry does.
- */
+/** Changes a registry mode. If the change ends IMPORT mode, also stores the schema context of each topic. */
 async function changeMode<Result>(
   context: RegistryContext,
   subject: string | undefined,

@@ -114,8 +114,8 @@ export const schemaIdRoutes: readonly Route[] = [
 async function getSchema(id: SchemaId, options: RegistryOptions, { registry, rights }: RegistryContext) {
   const readable = await rights.authorizeSchema(registry, id, options);
   const { subject, version } = readable.findLast((each) => each.subject === options.subject) ?? readable[0]!;
-  // Pass a subject that the client may read, because the subject selects the context in which the id is looked up. The registry then cannot
-  // return a schema from another context.
+  // Look up the id with a subject that the client may read. The subject selects the context, so the registry cannot return a schema from
+  // another context.
   return { ...(typeof id === 'number' && { subject, version }), ...(await registry.getSchema(id, { ...options, subject })) };
 }
 
@@ -136,9 +136,9 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
 }
 
 /**
- * Lists schemas, omitting the aliases that the client may not read. Also omits a subject that matches the query only through such an alias,
- * because listing the subject would reveal the alias's prefix. Only the last version of a subject lists the aliases, which limits the size
- * of a page.
+ * Lists schemas, without the aliases that the client may not read. If a subject matches the query only through an unreadable alias, the
+ * subject is omitted too. Otherwise, the result would reveal how the alias's name starts. To keep pages small, only the last version of a
+ * subject lists the aliases.
  */
 async function listWithReadableAliases(registry: SchemaRegistry, query: RegistryOptions, rights: SubjectRights): Promise<SubjectVersion[]> {
   const versions = await registry.listSchemas(query);

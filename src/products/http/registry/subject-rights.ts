@@ -75,7 +75,10 @@ export class SubjectRights {
     return { resolvedSubject };
   }
 
-  /** Returns the user whose share of the registry a change counts towards. Undefined for a user who may change the cluster. */
+  /**
+   * Returns the user to whom a change is charged, because each user may fill only a share of the registry. Returns undefined in a gateway,
+   * and for a user who may change the cluster.
+   */
   async findOwner(): Promise<string | undefined> {
     const { broker, quota } = this.#context;
     return broker === undefined || (await this.may('register', undefined)) ? undefined : quota.user;

@@ -4,9 +4,9 @@ import { audited } from './registry-route.ts';
 import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
 
 /**
- * Stores the schema context of each topic that has no context yet, if all subjects of the topic are in the same context. The context
- * decides how the topic's records are decoded. So the client must be allowed to change the cluster, and such a client must have registered
- * a subject of the topic.
+ * Stores the schema context of each topic that has no context yet. Skips a topic whose subjects are in different contexts. The context
+ * decides how a topic's records are decoded, so only admins (clients that may change the cluster) can influence it. The caller must be an
+ * admin, and an admin must have registered a subject of the topic.
  * @param subject selects one topic. Default: all topics
  */
 export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {

@@ -67,8 +67,8 @@ export class BodyMemory {
 /**
  * Counts the bodies of HTTP requests and responses towards their user's share of the memory budget. While the share is used up, a large
  * request waits before its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response does not
- * wait, but is replaced by status 503 immediately. A response is still sent if it has the results of written records, or if it needs no
- * more memory than its request has already waited for.
+ * wait, but is replaced by status 503 immediately. Two kinds of responses are exempt: the results of a write, and responses that need no
+ * more memory than their request has reserved.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   const reservationOf = (request: FastifyRequest) =>
@@ -139,8 +139,8 @@ function waitForMemory(share: MemoryAccount, bytes: number, { clock, limits }: O
 }
 
 /**
- * Returns the user whose memory share a response counts towards. Undefined on an unauthenticated connection, because such a connection
- * counts its own memory.
+ * Returns the user whose memory share a response counts towards. Undefined on an unauthenticated connection, whose memory is counted
+ * separately.
  */
 function payerOf({ route, headers, login, socket }: FastifyRequest): string | undefined {
   const connection = connectionOf(socket);
@@ -149,8 +149,9 @@ function payerOf({ route, headers, login, socket }: FastifyRequest): string | un
 }
 
 /**
- * Whether the route keeps the whole request body in memory. A route with an endless body counts its own memory. Other routes, such as long
- * polls, never read a body, so their Content-Length must not reserve memory while they wait.
+ * Whether the route keeps the whole request body in memory. False for a route with an endless body, which counts its own memory. Also false
+ * for routes that never read a body, such as long polls. Otherwise, a Content-Length header could reserve memory for as long as a poll
+ * waits.
  */
 function readsWholeBody({ route, headers }: FastifyRequest): boolean {
   if (route?.kind !== 'raw' || route.body !== undefined) return route?.body !== undefined;

@@ -10,8 +10,8 @@ export function rememberOrder(request: IncomingMessage, earlier: ServerResponse)
 }
 
 /**
- * Waits for the responses to earlier requests on the same connection, so that pipelined writes keep their order, even if some of them fail, or
- * wait for a login or for memory.
+ * Waits for the responses to earlier requests on the same connection. This keeps pipelined writes in order, even if some writes fail, or
+ * must wait for a login or for memory.
  */
 export async function afterEarlierRequests(request: IncomingMessage): Promise<void> {
   const earlier = earlierResponses.get(request);

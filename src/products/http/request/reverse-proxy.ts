@@ -35,8 +35,8 @@ export function linkToRoot({ url, headers }: ProxiedRequest): string {
 }
 
 /**
- * Returns the original Host headers that proxies have saved in X-Forwarded-Host. The first is the client's Host header, unless the client
- * has sent X-Forwarded-Host itself.
+ * Returns the original Host headers that proxies have saved in X-Forwarded-Host. The first value is the client's Host header, unless the
+ * client itself has sent an X-Forwarded-Host header.
  */
 export function forwardedHostsOf(headers: IncomingHttpHeaders): string[] {
   return valuesOf(headers['x-forwarded-host']);

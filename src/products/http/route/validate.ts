@@ -11,7 +11,7 @@ import type { Route } from './route.ts';
 const noParameters = Type.Object({});
 
 /**
- * Checks the length of a string against the limit for its kind, such as a topic name. Ajv's maxLength counts characters, but Kafka's limits
+ * Checks that a string is well-formed Unicode, and within the length limit of its kind, such as a topic name. Ajv's maxLength counts characters, but Kafka's limits
  * are in bytes.
  */
 const checkText: SchemaValidateFunction = (_kind, value: string, schema) =>

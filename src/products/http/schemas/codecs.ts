@@ -9,8 +9,8 @@ export function createDecoder(context: RouteContext): RecordDecoder {
 }
 
 /**
- * Gives access to schemas for a client that is already authorized to read or write the topic in question. Access to each codec (parsed
- * schema) is authorized only once. The cache replaces codecs regularly, so the authorization is repeated then.
+ * Gives a client access to schemas. The client must already be authorized to read or write the topic. The authorization result is
+ * remembered for each codec (parsed schema). The codec cache replaces its codecs regularly, which causes a new check.
  */
 export function schemaAccessOf(context: RouteContext): SchemaAccess {
   const { clock, registries, cluster } = context;

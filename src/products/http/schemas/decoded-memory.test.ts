@@ -18,7 +18,7 @@ function setUp() {
   return { memory, requestOf };
 }
 
-test("a user's next slow decode waits until their previous large result is handed over, but other users do not wait", async () => {
+test("a user's next slow decode waits until their previous large result is released, but other users do not wait", async () => {
   const { memory, requestOf } = setUp();
   const [first, second, third] = [requestOf('greedy'), requestOf('greedy'), requestOf('greedy')];
 

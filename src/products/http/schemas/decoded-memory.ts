@@ -8,13 +8,13 @@ import { getOrInsert } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
-/** Length of decoded JSON that a request may hold without counting towards the memory budget, so that small reads never wait. */
+/** Decoded JSON up to this length per request does not count towards the memory budget, so that small reads never wait. */
 const freeLength = 128 * 1024;
 /** Copies of the JSON in memory: as a result, and in the text of the response. */
 const copies = 2;
 /** The fraction of the HTTP memory budget that one user's decoded records may fill. Above it, the requests of that user wait. */
 const shareOfUser = 1 / 6;
-/** Lower bound of the memory limit for all users together, so that one user cannot block the other users on a small broker. */
+/** The memory limit for all users together is at least this high, so that one user cannot block the other users on a small broker. */
 const minTotalBytes = 4 * copies * schemaLimits.maxPayloadBytes;
 
 interface User {
@@ -43,7 +43,7 @@ export class DecodedMemory {
   }
 
   /**
-   * Whether a request may decode more records. Among a user's requests that hold memory, the oldest may always continue. Otherwise, several
+   * Whether a request may decode more records. For each user, the oldest request that holds memory may always continue. Otherwise, several
    * half-finished requests could deadlock.
    */
   hasRoom(request: DecodedResults): boolean {

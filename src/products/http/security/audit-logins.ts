@@ -13,7 +13,7 @@ const loginsByConnection = new WeakMap<object, Set<string>>();
 
 export interface HttpAudit {
   readonly log: Pick<AuditLog, 'login' | 'failedLogin' | 'change' | 'rejectedChange'>;
-  /** Whether the code that verifies passwords and tokens logs failed logins itself, as in a broker. */
+  /** True if the code that verifies passwords and tokens already logs failed logins. This is the case in a broker. */
   readonly hasWrongLogins: boolean;
 }
 

@@ -193,7 +193,7 @@ test('a client that closes its connection during the login keeps its address, so
   await expect.poll(() => [users, hosts]).toEqual([['alice'], ['127.0.0.1']]);
 });
 
-test('GET / without a login leads a browser to the console, but other clients need a login for it', async () => {
+test('GET / without a login redirects a browser to the console, but returns status 401 to other clients', async () => {
   const url = `http://127.0.0.1:${await listen('SASL_PLAINTEXT')}/`;
 
   const page = await fetch(url, { headers: { accept: 'text/html' }, redirect: 'manual' });

@@ -16,8 +16,8 @@ declare module 'fastify' {
 
 const anonymousLogin = permanentLogin(anonymous);
 /**
- * The login that a health probe or a request for a static page gets on a listener that requires logins. It does not have the permissions of
- * `User:ANONYMOUS`.
+ * A placeholder login without any permissions, not even those of `User:ANONYMOUS`. Health probes and requests for static pages get it on a
+ * listener that requires logins.
  */
 const missingLogin: LiveLogin = { principal: anonymous, whyInvalid: () => 'This port requires a login' };
 
@@ -62,8 +62,10 @@ export function acceptsLogins({ socket }: FastifyRequest): boolean {
 }
 
 /**
- * Finds the login of a request. @param isRenewal true if a ticket proves that this login was accepted before. It then does not queue behind
- * password guesses @throws HttpProblem 400, 401
+ * Finds the login of a request.
+ * @param isRenewal true if a ticket proves that this login was accepted before. Such a login is not delayed by the limit on password
+ * guesses
+ * @throws HttpProblem 400, 401
  */
 function findLogin(
   headers: IncomingHttpHeaders,

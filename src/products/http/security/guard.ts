@@ -23,8 +23,8 @@ export class CrossSiteGuard {
   readonly #origins: readonly string[];
   readonly #hosts: AllowedHosts;
   /**
-   * Whether X-Forwarded-Host is checked. False if the operator has configured no allowed hosts. In that case, a proxy that replaces the
-   * Host header may have any public name.
+   * Whether X-Forwarded-Host is checked. False if the operator has configured no allowed hosts, so that a reverse proxy works under any
+   * public host name.
    */
   readonly #checksForwardedHosts: boolean;
   readonly #isBrokerOrigin: (origin: string, host: string) => boolean;
@@ -32,8 +32,8 @@ export class CrossSiteGuard {
   readonly #allowedHeaders = new Set<string>();
 
   /**
-   * @param cluster.brokerHosts host names that the cluster's brokers advertise; cluster.isBrokerOrigin returns whether a broker of the
-   * cluster has served the web page that sends a request
+   * @param cluster.brokerHosts returns the host names that the cluster's brokers advertise
+   * @param cluster.isBrokerOrigin returns whether the origin of a web page is a broker of the cluster
    */
   constructor(
     { hosts, ownNames = [], origins }: HttpAccess,
@@ -69,9 +69,10 @@ export class CrossSiteGuard {
   }
 
   /**
-   * Whether the request comes from this server's own page, through a reverse proxy that has changed the Host header. The browser or the
-   * proxy must report a same-origin request. A request after DNS rebinding also looks same-origin, so the origin must have an allowed host
-   * name too. Pages of other origins cannot forge X-Forwarded-Host: they would need a preflight request, which lacks that header.
+   * Whether the request comes from this server's own web page, through a reverse proxy that has changed the Host header. Sec-Fetch-Site, or
+   * else X-Forwarded-Host, must show a same-origin request. The origin must also have an allowed host name, because a request after DNS
+   * rebinding looks same-origin too. Pages of other origins cannot forge X-Forwarded-Host: the browser would first send a preflight request
+   * without that header.
    */
   #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
     const site = headers['sec-fetch-site'];

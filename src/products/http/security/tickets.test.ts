@@ -114,7 +114,7 @@ test.each([
   expect(await get(`/v1/topics/orders/records?ticket=${ticket}`)).toMatchObject({ status: 401 });
 });
 
-test('a ticket that is encrypted with the non-secret key is rejected if it contains a login', async () => {
+test('a ticket that contains a login is rejected if it is encrypted with the non-secret key', async () => {
   const publicKey = createHash('sha256').update('kafka-lite-cluster http tickets: no login').digest();
   const forge = (fields: object) =>
     new EncryptJWT({ topics: ['orders'], ...fields })

@@ -69,8 +69,8 @@ export class Tickets {
       // Validate the fields, because anyone can use the non-secret key to create a ticket with any content.
       if (!isListOfStrings(topics) || (authorization !== undefined && typeof authorization !== 'string'))
         throw new TypeError('the ticket has other fields');
-      // Reject a login in a ticket that uses the non-secret key. Passwords in tickets bypass the limit on password guesses, so such tickets
-      // must not be forgeable.
+      // Reject a ticket that contains a login but uses the non-secret key. Anyone can forge such a ticket, and could use it to bypass the
+      // limit on password guesses.
       if (authorization !== undefined && protectedHeader.kid === openKeyId) throw new TypeError('the ticket is forged');
       return { topics, authorization, expiresAt: payload.exp! * 1000 };
     } catch (error) {

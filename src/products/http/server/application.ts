@@ -106,7 +106,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
   }
 }
 
-/** Converts an error to an HTTP error. Names the types that the route supports if the Content-Type is not a media type. */
+/** Converts an error to an HTTP error. If the request has a malformed Content-Type, the message lists the types that the route supports. */
 function problemOf(error: Error & { code?: string }, { route, headers }: FastifyRequest, log: Logger): HttpProblem {
   if (error.code !== 'FST_ERR_CTP_INVALID_MEDIA_TYPE') return toHttpProblem(error, log);
   const contentType = JSON.stringify((headers['content-type'] ?? '').slice(0, 100));

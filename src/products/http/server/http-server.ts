@@ -33,7 +33,8 @@ export function createHttpServer(
   );
   server.on('connection', (socket) => pipelines.set(socket, new PipelinedRequests(socket, { handle, memory, clock })));
   server.setTimeout(limits.sendTimeoutMs, (socket) => {
-    // A request may take longer than the timeout. Close only idle connections, and connections whose client does not read.
+    // Close only idle connections, and connections whose client does not read. Keep busy connections open, because a request may take
+    // longer than the timeout.
     const isUnread = socket.writableLength > 0;
     if (isUnread) connectionOf(socket)?.explainClose('unread HTTP response', 'has stopped reading its HTTP response');
     if (isUnread || !pipelines.get(socket)?.isBusy) socket.destroy();

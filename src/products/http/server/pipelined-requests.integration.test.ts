@@ -89,7 +89,7 @@ test('after its login, a connection has up to five requests in progress, and eve
   await expect.poll(() => statuses).toHaveLength(201);
 });
 
-test('unauthenticated pipelined requests stay within the memory budget, and do not block probes, Prometheus or proxy users', async () => {
+test('unauthenticated pipelined requests stay within the memory budget, and block no probes, scrapes or users behind a proxy', async () => {
   const { send, statusOf, users, memory } = await start();
   users.wait = new Promise(() => {});
   const flood = Array.from({ length: 200 }, (_, index) =>
@@ -178,7 +178,7 @@ test('a malformed pipelined request gets its error only after the response to th
   await expect.poll(() => statuses).toEqual([200, 200, 400]);
 });
 
-test('at max.connections, idle unauthenticated connections block nobody, and probes pass even if users hold all connections', async () => {
+test('at max.connections, idle unauthenticated connections block no login, and health probes still succeed', async () => {
   const { statusOf } = await start({ maxConnections: 2 });
   for (let count = 0; count < 100; count++) await statusOf(headOf('GET /healthz'));
   const logIn = () => statusOf(headOf('GET /list-topics', as('alice:secret')));

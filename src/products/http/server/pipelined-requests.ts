@@ -11,8 +11,8 @@ const maxRequestsInProgress = 5;
 const [requestBytes, headerBytes] = [4096, 32];
 const endOfHeaders = Buffer.from('\r\n\r\n');
 /**
- * Minimum number of bytes that are passed to the HTTP parser at a time, so that a body with many empty lines stays cheap to parse. The
- * value is small enough that a slice holds only a few requests.
+ * Minimum number of bytes that are passed to the HTTP parser at a time. The input is split at empty lines, so without a minimum, a body
+ * with many empty lines would be slow to parse. The value is small, so that a slice holds only a few requests.
  */
 const minSliceBytes = 128;
 
@@ -23,11 +23,10 @@ export interface PipelineOptions {
 }
 
 /**
- * The requests of one HTTP connection. Limits how many requests are handled at the same time. The limit is one request before the
- * connection has logged in, and while its user's memory is used up. The next request starts only after a response was sent, so a client
- * that does not read cannot fill the memory.
- * Node would parse everything that arrives, and one chunk can have thousands of requests. So this class sits between the socket and the
- * parser, and stops reading at the limit.
+ * Limits how many requests of one HTTP connection are handled at the same time. The limit drops to one request if the connection has not
+ * logged in, or if its user's memory is used up. At the limit, the next request waits until a response was sent. So a client that does not
+ * read its responses cannot fill the memory. This class sits between the socket and Node's parser, which would otherwise parse thousands of
+ * requests from one chunk.
  */
 export class PipelinedRequests {
   /** URL of the last request. Empty before the first one. */
@@ -123,7 +122,7 @@ export class PipelinedRequests {
     const connection = this.#connection;
     this.#inProgress.push(response);
     onResponseEnd(response, () => this.#end(response));
-    // Count the memory of the response one tick after it was written. If the client is reading, the operating system has accepted the whole
+    // Wait one tick before counting the memory of the response. If the client is reading, the operating system has accepted the whole
     // response by then.
     if (connection !== undefined && connection.user === undefined)
       response.once('prefinish', () => void this.#options.clock.nextTurn().then(() => connection.count()));

@@ -111,9 +111,9 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
 }
 
 /**
- * Runs {@link CrossSiteGuard.checkOrigin}. Browsers hide the reason for a rejection from the page, so the reason is logged once. A rejected
- * page may still read the status of `HEAD /healthz`, so that it can tell a rejection from an outage. The response to that request has no
- * content.
+ * Runs {@link CrossSiteGuard.checkOrigin}. Logs the reason for a rejection once, because browsers hide the reason from the web page. A page
+ * from a rejected origin may still read the status of `HEAD /healthz`, whose response has no body. The page can thus tell a rejection from
+ * an outage.
  */
 function createOriginCheck({ clock, log, guard }: ApplicationOptions) {
   const refusals = new LogLimiter(clock, { intervalMs: refusalLogIntervalMs });

@@ -6,8 +6,8 @@ export interface RetryTimeouts {
    */
   readonly leaderMs: number;
   /**
-   * Retry timeout if a write may have taken effect. Longer than `leaderMs`, because a slow follower can delay the write. The delay ends
-   * when the follower is removed from the ISR after replica.lag.time.max.ms.
+   * Retry timeout if a write may have taken effect. Longer than `leaderMs`, because a slow follower can delay a write until the follower
+   * leaves the ISR (replica.lag.time.max.ms).
    */
   readonly outcomeMs: number;
 }

@@ -16,11 +16,14 @@ import { topicOfStream } from './topic-name.ts';
 /** Approximate size of a record without its message. */
 const recordOverheadBytes = 32;
 /**
- * How long a request to create a stream waits for the deletion of an ended stream with the same name. Another request may be deleting that
+ * How long a create request waits if an expired or deleted stream with the same name still exists. Another request may be removing that
  * stream.
  */
 const deletionWaitMs = 2_000;
-/** Maximum number of deleted forks that a read checks to choose between the statuses 404 and 410. */
+/**
+ * A read of a deleted stream returns status 410 if a fork still exists, and otherwise 404. This is the maximum number of forks that the
+ * read checks.
+ */
 const maxForksOfRead = 20;
 
 /** A stream that exists. */
@@ -47,8 +50,8 @@ export interface DurableStreamsOptions {
 }
 
 /**
- * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic merely
- * because the client asks for it. Other methods delete a topic only if they have a proof of its removal that writers cannot forge. Reads
+ * Creates, deletes and opens streams for one client. Each stream is a topic with one partition. Only {@link delete} deletes a topic at the
+ * client's request. Other methods delete a topic only if its stream has provably ended, because writers can forge the stored state. Reads
  * delete nothing.
  */
 export class DurableStreams {
@@ -277,8 +280,8 @@ export class DurableStreams {
   }
 
   /**
-   * Deletes the topic of a stream. @param removal the removal state that the stream had before it was marked as gone. It is restored if the
-   * client may not delete the topic
+   * Deletes the topic of a stream.
+   * @param removal the stream's previous removal state. This state is restored if the client may not delete the topic
    */
   async #deleteTopic(log: StreamLog, { inherited }: StreamState, removal: StreamState['removal']): Promise<void> {
     try {
@@ -303,8 +306,8 @@ export class DurableStreams {
   }
 
   /**
-   * Whether a stream has provably ended. This is true if the expiry that its creator set has passed. It is also true if a client with
-   * permission to change the topic's configs has marked the topic for deletion.
+   * Whether a stream has provably ended. Two proofs count: the stream's original expiry has passed, or the topic is marked for deletion.
+   * Setting that mark needs permission to change the topic's configs.
    */
   async #isRemovalProven(log: StreamLog): Promise<boolean> {
     return (await log.hasExpiredAsCreated().catch(orElse(false))) || log.topic.isMarkedForDeletion().catch(orElse(false));

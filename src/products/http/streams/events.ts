@@ -6,7 +6,7 @@ import { formatOffset } from './offset.ts';
 /** A cursor is the number of intervals of this length, in milliseconds, since 9 October 2024. */
 const cursorIntervalMs = 20_000;
 const cursorEpoch = 1_728_432_000_000;
-/** Maximum jitter of a cursor, in intervals (one hour in total). It is added if the client already has the current cursor. */
+/** Maximum jitter of a cursor, in intervals (one hour in total). Jitter is added if the client already has the current cursor. */
 const maxJitter = 180;
 
 /**

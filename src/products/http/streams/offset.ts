@@ -1,8 +1,8 @@
 import { HttpProblem } from '../errors/problem.ts';
 
 /**
- * A position in a stream: the Kafka offset of the next message to read. In a fork, the offsets of the fork's own topic are shifted, so that
- * they start where the inherited messages end.
+ * A position in a stream: the Kafka offset of the next message to read. In a fork, the inherited messages come first, so the offsets of the
+ * fork's own topic are shifted.
  */
 export type Position = number;
 

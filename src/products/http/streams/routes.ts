@@ -107,8 +107,8 @@ export const streamRoutes: readonly Route[] = [
       const streams = streamsFor(name, context, request);
       let stream = await streams.open(name);
       if (startOf(query, stream.state) > stream.state.tail) {
-        // Before rejecting the offset, wait until this broker has contact with the controller. Otherwise it may not know that the stream's
-        // partition has a new leader.
+        // Before rejecting the offset, wait until this broker has contact with the controller. Without contact, the broker may not know
+        // that the stream's partition has a new leader.
         await assertEndIsCurrent(context, context.retryTimeouts.leaderMs);
         stream = await streams.open(name);
       }

@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test('whatever record headers its topic contains, reading a stream ends after a few requests and deletes nothing', async () => {
+test('a read of a stream with arbitrary record headers ends after a few requests, and deletes nothing', async () => {
   const number = fc.oneof({ weight: 8, arbitrary: fc.nat(4) }, fc.constantFrom(-1, 0.5, 2 ** 50, 2 ** 53, 1e300));
   let run = 0;
   const { topics } = server.cluster;

@@ -18,7 +18,7 @@ const maxTime = 8.64e15;
 type StoredState = StreamState & { readonly writer: string };
 
 const count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-/** The maximum leaves room to add the topic's offsets to the base, so that positions stay exact integers. */
+/** The maximum is low enough that the base plus a topic offset is still an exact integer. */
 const base = Type.Integer({ minimum: 0, maximum: 2 ** 50 });
 const topic = { topic: Type.String({ pattern: streamTopicPattern }), topicId: Type.String({ maxLength: 36 }) };
 const closed = { additionalProperties: false };

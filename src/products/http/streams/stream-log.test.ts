@@ -131,7 +131,7 @@ test("if an append's response is lost and the stream is unreadable, the error sa
   await expect(logOf(topic).append(appendText('a'))).rejects.toThrow(UnknownOutcomeError);
 });
 
-test('a read of a truncated stream reports an offset after the end, instead of deleted messages', async () => {
+test('a read beyond the end of a truncated stream reports that the offset is too high, not that messages were deleted', async () => {
   const topic = new FakeTopic();
   const log = logOf(topic);
   for (const text of ['a', 'b', 'c']) await log.append(appendText(text));

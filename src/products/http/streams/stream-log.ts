@@ -9,10 +9,7 @@ import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
 const [minWaitMs, maxWaitMs] = [100, 5_000];
-/**
- * Maximum time that a server waits after its append has won against a concurrent append of another server. The wait lets the other servers
- * append too.
- */
+/** Maximum time that a server pauses after it has won a race to append. The pause lets the other servers append too. */
 const maxYieldMs = 50;
 /** Each message counts as at least this size, which limits the number of empty messages in a page. */
 const minMessageBytes = 16;
@@ -135,12 +132,12 @@ export class StreamLog {
     const writer = `${shared.id}.${appendCount++}`;
     const deadline = clock.monotonic() + retryTimeouts.outcomeMs;
     let attempt: { readonly at: number; readonly outcomes: readonly Outcome[] } | undefined;
-    /** The error of an earlier append attempt. Set while it is unknown whether the batch of that attempt is in the stream. */
+    /** The error of an earlier append attempt. Set while the outcome of that attempt is unknown. */
     let failure: UnknownOutcomeError | undefined;
     let hasYielded = false;
     /**
-     * If a read fails after an append with an unknown outcome, throws the UnknownOutcomeError of the append instead. The error of the read
-     * would hide that the append may have succeeded.
+     * Wraps a read that follows an append with an unknown outcome. If the read fails, throws the append's UnknownOutcomeError. The read's
+     * own error would hide that the append may have succeeded.
      */
     const readAfterAttempt = async <T>(reading: Promise<T>): Promise<T> => {
       try {
@@ -181,16 +178,16 @@ export class StreamLog {
   }
 
   /**
-   * True if another server's append has just lost against a concurrent append of this process. The other server is now retrying, and would
-   * lose again unless this process waits.
+   * True if this process has just won a race to append against another server. The other server is now retrying, and would lose again
+   * unless this process waits.
    */
   #hasBeatenOthers({ end, last }: Tail): boolean {
     return last !== undefined && last.end < end && last.writer.startsWith(this.#options.shared.id);
   }
 
   /**
-   * Reads the messages from a position to the end of the stream, or until their total size reaches `maxBytes`. Always reads all messages of
-   * the first append in that range.
+   * Reads the messages from a position to the end of the stream, or until their total size reaches `maxBytes`. The first batch is read
+   * completely, even if it exceeds `maxBytes`.
    * @throws HttpProblem 410 if the messages were deleted
    */
   async readMessages({ last }: Tail, from: Position, maxBytes: number): Promise<{ messages: Buffer[]; next: Position }> {

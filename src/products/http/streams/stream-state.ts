@@ -23,9 +23,8 @@ export type ProducerState = readonly [key: string, epoch: number, sequence: numb
 
 /**
  * State of a stream between requests. Each append writes the new state together with its messages, so the last batch of the topic contains
- * the current state. Servers keep no state.
- * Every client with WRITE on the topic can forge a state. So a server never deletes anything only because of a state. If a state names
- * other topics, the server accesses them only with the rights of the current client.
+ * the current state. Servers keep no state. Any client with WRITE on the topic can forge the state, so the state alone never causes a
+ * deletion. If the state names other topics, the server accesses them only with the rights of the current client.
  */
 export interface StreamState {
   readonly contentType: string;

@@ -31,10 +31,9 @@ const configs = [
 ];
 
 /**
- * The topic config that marks a stream as deleted while the stream still has forks. The mark is a config instead of a record, because any
- * writer could forge a record. Forging the config gives a client no new power: a client that may change configs can already delete all
- * records with `retention.ms`. Kafka rejects unknown configs, so the mark is an unusual value of an existing config, which affects only
- * compacted topics.
+ * The topic config that marks a stream as deleted while the stream still has forks. A record would not do, because any writer could forge
+ * it. A forged config does no extra harm: a client that may change configs can already delete all records with `retention.ms`. Kafka
+ * rejects unknown configs, so the mark is an unusual value of `delete.retention.ms`. That config affects only compacted topics.
  */
 const deletionMark = { name: 'delete.retention.ms', value: '410' };
 
@@ -90,8 +89,10 @@ export class StreamTopic {
   }
 
   /**
-   * Returns the offset of the first record ('start'), or the offset after the last committed record ('end').
-   * @param at if it is a timestamp, selects the first record at or after that time. The result is -1 if there is no such record
+   * Looks up an offset with ListOffsets.
+   * @param at 'start' for the first record, 'end' for the offset after the last committed record, or a timestamp for the first record at or
+   * after that time
+   * @returns -1 if no record is at or after the timestamp
    */
   offsetOf(at: 'start' | 'end' | number): Promise<number> {
     const timestamp = typeof at === 'number' ? BigInt(Math.floor(at)) : at === 'start' ? earliestTimestamp : latestTimestamp;
@@ -130,8 +131,8 @@ export class StreamTopic {
   }
 
   /**
-   * Appends one batch. No producer id is needed to detect duplicates, because a batch counts as part of the stream only at the offset for
-   * which it was written.
+   * Appends one batch, without a producer id. Duplicates are harmless, because readers ignore a batch that did not land at its intended
+   * offset.
    * @returns the offset of the first record
    * @throws UnknownOutcomeError if the batch may be in the log. Any other error means that the batch is not in the log
    */

@@ -116,8 +116,8 @@ export const topicRoutes: readonly Route[] = [
           ...(query.dryRun && { config: (created.configs ?? []).map(settingOfNewTopic) }),
         };
       } catch (error) {
-        // Return 400 only if the request has a `replicationFactor`. Otherwise, the error stays retriable, because it means that too few
-        // brokers are up for the default replication factor.
+        // Return 400 only if the request sets `replicationFactor`. With the default replication factor, this error means that too few
+        // brokers are up, so it stays retriable.
         if (replicationFactor !== undefined && error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR')
           throw new HttpProblem(400, error.errorName, error.message);
         throw error;

@@ -51,8 +51,8 @@ export function verifySchemas({ schemas, topics }: Description): void {
 }
 
 /**
- * Lists all schemas in the order of registration. `owner` is the schema that the description declares. For an imported file, that is the
- * schema that imports the file. Otherwise, it is the listed schema itself.
+ * Lists all schemas in the order of registration. For a declared schema, `owner` is the schema itself. For an imported file, `owner` is the
+ * declared schema that imports the file.
  */
 function listSchemas(subjects: readonly DescribedSubject[]): { schema: LocalSchema; owner: DescribedSchema }[] {
   const owners = new Map<LocalSchema, DescribedSchema>();

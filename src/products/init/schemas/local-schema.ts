@@ -20,8 +20,8 @@ export interface LocalReference {
   readonly name: string;
   readonly subject: string;
   /**
-   * The version of the referenced schema. Default: the version under which `local` is registered or, without `local`, the latest version of
-   * the subject.
+   * The version of the referenced schema. If `local` is set, the default is the version under which `local` is registered. Otherwise, the
+   * default is the latest version of the subject.
    */
   readonly version?: number | undefined;
   /** The referenced schema, if it must be registered first. */
@@ -85,8 +85,7 @@ interface ImportOptions {
 
 /**
  * Adds a reference for each import of a Protobuf schema. The subject of an imported file is its import path, as in Confluent's serializers.
- * If the schema already has a reference with the name of an import, that reference is used instead of the file. This also applies to
- * indirect imports.
+ * If the schema already has a reference for a direct or indirect import, that reference is used instead of the file.
  * @throws ImportError
  */
 export function resolveImports(root: LocalSchema, options: ImportOptions): LocalSchema {

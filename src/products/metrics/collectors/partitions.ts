@@ -47,8 +47,8 @@ const atMinIsr = defineGauge(
 );
 
 /**
- * Metrics per partition, reported by the partition leader. If a partition has no leader, the controller reports the metrics of the
- * partition, except for offsets.
+ * Metrics per partition, reported by the partition leader. For a partition without a leader, the controller reports all of these metrics
+ * except the offsets.
  */
 export function partitionCollector(): Collector {
   return {

@@ -45,8 +45,8 @@ export class CopiedGroups {
   /** The source and target offsets up to which the topic has been copied, by partition. */
   #ends = new Map<number, Match>();
   /**
-   * The last committed offset that was copied, by group and partition. The next translation counts records from this offset, because
-   * committed offsets usually advance.
+   * The last committed offset that was copied, by group and partition. Committed offsets usually advance, so the next translation starts
+   * counting records here.
    */
   readonly #copied = new Map<string, Match>();
 
@@ -146,7 +146,7 @@ async function countRecords(side: Side, range: BoundedRange): Promise<number> {
   return count;
 }
 
-/** Returns the offset of the record after the first `count` records, or the end of the range. */
+/** Skips `count` records, and returns the offset of the next record. Returns the end of the range if no record is left. */
 async function skipRecords(side: Side, range: BoundedRange, count: number): Promise<bigint> {
   let remaining = count;
   let found = range.until;

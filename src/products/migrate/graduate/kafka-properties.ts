@@ -34,7 +34,7 @@ export interface KafkaPropertiesOptions {
   readonly security: SecurityFiles | undefined;
   /** The user's own security settings, converted for Apache Kafka. They override the generated ones. */
   readonly ownSecurity: ReadonlyMap<string, string>;
-  /** Returns the addresses on which a listener has accepted connections; empty if they are unknown. */
+  /** Returns the addresses on which a listener has listened so far; empty if they are unknown. */
   hostsOf(listener: string): readonly string[];
   readonly hasAcls: boolean;
 }
@@ -105,8 +105,8 @@ export function replicationSettings(brokers: number): Record<string, string> {
 }
 
 /**
- * Removes the principals of Apache Kafka's brokers from `super.users`. Brokers of kafka-lite-cluster do not need these entries, and a
- * client with the same principal would be a super user.
+ * Removes from `super.users` the principals that the brokers had on Apache Kafka. Brokers of kafka-lite-cluster do not need these entries.
+ * If they stayed, a client with the same principal would be a super user.
  */
 export function withoutBrokers(superUsers: string): string {
   const principals: readonly string[] = Object.values(brokerPrincipals);

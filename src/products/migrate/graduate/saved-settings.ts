@@ -57,8 +57,8 @@ function hostsSetting(listener: string): string {
 }
 
 /**
- * Reads the security settings that the user has chosen: those of the broker's last start, and those that were set in server.properties
- * since that start. A secret has the value {@link hiddenValue}, unless server.properties contains the secret.
+ * Reads the user's own security settings: the settings of the broker's last start, plus later changes in server.properties. A secret has
+ * the value {@link hiddenValue}, unless server.properties contains the secret.
  */
 export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<string, string> {
   const { directory, security } = broker;
@@ -82,8 +82,8 @@ function readFile(disk: Disk, directory: string, name: string): { settings: Read
 }
 
 /**
- * Reads the settings that Apache Kafka needs in addition to those that `graduate` chooses: the settings of the broker's last start, and
- * settings that users have added to server.properties.
+ * Reads the settings to pass on to Apache Kafka: the settings of the broker's last start, and settings that users have added to
+ * server.properties. Omits the settings that `graduate` chooses itself.
  */
 export function settingsForKafka(disk: Disk, directory: string, metadataVersion: number): Map<string, string> {
   const files = [ownFiles.savedSettings, kafkaFile]
@@ -94,8 +94,8 @@ export function settingsForKafka(disk: Disk, directory: string, metadataVersion:
 }
 
 /**
- * Reads those settings from Apache Kafka's server.properties that kafka-lite-cluster also has, if their values differ from the defaults of
- * kafka-lite-cluster.
+ * Reads Apache Kafka's server.properties. Returns only the settings that kafka-lite-cluster knows, and whose values differ from its
+ * defaults.
  */
 export function settingsFromKafka(disk: Disk, directory: string): Map<string, string> {
   const { settings } = readFile(disk, directory, kafkaFile);

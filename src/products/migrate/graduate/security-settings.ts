@@ -18,13 +18,16 @@ const mechanismsSetting = 'sasl.enabled.mechanisms';
  * controllers need the unprefixed settings for their own connections.
  */
 const clientIdentitySettings = /^ssl\.(keystore\.|truststore\.|key\.password|principal\.mapping\.rules)/;
-/** Settings of PLAIN, of OAUTHBEARER, and of the logins of brokers. Without them, fewer clients can log in. */
+/**
+ * Settings for PLAIN, for OAUTHBEARER, and for the logins of brokers. Dropping these settings can only reduce the number of clients that
+ * can log in.
+ */
 const otherLoginSettings = /(^|\.)sasl\.(?!enabled\.mechanisms|server\.max\.receive\.size)/;
 
 /** The result of a conversion. */
 export interface ConvertedSettings {
   readonly settings: Map<string, string>;
-  /** The settings that are not passed on. Without them, fewer clients can connect, never more. */
+  /** The settings that are not passed on. Dropping them may lock clients out, but never lets more clients connect. */
   readonly removed: string[];
 }
 
@@ -63,7 +66,7 @@ export function securityForKafka(own: Settings, endpoints: readonly EndpointImag
       for (const target of secured.map((each) => nameFor(each.name, setting))) settings.set(target, own.get(target) ?? value);
     } else if (name !== 'ssl.client.auth') settings.set(name, value); // Apache Kafka gets the strictest value of this one.
   }
-  // Set the store type for Apache Kafka, because only this program detects the format of a file. A store with a password is always PKCS12.
+  // Set the store type, because Apache Kafka does not detect the format of a file. A store with a password is always PKCS12.
   for (const name of [...settings.keys()].filter((each) => /store\.password$/.test(each)))
     settings.set(name.replace(/password$/, 'type'), 'PKCS12');
   return { settings, removed };

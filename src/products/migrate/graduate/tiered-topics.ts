@@ -47,8 +47,8 @@ export function findTieredPartitions(cluster: StoppedCluster): TieredPartition[]
 }
 
 /**
- * Deletes the local records that are below the log start offset stored in the cluster metadata. A download from the bucket can also leave
- * such records, if the log start offset is in the middle of a batch.
+ * Deletes local records below the log start offset that the cluster metadata stores. For example, a download from the bucket leaves such
+ * records if the log start offset is in the middle of a batch.
  */
 export async function applyTieredStarts(cluster: StoppedCluster): Promise<void> {
   for (const { startOffset, logs } of listTieredLogs(cluster))

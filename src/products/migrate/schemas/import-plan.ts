@@ -53,7 +53,7 @@ export interface ImportPlan {
    * inherits its mode again.
    */
   readonly importScopes: ReadonlyMap<Scope, Mode | undefined>;
-  /** Scopes that are in the mode IMPORT already, for example because an earlier run was killed. They are among the `importScopes`. */
+  /** Scopes that were in IMPORT mode before this import, for example because an earlier run was killed. `importScopes` includes them. */
   readonly leftInImport: readonly Scope[];
   /** One message for each schema version that cannot keep its schema id or its version number in the target registry. */
   readonly conflicts: readonly string[];
@@ -69,8 +69,8 @@ type OnProgress = (done: number, total: number) => void;
 export async function readContent(registry: SchemaRegistry, onProgress?: OnProgress): Promise<RegistryContent> {
   const versions = await listAllVersions(registry, { deleted: true });
   const contexts = (await registry.listContexts()).map((context) => qualifySubject(context, '') || undefined);
-  // Ask for the aliases of all contexts at once, because a context that has only aliases is not listed. Older registries support neither
-  // this prefix nor aliases.
+  // Ask for the aliases of all contexts at once, because the registry's list of contexts omits a context that has only aliases. Older
+  // registries support neither the prefix `:*:` nor aliases.
   const targets = await ifSupported(
     registry.listSchemas({ subjectPrefix: ':*:', aliases: true, latestOnly: true, deleted: true }),
     [400, 422],

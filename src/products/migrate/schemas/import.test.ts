@@ -76,7 +76,7 @@ test("an import that is stopped at any point restores the registry's modes, and 
   }
 });
 
-test("an import restores the target's global mode even after a failure, but resets an IMPORT mode left by a killed run", async () => {
+test("an import restores the target's global mode even after a failure, and ends an IMPORT mode that a killed run left on", async () => {
   const [source, target] = [await createSource(), createTestRegistry()];
   await target.setMode(undefined, 'READONLY');
   vi.spyOn(target, 'deleteVersion').mockRejectedValueOnce(new RegistryError('STORE_ERROR', 'down'));
@@ -116,7 +116,7 @@ test('schema ids and version numbers that the target registry uses for other sch
   ]);
 });
 
-test('an import reports a rejected schema and those that reference it, and a rerun accepts different formatting', async () => {
+test('an import reports a rejected schema and the schemas that reference it; a rerun ignores differences in formatting', async () => {
   const target = createTestRegistry();
   const content = await readContent(await createSource());
   const versions = content.versions.map((each) => ({ ...each, schema: each.subject === 'z' ? '{' : ` ${each.schema}` }));

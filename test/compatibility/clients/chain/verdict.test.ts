@@ -11,7 +11,7 @@ test.each([
   { keys: [0, 2], isRight: false, because: 'one key is missing' },
   { keys: [0, 1, 2, 2], isRight: false, because: 'one key is duplicated' },
   { keys: [0, 2, 1], isRight: false, because: 'a partition is out of order' },
-])('T9: a copied topic with the keys $keys passes the check: $isRight, because $because', ({ keys, isRight }) => {
+])('T9: for a copied topic with the keys $keys, the check returns $isRight, because $because', ({ keys, isRight }) => {
   using client = new KafkaClient('localhost:1');
   const reader = new TopicReader(client, 'level-1', 1);
 

@@ -10,7 +10,7 @@ import type { Environment } from './options.ts';
 import { awsHost } from './s3-address.ts';
 import { textOf } from './xml.ts';
 
-/** AWS offers new credentials of a role at least five minutes before the old ones expire. */
+/** How long before their expiry credentials are refreshed. AWS provides new credentials for a role at least five minutes in advance. */
 const refreshBeforeExpiryMs = 300_000;
 /** Interval at which credential files are read again, and at which a failed refresh is retried. */
 const refreshIntervalMs = 30_000;

@@ -78,7 +78,7 @@ test('a write syncs the file before the object becomes visible, and syncs the fo
   ]);
 });
 
-test('without hard links, a writer that pauses before its rename cannot replace the object of a later writer', async () => {
+test("without hard links, a writer that is delayed before its rename cannot overwrite another writer's object", async () => {
   const store = storeIn(temporaryDirectory());
   vi.spyOn(fs.promises, 'link').mockRejectedValue(systemError('ENOTSUP'));
   const { rename } = fs.promises;

@@ -15,7 +15,7 @@ import { Requests } from './requests.ts';
 /** Base timeout of a request. Each KiB that the request transfers adds 1 ms. */
 const timeoutMs = 30_000;
 const namesPerPage = 100;
-/** Temporary files of this age belong to a writer that has crashed. */
+/** A temporary file that is older than this is assumed to be left over from a crashed writer. */
 const abandonedAfterMs = 3_600_000;
 /** Only the owner may read objects, because a backup contains password hashes and secret settings. */
 const fileMode = 0o600;
@@ -26,9 +26,9 @@ const temporaryFolder = '.incomplete';
 const lacksHardLinks = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EISDIR'];
 
 /**
- * An object store in a directory, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time.
- * An unmounted disk looks like an empty directory, so the root directory contains a marker file. An object is reported as missing only if
- * the marker file exists. Names that start with a dot are not objects.
+ * An object store in a directory, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time. The root
+ * directory contains a marker file, because an unmounted disk would otherwise look like an empty store. An object is reported as missing
+ * only if the marker file exists. Names that start with a dot are not objects.
  */
 export class FileObjectStore implements ObjectStore {
   readonly location: string;
@@ -37,7 +37,7 @@ export class FileObjectStore implements ObjectStore {
   readonly #mayCreate: boolean;
   readonly #requests = new Requests();
   /**
-   * Whether a missing marker file means that the disk is unmounted. False until the marker file has been seen, because a directory that was
+   * Whether a missing marker file means that the disk is unmounted. False for a directory that was never used, because a copy that was
    * downloaded from S3 has no marker.
    */
   #needsMarker: boolean;
@@ -193,9 +193,9 @@ export class FileObjectStore implements ObjectStore {
       if (errorCode(error) === 'EEXIST') return false;
       if (!lacksHardLinks.includes(errorCode(error) ?? '')) throw error;
     }
-    // A rename could overwrite an object that a concurrent writer has just published. To prevent this, first delete the temporary files of
-    // the other writers. After that, each other writer either has already published its object or can no longer do so. Two concurrent
-    // writers can both fail this way. But unlike a lock file, this method needs no timeout for a writer that has crashed.
+    // Delete the temporary files of concurrent writers first, so that no rename overwrites a published object. Afterwards, each of those
+    // writers has either published already or can no longer publish. Two concurrent writers may both fail. A lock file would avoid that,
+    // but would need a timeout for crashed writers.
     const folder = dirname(temporary);
     const prefix = temporaryPrefixOf(name);
     for (const other of await fs.promises.readdir(folder))
@@ -206,7 +206,7 @@ export class FileObjectStore implements ObjectStore {
     return true;
   }
 
-  /** Waits for a file that another program has open, such as a virus scanner on Windows. */
+  /** Retries an operation while another program has the file open, such as a virus scanner on Windows. */
   #whileBusy(operation: () => Promise<void>, codes = process.platform === 'win32' ? ['EBUSY', 'EPERM'] : ['EBUSY']): Promise<void> {
     const isRetriable = (error: unknown) => codes.includes(errorCode(error) ?? '');
     return retry(this.#clock, { backoff: backoffs.busyFile, timeoutMs: 2000, isRetriable }, operation);

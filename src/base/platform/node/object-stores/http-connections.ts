@@ -114,14 +114,15 @@ async function readBody(response: http.IncomingMessage, range: ByteRange | undef
   const declared = headers['content-length'] === undefined ? undefined : Number(headers['content-length']);
   if (statusCode >= 300) return readPart(response, { position: 0, length: maxErrorBytes }, declared);
   if (range === undefined && (declared ?? 0) <= maxBodyBytes) return readPart(response, { position: 0, length: maxBodyBytes }, declared);
-  // Use Content-Range instead of the status: some servers send a range with 200, and others ignore the range.
+  // Take the start of the body from Content-Range, because the status code is unreliable. Some servers return a range with status 200, and
+  // others ignore the requested range.
   const start = Number(/^bytes (\d+)-/.exec(headers['content-range'] ?? '')?.[1] ?? (statusCode === 206 ? range?.position : 0));
   if (range !== undefined && start <= range.position) return readPart(response, { ...range, position: range.position - start }, declared);
   response.destroy();
   throw new Error(range === undefined ? 'the object is larger than 2 GiB' : 'the server has sent another range');
 }
 
-/** Reads a part of the body. Closes the connection if more bytes follow it. */
+/** Reads a byte range of the response body. Closes the connection if the body continues after the range. */
 function readPart(response: http.IncomingMessage, { position, length }: ByteRange, declaredBytes: number | undefined): Promise<Buffer> {
   const target = declaredBytes === undefined ? undefined : Buffer.allocUnsafe(Math.max(0, Math.min(length, declaredBytes - position)));
   const chunks: Buffer[] = [];

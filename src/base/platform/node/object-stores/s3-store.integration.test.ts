@@ -128,7 +128,7 @@ test('a request succeeds although the server has just closed the kept-alive conn
   expect(requests.at(-1)!.clientPort).not.toBe(requests[0]!.clientPort);
 });
 
-test('a retried conditional write that finds an object fails as unavailable, because its first attempt may have written it', async () => {
+test("a retried conditional write fails as 'unavailable' if the object exists, because the first attempt may have written it", async () => {
   const replies = [200, undefined, 412];
   const { store } = await storeAt((response) => {
     const status = replies.shift();
@@ -148,7 +148,7 @@ test('close ends a running request, and refuses later ones', async () => {
   await expect(store.get('a/1')).rejects.toMatchObject(closed);
 });
 
-test('a listing continues through all pages, even after an empty page, and requests no more than its limit needs', async () => {
+test('a listing reads all pages, even after an empty page, and requests no more objects than its limit allows', async () => {
   const pages = [listing(['a/', 'a/1', 'a/2'], 'x+/=&amp;'), listing([], 'y'), listing(['a/3', 'a/4'], 'z')];
   const { store, requests } = await storeAt((response) => response.end(pages.shift()));
 
@@ -175,7 +175,7 @@ test.each([
 test.each([
   true,
   false,
-])('an upload has a checksum, and a test upload with a wrong checksum shows whether the server verifies checksums (%s)', async (checks) => {
+])('uploads have a checksum, and a test upload with a wrong checksum detects whether the server verifies it (%s)', async (checks) => {
   const { store, requests } = await storeAt((response, { headers, body }) =>
     checks && headers['content-md5'] !== createHash('md5').update(body).digest('base64')
       ? response.writeHead(400).end('<Error><Code>BadDigest</Code></Error>')

@@ -20,10 +20,10 @@ function findDisablingVariable(): Obstacle | undefined {
 }
 
 /**
- * Creates a directory for compiled code in the system's temporary directory. V8 runs such code without any check, so all caches of code
- * must get their directory here.
- * @returns a path without symbolic links. Undefined if another user could write to the directory or replace it, if it cannot be created,
- * or if an environment variable turns the cache off
+ * Creates a directory for compiled code in the system's temporary directory. Every code cache must use this function, because V8 runs
+ * cached code without checking it.
+ * @returns a path without symbolic links. Undefined if another user could write to the directory or replace it, if it cannot be created, or
+ * if an environment variable turns the cache off
  */
 export function openCodeDirectory(name: string): string | undefined {
   if (findDisablingVariable() !== undefined) return undefined;
@@ -39,7 +39,7 @@ export function openCodeDirectory(name: string): string | undefined {
   }
 }
 
-/** Whether other users are unable to replace a directory, its entries and its parent directories. */
+/** Whether a directory, its entries and its parent directories are safe from being replaced by other users. */
 function protectsEntries(directory: string, userId: number | undefined): boolean {
   // Node cannot read file permissions on Windows, so decide by location. The user's profile directory is private, but C:\Windows\Temp is
   // shared.

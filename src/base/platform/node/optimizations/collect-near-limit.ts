@@ -10,16 +10,15 @@ const MiB = 1024 * 1024;
  */
 const maxLimitBytes = 512 * MiB;
 /**
- * A minor or major garbage collection is forced when free memory falls below the respective value. This reserve is for code, for the
- * kernel, and for the requests that arrive before the next check. A major collection blocks for about 60 ms, so an ordinary load must not
- * trigger it.
+ * Thresholds of free memory below which a minor or a major garbage collection is forced. The reserve covers code, the kernel, and requests
+ * that arrive before the next check. A major collection blocks for about 60 ms, so an ordinary load must not trigger one.
  */
 const reserveBytes = { minor: 72 * MiB, major: 48 * MiB };
 /** Another garbage collection is forced only if memory usage has grown by at least this much since the last collection. */
 const minGrowthBytes = 8 * MiB;
 /**
- * The fastest expected memory growth, in bytes per millisecond. It determines the time until the next memory check, which is longer the
- * further the process is from its limit.
+ * The fastest expected memory growth, in bytes per millisecond. The next memory check is scheduled for when the remaining headroom would
+ * run out at this rate.
  */
 const growthPerMs = MiB / 2;
 const minIntervalMs = 5;

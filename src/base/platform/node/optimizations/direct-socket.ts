@@ -7,15 +7,15 @@ import { isNode, type Obstacle, Optimization } from './optimization.ts';
 /** Size of one socket read in bytes, the same as Node uses. */
 const readBytes = 64 * 1024;
 /**
- * Size of the memory block that small reads share. A block stays in memory as long as the bytes of any read in it are referenced. Node's
- * own buffer pool is not used, because its larger blocks would keep too much memory alive.
+ * Size of the memory block that small reads share. A block stays in memory while any of its reads is still referenced. Node's own buffer
+ * pool would keep too much memory alive, because its blocks are larger.
  */
 const blockBytes = 8 * 1024;
 const maxSharedBytes = blockBytes / 4;
 
 /**
- * The switch for direct socket access. It checks only the runtime and the operating system. The functions below check each socket for
- * Node's private fields, because these fields exist only on an open socket.
+ * Decides whether sockets may be accessed directly, based only on the runtime and the operating system. Node's private fields exist only on
+ * an open socket, so the functions below check them for each socket.
  */
 const directSockets = new Optimization(() => (isNode && process.platform !== 'win32' ? undefined : 'not for this system'));
 

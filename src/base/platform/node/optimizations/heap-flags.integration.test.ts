@@ -5,7 +5,7 @@ test.each([
   { flags: [], globals: [] as string[] },
   { flags: ['--expose-gc'], globals: ['gc'] },
   { flags: ['--expose-gc-as=sweep'], globals: ['sweep'] },
-])('collectGarbage leaves the flags $flags of its host as they were', ({ flags, globals }) => {
+])('collectGarbage leaves the V8 flags unchanged in a process that was started with $flags', ({ flags, globals }) => {
   // The tag is a hash of all flags of V8.
   const program = `
     import { cachedDataVersionTag } from 'node:v8';

@@ -32,7 +32,7 @@ export function hasSmallHeap(): boolean {
   return getHeapStatistics().heap_size_limit < 128 * 1024 * 1024;
 }
 
-/** Growth of the old generation between two major collections under a heavy load. */
+/** How much V8's old generation may grow between two major collections under heavy load, in percent. */
 export const fastGrowthPercent = 200;
 
 /**
@@ -49,14 +49,14 @@ export function setHeapFlags(): void {
   // Let the heap grow faster. V8 counts request buffers as heap growth, and would otherwise run a full collection after every few megabytes
   // of produced records.
   setV8Flag('heap-growing-percent', fastGrowthPercent);
-  // For a large heap, set a flag that makes V8 free unused buffers in minor collections, which takes a tenth of the time. The cost is that
-  // unused buffers take more memory until they are collected.
+  // With a large heap, make V8 free unused buffers in minor collections. This takes a tenth of the time, but unused buffers hold more
+  // memory until they are collected.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
   if (!hasSmallHeap()) return;
-  // Free dead buffers during the collection, because a background thread falls behind on a busy machine.
+  // Free dead buffers during the collection itself. V8's background thread for this work falls behind on a busy machine.
   setV8Flag('concurrent-array-buffer-sweeping', false);
-  // Optimize only the functions that a heavy load calls. Otherwise, optimized code takes 15 MB of the heap after a while.
+  // Let V8 optimize only very hot functions. Otherwise, optimized code grows to 15 MB of the heap over time.
   setV8Flag('maglev', false);
   setV8Flag('invocation-count-for-turbofan', 100_000);
 }

@@ -128,8 +128,8 @@ export function requireKoffi(): Koffi | undefined {
   if (isMainThread && !isExitGuarded) {
     isExitGuarded = true;
     process.on('exit', (code) => {
-      // If an fsync of stderr fails, exit immediately to skip koffi's destructors, which would deadlock. The destructors fsync stderr while
-      // they hold the lock of stderr, and then try to report the failure on stderr.
+      // If an fsync of stderr fails, exit immediately, because koffi's destructors would deadlock. They fsync stderr while holding its
+      // lock, and then try to print the error to stderr.
       if (failsToSyncStderr()) koffi.load(null).func('_exit', 'void', ['int'])(code);
     });
   }

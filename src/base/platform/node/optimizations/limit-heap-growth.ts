@@ -16,8 +16,8 @@ const slowGrowthPercent = 25;
 const smallYoungBytes = 16 * 1024 * 1024;
 
 /**
- * Lets V8's heap grow only while garbage collections are frequent. A large heap saves CPU time under a heavy load. Under a light load, V8
- * would reach the same size, only later, and the large heap would save almost nothing.
+ * Lets V8's heap grow only while garbage collections are frequent. A large heap saves CPU time under a heavy load, but almost none under a
+ * light load. By default, V8 eventually grows its heap to the same size under both loads.
  */
 export function limitHeapGrowth(rareMs = defaultRareMs): void {
   if (!v8Flags.isActive) return;
@@ -26,8 +26,8 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
   let lastMinorAt = 0;
   let mayYoungGrow = true;
 
-  // Raise the growth percentage only after a series of major collections, because V8 reads it again after a collection, when it has swept
-  // the heap.
+  // Raise the growth percentage only after several major collections in quick succession. V8 reads the percentage again when it has swept
+  // the heap after a collection.
   const afterMajor = () => {
     if (++majorsInSeries === frequentMajors) setV8Flag('heap-growing-percent', fastGrowthPercent);
     clearTimeout(quietTimer);
@@ -37,7 +37,8 @@ export function limitHeapGrowth(rareMs = defaultRareMs): void {
     majorsInSeries = 0;
     setV8Flag('heap-growing-percent', slowGrowthPercent);
   };
-  // A running process cannot lower the maximum size of the young generation, but a factor of 1 stops its growth.
+  // Stop the young generation from growing by setting its growth factor to 1. A running process cannot lower the maximum size of that
+  // generation.
   const afterMinor = (time: number) => {
     const mayGrow = time - lastMinorAt < rareMs.minor || youngBytes() < smallYoungBytes;
     if (mayGrow !== mayYoungGrow) setV8Flag('semi-space-growth-factor', mayGrow ? 2 : 1);

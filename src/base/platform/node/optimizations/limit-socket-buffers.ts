@@ -6,8 +6,8 @@ import { requireKoffi } from './libc.ts';
 /** Parameters of Linux's `setsockopt`. */
 const [socketLevel, sendBuffer, receiveBuffer] = [1, 7, 8];
 /**
- * Socket buffers are limited only in containers with up to this much memory. In a larger container, Linux keeps tuning the buffer sizes
- * automatically, which is faster over long distances.
+ * Socket buffers are limited only in containers with up to this much memory. In a larger container, Linux tunes the buffer sizes
+ * automatically, which gives more throughput over long distances.
  */
 const maxContainerBytes = 2 ** 30;
 /** Size of one socket buffer, as a fraction of the container's memory. Linux doubles the requested size. */

@@ -10,8 +10,8 @@ type Callback = (...args: unknown[]) => void;
 type Wait = (delayMs: number, options: { signal: AbortSignal; ref: boolean }) => Promise<void>;
 
 /**
- * Implements setTimeout and the other timer functions with `scheduler` of node:timers/promises. This is needed because the fake timers of
- * node:test make the original functions unreachable. No fake-timer library replaces the prototype of `scheduler`.
+ * Implements setTimeout and the other timer functions with `scheduler` of node:timers/promises. The fake timers of node:test make the
+ * original timer functions unreachable. But no fake-timer library replaces the prototype of `scheduler`.
  * @param now the real monotonic time in milliseconds
  */
 export function createPromiseTimers(now: () => number): Timers {
@@ -75,7 +75,7 @@ class PromiseTimer {
     this.#waiting = undefined;
   }
 
-  /** Starts a new wait for the remaining time, because `ref` cannot be changed for a running wait. */
+  /** Restarts the wait with the remaining time, because the option `ref` cannot be changed once a wait has started. */
   #setRef(hasRef: boolean): this {
     const needsNewWait = hasRef !== this.#hasRef && this.#waiting !== undefined;
     this.#hasRef = hasRef;

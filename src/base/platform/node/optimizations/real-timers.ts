@@ -38,8 +38,8 @@ export const performance = {
   eventLoopUtilization: sharedPerformance.eventLoopUtilization?.bind(sharedPerformance),
 };
 /**
- * The real `Date.now`. If a test has replaced it, the function is taken from a new VM context. That is only the fallback, because creating
- * a context takes a millisecond.
+ * The real `Date.now`. If a test has replaced it, the function is taken from a new VM context. The context is created only in that case,
+ * because creating it takes a millisecond.
  */
 export const wallClockMs: () => number = String(mainGlobals.Date.now).startsWith('function now() { [native code]')
   ? mainGlobals.Date.now

@@ -53,7 +53,7 @@ test('after idle memory was released, new load does not cause constant garbage c
   expect(Number(stdout)).toBeLessThan(50);
 }, 60_000);
 
-test('a pause of a few seconds does not discard optimized code', async () => {
+test('an idle period of a few seconds does not discard optimized code', async () => {
   const program = `
     import { releaseIdleMemory } from '${new URL('release-idle-memory.ts', import.meta.url).href}';
     releaseIdleMemory(300);

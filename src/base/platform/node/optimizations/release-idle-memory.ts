@@ -12,16 +12,12 @@ const idleCpuShare = 0.1;
 const minGrowthBytes = 16 * 1024 * 1024;
 
 /**
- * Returns unused memory to the operating system while this process is idle. Otherwise V8 would keep the garbage from start-up or from a
- * busy period until the broker is busy again. With 10,000 partitions, that garbage is 100 MB.
- *
- * The first release happens after one idle interval. Later releases wait for {@link idleIntervals} intervals, because a release has a cost:
- * it discards most of the optimized code, which depends on the shapes of the collected objects. Without the longer wait, a broker whose
- * load pauses for a few seconds would need 40 % more CPU time.
- *
- * V8 has no function that releases memory in short steps. So this function sets two V8 flags instead. They make V8 collect garbage soon,
- * mostly in other threads, and return free pages. The flags are reset after the next major garbage collection. Otherwise a busy broker
- * would collect garbage all the time.
+ * Returns unused memory to the operating system while this process is idle. Otherwise V8 would keep its garbage until the broker is busy
+ * again. With 10,000 partitions, that garbage is 100 MB.
+ * The first release happens after one idle interval. Later releases wait for {@link idleIntervals} intervals, because each release makes V8
+ * discard most of its optimized code. Without the longer wait, a load with pauses of a few seconds would need 40 % more CPU time.
+ * V8 has no function that releases memory incrementally. So this function sets two V8 flags, which make V8 collect garbage soon, mostly in
+ * other threads. The flags are reset after the next major garbage collection. Otherwise a busy broker would collect garbage all the time.
  */
 export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
   if (!v8Flags.isActive) return;

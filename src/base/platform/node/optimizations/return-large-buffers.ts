@@ -5,8 +5,8 @@ import { requireKoffi } from './libc.ts';
 /** Parameters of glibc's `mallopt`. */
 const [trimThreshold, mmapThreshold] = [-1, -3];
 /**
- * Buffers above this size get their own memory mapping. Requests and batches of the default size are smaller on purpose, because mapping
- * new pages for each of them would cost CPU time.
+ * Buffers above this size get their own memory mapping. The threshold is deliberately above the default size of requests and batches,
+ * because a mapping for each of them would cost CPU time.
  */
 const largeBufferBytes = 2 * 1024 * 1024;
 /** A lower threshold for small heaps, where memory matters more than the CPU time for mapping pages. */

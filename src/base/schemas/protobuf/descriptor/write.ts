@@ -123,7 +123,10 @@ class DescriptorWriter {
     yield* this.#reservedAndVisibility(type, 4);
   }
 
-  /** @param number the field number of the first of the three descriptor fields to write */
+  /**
+   * Writes the reserved ranges, the reserved names and the visibility as three consecutive descriptor fields.
+   * @param number the field number of the first field
+   */
   *#reservedAndVisibility(type: Message | Enum, number: number): Steps<void> {
     yield* this.#each(number, type.reservedRanges, ({ from, to }) => {
       this.#integer(1, from);

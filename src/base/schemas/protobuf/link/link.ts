@@ -122,7 +122,7 @@ class Linker {
     this.#annotated.push({ definition, kind, scope: { symbols: this.#context.symbols, file: this.#file, message }, asText: [] });
   }
 
-  /** Counts the length of a full name towards the limit on output length, because a descriptor or a list of names repeats the name. */
+  /** Counts the length of a full name towards the limit on output length. The name appears again in a descriptor or in a list of names. */
   #countName({ fullName }: Named, at: number): void {
     if ((this.#namesLength += fullName.length) > protobufLimits.maxOutputLength)
       this.#fail(`the full names of all types have more than ${protobufLimits.maxOutputLength} characters. Shorten them.`, at);
@@ -271,8 +271,8 @@ class Linker {
   }
 
   /**
-   * Returns the value of a Protobuf Editions feature. For proto2 and proto3, returns the value that the syntax implies. These features can
-   * be set only on the target definition itself and on the file.
+   * Returns the value of a Protobuf Editions feature. The feature can be set only on `target` itself or on the file. For proto2 and proto3,
+   * returns the value that the syntax implies.
    */
   #feature(target: Named, name: keyof typeof features): unknown {
     const file = this.#file;
@@ -342,7 +342,7 @@ class Linker {
     const optionValues = this.#optionValues.get(definition);
     definition.encodedOptions = optionValues && writeMessage(optionValues).finish();
     const options = [...normalizedOptions, ...(optionValues === undefined ? [] : optionsToText(optionValues, scope)), ...asText];
-    // The registry may store these options, so the parser must accept them again.
+    // Check the parser's limits, because the registry may store these options and parse them again.
     if (!fitsLimits(options)) this.#report('the options are too large or too deeply nested. Use fewer values.', definition.at);
     const sortKey = ({ path }: Option) => path[0]!.replace(/^\(\.?/, '');
     definition.normalizedOptions = options.sort((a, b) => compareText(sortKey(a), sortKey(b)));

@@ -56,8 +56,8 @@ export function* loadFile({ schema, references }: SchemaText, isStrict: boolean)
 }
 
 /**
- * Matches imports that have no reference with references that no import uses. Confluent accepts a reference whose name differs from the
- * import path.
+ * Resolves each import that has no reference, by assigning an unused reference to it. This is needed because Confluent accepts a reference
+ * whose name differs from the import path.
  */
 function renameUnusedReferences(main: ProtoFile, references: Map<string, ProtoFile>): void {
   const paths = new Set([main, ...references.values()].flatMap(({ imports }) => imports.map(({ path }) => path)));

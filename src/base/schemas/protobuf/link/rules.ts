@@ -1,6 +1,6 @@
 /**
- * The rules of protoc that are not needed for parsing. They are checked because clients load our descriptors into Protobuf's libraries,
- * which enforce these rules.
+ * Checks the rules of protoc that parsing does not depend on. Clients load our descriptors into Protobuf's libraries, which enforce these
+ * rules.
  */
 import { firstIndexWhere, type Steps } from '#util';
 import { quote } from '../../json-text/index.ts';

@@ -15,8 +15,8 @@ import { Mismatch, type Reader, Writer } from './wire.ts';
 const shortestAmbiguousPath = 4;
 
 /**
- * Reads the message path, if the payload has one. A payload without a path has the type of the first message.
- * @kafkajs/confluent-schema-registry writes such payloads.
+ * Reads the message path, if the payload has one. A payload without a path has the type of the first message. The library
+ * `@kafkajs/confluent-schema-registry` writes such payloads.
  * @throws Mismatch
  */
 export function readMessagePath(reader: Reader, file: ProtoFile): Message {
@@ -47,8 +47,8 @@ function readIndex(reader: Reader): number {
 }
 
 /**
- * Finds the message at an index. Most serializers count map entry messages in the index, as the descriptor does.
- * @confluentinc/schemaregistry does not count them, so its index can wrongly point to a map entry.
+ * Finds the message at an index. Most serializers count map entry messages in the index, as the descriptor does. The library
+ * `@confluentinc/schemaregistry` does not count them, so its index can wrongly point to a map entry.
  */
 function messageAt(messages: readonly Message[], index: number): Message | undefined {
   if (!messages[index]?.owner?.isMap) return messages[index];

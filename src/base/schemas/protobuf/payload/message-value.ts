@@ -30,7 +30,10 @@ export class MessageValue {
     return this.fields.get(field)?.[0] ?? zeroOf(field);
   }
 
-  /** The field that {@link add} would remove: the field itself if it is singular and has a value, or another field of its oneof. */
+  /**
+   * Returns the field whose value is replaced if {@link add} is called for `field`. That is the current field of its oneof, or `field`
+   * itself if it is singular and already set.
+   */
   replacedBy(field: Field): Field | undefined {
     if (field.oneof !== undefined) return this.#oneofCases?.get(field.oneof);
     return !field.isRepeated && this.fields.has(field) ? field : undefined;
@@ -49,8 +52,8 @@ export class MessageValue {
   }
 
   /**
-   * Returns the nested message value into which the field's next occurrence is merged. That is the existing value if the field is singular
-   * and already set, and otherwise a new value.
+   * Returns the nested message to fill for the next occurrence of a field. If the field is singular and already set, returns the existing
+   * message, so that the occurrences are merged. Otherwise, adds a new message.
    */
   child(field: Field): MessageValue {
     const existing = field.isRepeated ? undefined : this.fields.get(field)?.[0];

@@ -68,7 +68,10 @@ function isText(bytes: Buffer, start: number, end: number): boolean {
   return at === end || isUtf8(bytes.subarray(at, end));
 }
 
-/** Counts the earlier tags of a field, to find the index of an item that has failed validation. The fields before that item are valid. */
+/**
+ * Counts the occurrences of a tag in a byte range, which must contain valid fields. Used to find the index of a list item that has failed
+ * validation.
+ */
 function countTags(bytes: Buffer, start: number, end: number, wanted: number): number {
   const reader = new Reader(bytes, undefined, start, end);
   let count = 0;

@@ -44,8 +44,8 @@ export class Work extends PayloadWork {
 }
 
 /**
- * Creates the work limit for a message. Protobuf gets less work per byte than the other formats, which limits the memory of decoded
- * messages. That is enough, because the work for Protobuf is proportional to the payload size with any schema.
+ * Creates the work limit for a message. Protobuf gets less work per byte than the other formats, to limit the memory of decoded messages.
+ * The lower limit is enough, because no Protobuf schema can make the work grow faster than the payload size.
  */
 export function workForMessage(bytes: number): Work {
   return new Work(workForPayload(bytes, 8));

@@ -56,7 +56,7 @@ function guessContent(reader: Reader, depth: number): string {
     if (depth < maxDepth) return messageToJson(new Reader(bytes, reader.work), 0, depth + 1);
   } catch (exception) {
     if (!(exception instanceof Mismatch)) throw exception;
-    // Check the work limit again, so that a Mismatch caused by this limit is not swallowed.
+    // Throw again if the caught Mismatch came from the work limit.
     reader.work.spend(0);
   }
   return `"0x${bytes.toString('hex')}"`;

@@ -34,7 +34,7 @@ class Printer {
   readonly #file: ProtoFile;
   readonly #normalize: boolean;
   readonly #lines: string[] = [];
-  /** For each file or message, the number of its directly nested messages that were already printed. Map entries and groups count too. */
+  /** For each file or message, the number of its child messages that were already printed. Map entries and groups count too. */
   readonly #printedMessages = new Map<Container, number>();
   #length = 0;
   #indent = '';
@@ -126,7 +126,7 @@ class Printer {
       this.#sorted([...blocks], ([a], [b]) => compareText(a, b)),
       ([extendee, fields]) => this.#fieldBlock(`extend ${extendee} `, undefined, fields, container),
     );
-    // Print the remaining messages. Messages remain only if an extension contains a group.
+    // Print the remaining messages. There are such messages only if an extension contains a group.
     for (const message of messages.slice(this.#printedMessages.get(container) ?? 0)) if (!message.owner) yield* this.#message(message);
   }
 

@@ -1,7 +1,7 @@
 /**
- * Stores and follows a rejoin request. The request is a file that tells a broker to abandon its metadata log at the next start, and to join
- * a given cluster. A broker stores the request if another cluster expects a member at the broker's address, or if the broker's metadata log
- * is stale.
+ * Stores and applies a rejoin request. The request is a file that tells a broker to abandon its metadata log at the next start, and to join
+ * a given cluster. A broker stores the request in two cases: its metadata log is stale, or another cluster has a member registered at this
+ * broker's address.
  */
 import { type Address, type Disk, formatAddress, type Logger, type Random } from '#platform';
 import { ClusterMismatchError, leaveQuorum, metadataTopicName, readJsonWithChecksum, removeFile, writeJsonWithChecksum } from '#raft';
@@ -10,15 +10,12 @@ import { type LogDirectory, ownFiles, readMetaProperties, writeMetaProperties } 
 /** The cluster that a broker must rejoin. This type is stored as JSON. */
 export type RejoinRequest = {
   readonly clusterId: string;
-  /**
-   * The addresses of brokers in the cluster to rejoin. The first address belongs to the peer whose status made this broker store the
-   * request.
-   */
+  /** The addresses of brokers in the cluster to rejoin. The first address is that of the peer that triggered this request. */
   readonly addresses: readonly Address[];
   /**
-   * The address of this broker, set only if the broker was the only voter of a separate cluster. Such a broker may have been started by
-   * accident on the port of another cluster's member. So the rejoin request expires if this broker gets a new address, or if the other
-   * cluster no longer responds.
+   * This broker's address. Set only if this broker was the only voter of its own cluster. It may then have been started by accident on a
+   * port that belongs to the cluster `clusterId`. So the rejoin request expires if this broker's address changes, or if the cluster
+   * `clusterId` stops responding.
    */
   readonly alone?: Address & { readonly hasTopics: boolean };
 };
@@ -47,8 +44,8 @@ export function saveRejoinRequest(disk: Disk, logDirectory: LogDirectory, reques
 }
 
 /**
- * Creates the error that stops a broker which must rejoin a cluster. The error is a RejoinError if the broker has no data to lose, and a
- * plain ClusterMismatchError otherwise.
+ * Creates the error that stops a broker when it must rejoin a cluster. Returns a RejoinError if the broker has no data to lose, and a plain
+ * ClusterMismatchError otherwise.
  * @param clusterId the cluster id that is stored in the broker's data directory
  */
 export function rejoinError(logDirectory: DataDirectory, clusterId: string | undefined, request: RejoinRequest): ClusterMismatchError {
@@ -69,10 +66,10 @@ export function rejoinError(logDirectory: DataDirectory, clusterId: string | und
 }
 
 /**
- * If a rejoin request is stored, prepares the data directory for joining the cluster that the request names. The broker then joins as if it
- * had a new disk.
- * @returns the request, if the broker has not followed it because it may have expired. The broker must then check with its peers before it
- * serves clients
+ * Carries out the stored rejoin request, if there is one. Resets the data directory, so that the broker joins the requested cluster as if
+ * it had a new disk.
+ * @returns the request if it may have expired. Nothing is reset in that case, and the broker must check with its peers before it serves
+ * clients
  * @throws ClusterMismatchError if the directory has records
  */
 export async function followRejoinRequest(

@@ -32,7 +32,7 @@ test.each([
     sender: { isBootstrapping: true },
     yields: true,
   },
-])('whether a broker accepts a rejoin request is $yields if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
+])('the decision to accept a rejoin request is $yields if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
   expect(acceptsRejoinRequest(peerStatus(1, own), peerStatus(2, { sinceMs: 50n, ...sender }), { ...member(1), ...expected })).toBe(yields);
 });
 
@@ -125,7 +125,7 @@ test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
   ['its voters are silent', [silent(1), silent(2), silent(3), up(4), theirs(6)], undefined],
   ['its voters run alone, and may step down', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
   ['it has records', [theirs(1), theirs(2), theirs(3), up(4)], undefined, false],
-])('a new broker decides whether to leave the cluster that it has heard of, if %s', (_, peers, seconds, isEmpty = true) => {
+])('a new broker that has heard of a cluster makes the expected decision to stay or leave if %s', (_, peers, seconds, isEmpty = true) => {
   const facts = {
     own: peerStatus(5, { ...log, ...noLog }),
     isEmpty,

@@ -11,13 +11,13 @@ import type { RejoinRequest } from './rejoin-request.ts';
 /** How long a restarted voter waits for peers that do not respond. New brokers wait for the same time before they form a cluster. */
 const silentPeersGraceMs = 10_000;
 /**
- * How long a restarted voter waits for unresponsive peers that are not voters. This is shorter than the wait for voters, because `--peers`
- * often still lists retired brokers.
+ * How long a restarted voter waits for observers that do not respond. This is shorter than the wait for voters, because `--peers` often
+ * still lists retired brokers.
  */
 const silentObserversGraceMs = 3000;
 /**
- * A restarted voter lets a voter with a more recent metadata log be elected first. It stops extending that wait after this time, because
- * the other voter may be unable to win.
+ * Limits how long a restarted voter keeps deferring its election in favour of a voter with a more recent metadata log. The limit is needed
+ * because the other voter may be unable to win.
  */
 const laterVoterGraceMs = 60_000;
 
@@ -30,11 +30,11 @@ export function isOtherCluster(own: PeerStatus, other: PeerStatus): boolean {
 }
 
 /**
- * Whether this broker (`own`) leaves its cluster when a member of another cluster (`sender`) asks it to join that cluster (C2). The broker
- * leaves only if its cluster has a single voter. So such a request can never stop a quorum of several voters.
- *
- * If the sender's cluster is older, the broker always leaves. If the sender's cluster is younger and still bootstrapping, the broker leaves
- * only if it has no records. For any other younger cluster, the broker leaves only if that cluster has several voters.
+ * Whether this broker (`own`) agrees to leave its cluster and join the cluster of `sender` (C2). A broker always refuses if its own cluster
+ * has several voters.
+ * With a single voter, the answer depends on the sender's cluster. If that cluster is older, the broker agrees. If it is younger and still
+ * bootstrapping, the broker agrees only if it has no records to lose. If it is younger and has finished bootstrapping, the broker agrees
+ * only if the sender's cluster has several voters.
  * @param expected the member that the sender expects at this broker's address
  */
 export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expected: Address & { readonly id: number }): boolean {
@@ -43,19 +43,18 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * Whether a bootstrap voter abandons its newly formed cluster for the cluster of a late broker. A late broker is a peer that did not
- * respond during the bootstrap. If the result is false, the voter asks the late broker to join the new cluster instead.
- *
- * The voter steps down if the late broker's cluster is older, with one exception. A new cluster that has topics stays if the older cluster
- * is a single broker without records, because that broker has less to lose.
+ * Whether a bootstrap voter abandons its new cluster, and joins the cluster of a peer that missed the bootstrap (`late`). If false, the
+ * voter asks that peer to join the new cluster instead.
+ * The older of the two clusters normally wins. But a new cluster with topics wins against a single broker without records, because that
+ * broker has less to lose.
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
 /**
- * Whether this broker, as an observer, sends a restarted voter the metadata batches that the voter lacks. It does so only while the voter's
- * election is deferred. An observer may have the latest metadata, but cannot be elected itself.
+ * Whether this broker should send its newer metadata batches to a restarted voter. True only if this broker is an observer, and the voter's
+ * election is deferred. An observer cannot be elected, so it passes its metadata on to a voter instead.
  */
 export function sharesLaterMetadata(own: PeerStatus, sender: PeerStatus, expected: { readonly id: number }): boolean {
   return (
@@ -73,8 +72,8 @@ export interface Peer {
   /** Undefined until the peer responds. 'unknown' if the peer is Apache Kafka. */
   readonly answer: PeerStatus | 'unknown' | undefined;
   /**
-   * Whether `--peers` lists this address. The value is `former` if `--peers` also listed the address the last time that this broker
-   * registered, and `new` if the address was added since.
+   * Whether `--peers` lists this address. `former` means that the address was already listed when this broker last registered. `new` means
+   * that the address was added since.
    */
   readonly listed: 'no' | 'new' | 'former';
   /** Whether this peer's metadata proves that the local metadata log is stale. Used only if the local broker is the only voter. */
@@ -106,11 +105,11 @@ export interface StartFacts {
 export type StartDecision =
   | { readonly action: 'wait'; readonly reason: string }
   /**
-   * The broker may proceed. If `isProvisional` is set, its metadata log may be stale, so it must keep comparing logs with its peer while it
-   * leads.
+   * The broker may proceed. If `isProvisional` is set, the broker leads although its metadata log may be stale. It must then keep comparing
+   * that log with its peer's log.
    */
   | { readonly action: 'go on'; readonly isProvisional?: boolean }
-  /** The broker must leave, because the peer at `address` belongs to a different cluster than the local data directory. */
+  /** The broker must leave its cluster, because the peer at `address` has a different cluster id than the local data directory. */
   | { readonly action: 'leave'; readonly address: Address; readonly other: PeerStatus };
 
 const goOn = { action: 'go on' } as const;
@@ -125,8 +124,8 @@ export function decideStart(facts: StartFacts): StartDecision {
 }
 
 /**
- * Decides whether a stored rejoin request still applies. The broker leaves its cluster as soon as the cluster named in the request
- * responds. The request expires if this broker has a new address, or if that cluster does not respond in time.
+ * Decides whether a stored rejoin request still applies. The request names a target cluster. As soon as the target cluster responds, this
+ * broker leaves its own cluster. The request expires if the target cluster does not respond in time, or if this broker has a new address.
  */
 function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts): StartDecision | undefined {
   if (rejoinRequest?.alone === undefined || !isSameAddress(rejoinRequest.alone, own)) return undefined;
@@ -154,8 +153,8 @@ function decideAlone(facts: StartFacts): StartDecision {
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // Detect a cluster of two brokers, where the wait for the peer can be limited. Such a cluster has only one voter, which is this broker.
-  // So the peer cannot have elected another leader.
+  // In a cluster of two brokers, the wait for the peer may time out. This is safe because this broker is the only voter of such a cluster,
+  // so the peer cannot have elected another leader.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
@@ -166,8 +165,8 @@ function decideAlone(facts: StartFacts): StartDecision {
 }
 
 /**
- * Decides whether a restarted voter may start elections, in a cluster with several voters. The voter first waits for its peers. Otherwise
- * voters that were restored from backups could elect a stale leader, although another voter has a more recent log.
+ * Decides whether a restarted voter may start elections, in a cluster with several voters. The voter first waits for its peers, because a
+ * peer may have a more recent log. Without this wait, voters restored from backups could elect a leader with a stale log.
  */
 function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
   if (waitedMs >= silentPeersGraceMs || peers.some(({ answer }) => answer === 'unknown')) return goOn;
@@ -179,8 +178,8 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
     reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
   });
   if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
-  // Do not wait if another voter may already start elections, because it never restarted or has finished waiting. So this wait never delays
-  // a failover.
+  // Stop waiting if another voter is already allowed to start elections. That voter either never restarted or has finished its own wait.
+  // This rule ensures that waiting never delays a failover.
   if (voters.some(({ isElectionDeferred }) => !isElectionDeferred)) return goOn;
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
@@ -188,8 +187,9 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
 }
 
 /**
- * Whether a peer's response makes this restarted voter defer its own election for longer. True if the peer is a voter with a more recent
- * log, and this broker started only recently. The peer should be elected first, which takes time on a busy machine.
+ * Whether this restarted voter should defer its election for longer, so that the peer `other` can be elected first. True if the peer is a
+ * voter with a more recent log, and this broker started only recently. The extra time is needed because an election can be slow on a busy
+ * machine.
  */
 export function extendsWait(own: PeerStatus, other: PeerStatus, uptimeMs: number): boolean {
   return uptimeMs < laterVoterGraceMs && isFellowVoter(own, other) && compareLogPositions(other, own) > 0;
@@ -204,17 +204,16 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
  */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // If a voter's address is a DNS name, do not leave because of a response from that address. A stale DNS entry may point to a broker of
-  // another cluster.
+  // Ignore a response from another cluster if it comes from a voter's DNS name. The DNS entry may be stale, and point to the wrong broker.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * Decides whether a broker without data leaves a dead cluster, whose voters now run in a new cluster. A new broker can end up in a dead
- * cluster, because it adopts the cluster id of the first peer that responds. The broker switches only if the new cluster has several
- * voters, because a cluster with one voter may still step down.
+ * Decides whether a broker without data leaves a dead cluster. A cluster is dead if its voters have moved to a new cluster. A new broker
+ * can join a dead cluster by accident, because it takes its cluster id from the first peer that responds.
+ * The broker moves to the new cluster only if that cluster has several voters. A single voter might still abandon its cluster.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -227,8 +226,7 @@ function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartD
 }
 
 /**
- * Returns the ids of this cluster's voters that now run in other clusters. Returns undefined if a majority of the voters has not moved to
- * another cluster.
+ * Returns the ids of this cluster's voters that now run in other clusters, if at least half of the voters do. Otherwise returns undefined.
  */
 function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, others: readonly PeerStatus[]): number[] | undefined {
   const foreign = others.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId);
@@ -237,18 +235,18 @@ function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, other
 }
 
 /**
- * Whether a peer belongs permanently to another cluster. False while the peer's cluster is still bootstrapping, because the peer will then
- * either abandon that cluster or ask this broker to join it.
+ * Whether a peer belongs permanently to another cluster. Returns false while the peer's cluster is still bootstrapping. Such a peer will
+ * either abandon its new cluster, or ask this broker to join.
  */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isBootstrapping;
 }
 
 /**
- * Returns a message for the operator if this broker cannot get a controller without manual action. The message gives the cause and the fix.
- * Returns undefined if the peers' responses show no such problem.
+ * Explains to the operator why this broker cannot get a controller without manual action, and how to fix that. Returns undefined if the
+ * peers' responses show no such problem.
  * @param others the statuses of the peers that respond
- * @param lacks tells whether this broker's metadata log lacks records up to the given epoch and end offset
+ * @param lacks returns true if the local metadata log is missing records below the given log position
  */
 export function explainConflict(
   own: StartFacts['own'] & Pick<PeerStatus, 'committed'>,
@@ -263,8 +261,8 @@ export function explainConflict(
   if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
-  // Check whether the metadata log has forked into two histories. Without a fork, a majority of the voters has reached every epoch that
-  // this broker knows to be committed. Also, without a fork, this broker's log has all records that were committed before its last epoch.
+  // Check whether the metadata log has forked into two histories. It has if this broker lacks records that another voter committed in an
+  // earlier epoch. It also has if a majority of the voters is behind an epoch that this broker knows to be committed.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
   const leadsAlone = (voter: PeerStatus) => !voter.isElectionDeferred && isOnlyVoter(voter);
   const fork = older.find(

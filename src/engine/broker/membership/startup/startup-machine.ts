@@ -38,8 +38,8 @@ export interface LocalBroker {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * The rejoin request that stopped this broker's previous run. Set only if the broker has not followed the request, because it may have
-   * expired.
+   * The rejoin request that this broker stored in its previous run. Set only if the request may have expired, and was therefore not carried
+   * out at start-up.
    */
   readonly rejoinRequest: RejoinRequest | undefined;
   image(): MetadataImage;
@@ -60,13 +60,13 @@ export class StartupMachine {
   readonly #broker: LocalBroker;
   readonly #raft: LocalBroker['raft'];
   /**
-   * The addresses that this broker asks for their status: those in `--peers`, those of the other voters at start-up, and those in a stored
-   * rejoin request.
+   * The addresses of the brokers that this broker polls for their status. The list combines `--peers`, the other voters at start-up, and
+   * the brokers named in a stored rejoin request.
    */
   readonly #addresses: readonly Address[];
   /**
-   * The Raft leader epoch when this broker started. If this broker is the only voter, it was the leader of all epochs up to this value. The
-   * value is not taken from the log, because a power failure can remove the records of the last epoch.
+   * The Raft leader epoch when this broker started. If this broker is the only voter, it has led every epoch up to this value. The last
+   * epoch in the log may be lower, because a power failure can remove the latest records.
    */
   readonly #epochAtStart: number;
   /**
@@ -75,14 +75,14 @@ export class StartupMachine {
    */
   readonly #answers = new Map<Address, PeerResponse['status']>();
   /**
-   * The status of each broker that is currently reachable, by address. A broker counts as reachable if it answered the latest request to
-   * it, or has sent a request of its own since.
+   * The status of each reachable broker, by address. A broker is added when it responds or sends a request. It is removed when a request to
+   * it fails.
    */
   readonly #responders = new Map<string, PeerStatus>();
   #state: StartupState = { name: 'joining' };
   /**
-   * The value of `--peers` the last time that this broker registered. An unresponsive peer may be assumed to be a retired broker only if
-   * its address is in this list.
+   * The value of `--peers` when this broker last registered. If a peer in this list does not respond, it may be a retired broker. A peer
+   * that was added later never counts as retired.
    */
   #formerPeers: readonly string[];
   /**
@@ -107,8 +107,8 @@ export class StartupMachine {
   }
 
   /**
-   * The current start-up state. Except for `steppingDown` and `stopped`, the state is derived from Raft and from the broker's registration.
-   * The reason is that a Raft leader can change both without an event in this machine.
+   * The current start-up state. It is derived from Raft and from the broker's registration, because both can change without an event in
+   * this state machine. Only `steppingDown` and `stopped` are not derived.
    */
   get state(): StartupState {
     const state = this.#state;
@@ -167,8 +167,8 @@ export class StartupMachine {
     const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
     if (isOtherCluster(own, sender)) {
       if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
-      // The sender has an older cluster, and may be a peer that did not respond during the bootstrap. Its request does not prove that it is
-      // such a peer. So ask the addresses in `--peers` for their status now.
+      // The sender's cluster is older than the local cluster. The sender may be a peer that missed the bootstrap, but its request does not
+      // prove that. To find out, poll the brokers in `--peers` now.
       else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
     } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
     else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
@@ -214,15 +214,15 @@ export class StartupMachine {
   // Transitions
 
   /**
-   * Applies the start-up rules to a broker that has not registered yet. From `electionDeferred`, the broker can move to `joining` or
-   * `provisional`. From `electionDeferred` or `joining`, it can also move to `steppingDown` or `stopped`.
+   * Applies the start-up rules to a broker that has not registered yet. The rules can end `electionDeferred`, which leads to `joining` or
+   * `provisional`. They can also make the broker leave its cluster, which leads to `steppingDown` or `stopped`.
    */
   #decide(): void {
     if (this.#is('steppingDown', 'stopped')) return;
     const isDeferred = this.#is('electionDeferred');
     if (this.#progress !== 'joining') {
-      // This broker has registered, so a controller exists, and elections need not be deferred any longer. The exception is a broker whose
-      // log still names it as the only voter. That broker waits until the controller has sent it the newer voter set.
+      // Allow elections now, because this broker has registered, which proves that a controller exists. But keep waiting if the local log
+      // still names this broker as the only voter. The controller must first send the newer voter set.
       if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
       return;
     }
@@ -257,8 +257,8 @@ export class StartupMachine {
   }
 
   #leave(address: Address, peer: PeerStatus): void {
-    // Join the peer's cluster if a stored rejoin request names that cluster, or if this broker is empty. An empty broker has only learned
-    // its cluster id from a peer, and the voters of that cluster may have abandoned it since.
+    // Join the peer's cluster if a stored rejoin request names that cluster. Also join if this broker has no data. Such a broker only got
+    // its cluster id from a peer, and that id may belong to a cluster that no longer exists.
     if (this.#broker.rejoinRequest?.clusterId === peer.clusterId || this.#isEmpty) this.#stepDown(peer);
     else
       this.#fail(
@@ -284,8 +284,8 @@ export class StartupMachine {
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
-    // Do not store the rejoin request if this broker is the only voter, has data of its own, and has not served clients in this run. At its
-    // next start, such a broker checks with its peers again anyway.
+    // Do not store the rejoin request if the broker will check with its peers again at its next start anyway. That applies to a sole voter
+    // that has its own data, and has not served clients in this run.
     const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
     this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
   }
@@ -341,8 +341,8 @@ export class StartupMachine {
   }
 
   /**
-   * The start-up state according to the broker's registration and the bootstrap. It ignores whether Raft is still in the state
-   * `electionDeferred` or `provisional`.
+   * The start-up state, derived only from whether the broker has registered and whether the cluster is bootstrapping. Unlike `state`, it is
+   * never `electionDeferred` or `provisional`.
    */
   get #progress(): 'joining' | 'bootstrapping' | 'member' {
     if (!this.#broker.isRegistered()) return 'joining';
@@ -366,8 +366,8 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the other cluster members that may be missing. Normally these are the fenced brokers. Without a controller, nothing fences a
-   * broker, so the method then returns all other brokers and voters.
+   * Returns the cluster members that may be missing, apart from this broker. If there is a controller, these are the fenced brokers.
+   * Otherwise returns all brokers and voters, because only a controller can fence a broker.
    */
   #findMissingMembers(): Member[] {
     const [image, hasController, raft] = [this.#broker.image(), this.#broker.hasController(), this.#raft];
@@ -381,8 +381,8 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the addresses in `--peers` at which a member may be reachable. Never contact the member at an address that is only in the
-   * metadata log. This cluster may have moved to other ports, and another cluster may now use the old ports.
+   * Returns the addresses in `--peers` at which a member may be reachable. The member's address from the metadata log is used only if
+   * `--peers` also lists it. The reason is that this cluster may have moved to other ports, and another cluster may now use the old ports.
    */
   #findPeersOf(member: Member): readonly Address[] {
     const same = this.#broker.peers.filter((address) => isSameAddress(address, member));
@@ -390,8 +390,8 @@ export class StartupMachine {
   }
 
   /**
-   * Whether a peer's status proves that the local metadata log is stale. It does if the peer has committed metadata that the local log
-   * lacks. It also does if the peer has records from an epoch in which this voter was not the leader.
+   * Whether a peer's status proves that the local metadata log is stale. True if the local log lacks metadata that the peer has committed.
+   * Also true if the peer has records from an epoch that this voter did not lead.
    */
   #provesStale(peer: PeerStatus): boolean {
     const raft = this.#raft;

@@ -144,8 +144,8 @@ function readFailure(error: unknown): PeerResponse | undefined {
 }
 
 /**
- * Reads the saved `--peers` addresses of an earlier run. Returns an empty list if the file is unreadable. That is safe: without the saved
- * addresses, a broker that is the only voter just waits for more of its peers.
+ * Reads the `--peers` addresses that an earlier run has saved. Returns an empty list if the file is unreadable. This is safe, because at
+ * worst the only voter of a cluster then waits for more peers at start-up.
  */
 function readPeers(disk: Disk, path: string): readonly string[] {
   try {

@@ -8,8 +8,8 @@ export type StartupState =
   /** A restarted voter compares its log with those of its peers. It votes, but starts no election. */
   | { readonly name: 'electionDeferred'; readonly reason?: string }
   /**
-   * This broker is the only voter in a cluster of two brokers, and leads although its peer has not responded. The peer may have more recent
-   * metadata. If so, this broker hides its leader epoch from the peer, so that the peer does not follow a stale leader.
+   * This broker is the only voter in a cluster of two brokers, and leads although its peer has not responded. If the peer turns out to have
+   * more recent metadata, this broker hides its leader epoch from the peer. Otherwise the peer would follow a stale leader.
    */
   | { readonly name: 'provisional' }
   /**
@@ -27,8 +27,8 @@ export type StartupState =
    */
   | { readonly name: 'member' }
   /**
-   * This broker is the only voter of its cluster, and is about to leave for the cluster of `peer`. It first replays its metadata log up to
-   * `logEndOffset`, to find out whether it has topics to lose.
+   * This broker is the only voter of its cluster, and is about to switch to the cluster of `peer`. It first replays its metadata log up to
+   * `logEndOffset`, to check whether the switch would lose any topics.
    */
   | { readonly name: 'steppingDown'; readonly peer: PeerStatus; readonly logEndOffset: bigint }
   /** The final state. The state machine makes no more decisions. */
@@ -43,8 +43,8 @@ export interface PeerResponse {
 }
 
 /**
- * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster as the member
- * `expected`.
+ * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster. `expected` is the
+ * broker id and address that the sender expects the receiver to have.
  */
 export interface Call {
   readonly address: Address;
@@ -67,8 +67,8 @@ export type StartupEffect =
   | { readonly type: 'savePeers'; readonly addresses: readonly string[] }
   | { readonly type: 'noteReplica'; readonly replica: PeerStatus }
   /**
-   * Appends metadata batches from an observer to the local metadata log. Does nothing if the end of the local log has changed since the
-   * status `own` was taken.
+   * Appends metadata batches from an observer to the local metadata log. `own` is this broker's status when it requested the batches. Does
+   * nothing if the end of the local log has changed since then.
    */
   | { readonly type: 'adopt'; readonly own: PeerStatus; readonly batches: Buffer }
   | { readonly type: 'allowElection'; readonly isProvisional: boolean }

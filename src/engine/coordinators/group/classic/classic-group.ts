@@ -19,8 +19,8 @@ import { stable } from './states/stable.ts';
 import { checkGeneration } from './sync-group.ts';
 
 /**
- * Size limit for decoding a group's subscriptions and assignments. By default, the stored record of a group has at most 1 MiB. The limit is
- * twice that size, because members usually have subscriptions for two protocols, and the record contains only one protocol.
+ * Size limit for decoding a group's subscriptions and assignments. It is twice the default limit of 1 MiB for a group's stored record. The
+ * record contains only one protocol, but members usually send subscriptions for two.
  */
 const maxDecodedBytes = 2 * 1024 * 1024;
 

@@ -71,8 +71,8 @@ function joinNewMember(group: RebalancingGroup, join: JoinRequest, builder: Deci
 }
 
 /**
- * Creates a member id that starts with the client id or instance id, as in Kafka. A long client id or instance id is truncated. A member id
- * above 32,767 bytes could not be stored, and would prevent any further member from joining the group.
+ * Creates a member id that starts with the client id or instance id, as in Kafka. Truncates a long prefix, because a member id above 32,767
+ * bytes cannot be stored. Such an id would keep all other members from joining the group.
  */
 function createMemberId(name: string, builder: DecisionBuilder): string {
   return `${name.slice(0, maxNameInMemberId).toWellFormed()}-${builder.services.generateMemberId()}`;

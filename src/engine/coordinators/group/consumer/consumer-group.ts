@@ -33,13 +33,15 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
   readonly subscriptions: Subscriptions;
   /** Names of the matching topics, for each regular expression that a member subscribes to. */
   readonly topicsByRegex: Map<string, readonly string[]>;
-  /** The last evaluation of the subscribed regular expressions: the topics that were searched, and the monotonic time. */
+  /**
+   * The topics and ACLs against which the subscribed regular expressions were last evaluated, and the monotonic time of that evaluation.
+   */
   lastRegexEvaluation: { readonly topics: TopicsImage; readonly acls: AclImage; readonly at: number } | undefined;
   /** Member id of the owner of each partition, by topic id. A member owns a partition until it has confirmed the revocation. */
   readonly #owners: Map<string, Map<number, string>>;
   /**
-   * In a copy of a group, the topics whose partition owners have already been copied from the original group (copy on write). Undefined if
-   * this group is not a copy.
+   * Set only if this group is a copy. Tracks copy on write: contains the topics for which this group already has its own map of partition
+   * owners.
    */
   readonly #topicsWithCopiedOwners: Set<string> | undefined;
   #emptySince: number;

@@ -169,7 +169,7 @@ describe('subscriptions by regular expression', () => {
     expect(groups.failover().describeAll()).toEqual(groups.describeAll());
   });
 
-  test('the record of a regular expression gets a tombstone when the last member unsubscribes from the expression', () => {
+  test('when the last member unsubscribes from a regular expression, a tombstone is written for the expression', () => {
     const groups = new TestCoordinator({ topics: createTopics({ orders: 1, bills: 1 }) });
     const a = new TestConsumer(groups, 'a');
     a.heartbeat({ subscribedTopicRegex: 'b.*' });

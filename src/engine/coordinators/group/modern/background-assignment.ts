@@ -4,9 +4,8 @@ import type { DecisionBuilder } from '../decision-builder.ts';
 import type { Assignment } from './assignment.ts';
 
 /**
- * Number of assignment steps in one decision (one unit of the coordinator's work). Other requests to this coordinator wait until the
- * decision is complete, even if it yields to the event loop. One step handles about one partition or member. The first steps take about 10
- * µs each, before the JIT compiler has optimized the code.
+ * Maximum number of assignment steps that the coordinator runs before it processes other requests. One step handles about one partition or
+ * member. A step takes about 10 µs until the JIT compiler has optimized the code.
  */
 const stepsPerDecision = 250;
 const recordsPerDecision = 25;
@@ -23,12 +22,12 @@ export interface AssignableDraft {
 }
 
 /**
- * Computes the target assignment of a large group in many small decisions (units of the coordinator's work). Computing it all at once would
- * block other groups for more than 100 ms. If members join or leave during the computation, the group gets a new assignment afterwards. If
- * the coordinator moves, the next heartbeat starts the computation again.
- * The records of the members are also written in several decisions. The group keeps its old target epoch until the last decision, so stable
- * members are not affected. Other members may get their new partitions earlier, but never while another member owns them.
- * @param startDraft creates a draft that changes the current group; undefined if the group no longer exists
+ * Computes and writes the target assignment of a large group in small parts. Doing it all at once would block other groups for more than
+ * 100 ms. If members join or leave in the meantime, the group gets another assignment afterwards. If the coordinator moves, the next
+ * heartbeat restarts the computation.
+ * The target epoch changes only with the last part, so stable members are not affected before then. Other members may get their new
+ * partitions earlier, but never while another member owns them.
+ * @param startDraft creates a draft that changes the current group; returns undefined if the group no longer exists
  */
 export function assignInBackground(
   groupId: string,
@@ -72,8 +71,8 @@ function* runAssignment(first: AssignableDraft): Assigning {
   let written = 0;
   for (const [memberId, target] of step.value) {
     if (draft.group.members.has(memberId)) draft.writeTarget(memberId, target);
-    // The member is gone although the group epoch is unchanged, so a static member was replaced by its new incarnation. The assignment is
-    // then outdated.
+    // The assignment is outdated if a member is gone but the group epoch is unchanged. This happens when a static member is replaced by its
+    // new incarnation.
     else if (draft.group.groupEpoch === epoch) return 'outdated';
     if (++written % recordsPerDecision === 0) draft = yield;
   }

@@ -73,9 +73,9 @@ export abstract class ModernGroupDraft<Group extends ChangeableGroup<Group, Reco
   }
 
   /**
-   * Computes the target assignment for the current group epoch, unless it was already computed. In a large group, the computation takes
-   * many milliseconds. A large group therefore gets at most one assignment per assignment interval, even if many members join. A later
-   * heartbeat triggers the postponed computation. If there are many members or partitions, the computation runs in the background.
+   * Computes the target assignment for the current group epoch, unless it was already computed. A large group gets at most one assignment
+   * per assignment interval, because the computation takes many milliseconds. If the interval has not passed yet, a later heartbeat starts
+   * the computation. With many members or partitions, the computation runs in the background.
    */
   updateTargetAssignment(): void {
     const { groupEpoch, targetEpoch, targetTimestamp, members } = this.#group;

@@ -33,8 +33,8 @@ export abstract class ModernGroup<Member extends ModernMember, Target> {
   readonly memberIdByInstanceId: Map<string, string>;
   readonly targetAssignments: Map<string, Target>;
   /**
-   * The topics image from which {@link metadataHash} was computed. The hash is computed again only when there is a newer image. The
-   * reference is weak, because each empty group would otherwise keep another old image in memory.
+   * The topics image from which {@link metadataHash} was computed. The hash is recomputed only for a newer image. The reference is weak, so
+   * that empty groups do not keep old images in memory.
    */
   topicsOfMetadataHash: WeakRef<TopicsImage> | undefined;
 

@@ -40,8 +40,9 @@ export function updateRebalanceTimeout(
 }
 
 /**
- * Starts or cancels the rebalance timeout after a heartbeat. Each revocation gets the full timeout, so a changed assignment restarts it.
- * @param previous the member before the heartbeat; undefined if it is new
+ * Starts or cancels the rebalance timeout after a heartbeat. The timeout restarts when the member's assignment changes, so that the member
+ * has the full time for each revocation.
+ * @param previous the member before the heartbeat; undefined if the member is new
  */
 export function updateRevocationTimeout(
   groupId: string,

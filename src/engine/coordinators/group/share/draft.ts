@@ -57,7 +57,8 @@ export class ShareGroupDraft extends ModernGroupDraft<ShareGroup, ShareGroupReco
   }
 
   /**
-   * Replaces two lists: the partitions that have a state in the share coordinator, and the topics whose states are being deleted.
+   * Writes the record that lists the group's initialized partitions, and the topics whose states are being deleted. A partition is
+   * initialized once the share coordinator stores a state for it.
    * @param attempted partitions that the caller has tried to initialize; see {@link ShareGroup.initializing}
    */
   writeStates(

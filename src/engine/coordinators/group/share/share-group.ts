@@ -45,7 +45,10 @@ export class ShareGroup extends ModernGroup<ShareMember, Assignment> implements 
    * complete. Otherwise, old and new states could be confused.
    */
   deleting: ReadonlyMap<string, DeletingTopic> = new Map();
-  /** The latest topics image for which all subscribed partitions were {@link initialized}; undefined if some may not be initialized yet. */
+  /**
+   * The latest topics image in which all subscribed partitions were {@link initialized}. Undefined if some partitions may not be
+   * initialized yet.
+   */
   initializedFor: TopicsImage | undefined;
 
   /** @param original the group to copy; see {@link copy} */

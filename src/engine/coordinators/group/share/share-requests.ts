@@ -111,10 +111,10 @@ export class ShareRequests {
   }
 
   /**
-   * Marks the share partition states of topics for deletion. If the coordinator crashes before the states are deleted, the mark tells the
-   * next coordinator that the states are outdated.
+   * Marks the share partition states of topics for deletion. If the coordinator crashes before the deletion, the mark tells the next
+   * coordinator that the states are outdated.
    * @param topicNames undefined for all topics of the group
-   * @returns the names of the topics with a state
+   * @returns the names of the selected topics that have a state
    * @throws KafkaError GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP
    */
   startDeletingStates(groupId: string, topicNames: ReadonlySet<string> | undefined, scope: DecisionContext): GroupDecision<Set<string>> {

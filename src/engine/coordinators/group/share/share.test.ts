@@ -112,7 +112,7 @@ test('OffsetFetch for a share group returns no offsets and no error, and OffsetD
   expect(coordinator.request((core, scope) => core.offsets.delete('workers', [], scope)).error?.errorName).toBe('GROUP_ID_NOT_FOUND');
 });
 
-test('a partition whose first initialization failed is not treated as newly added to its topic, even after a failover', () => {
+test('if initializing a partition fails, the retry does not treat it as a newly added partition, even after a failover', () => {
   const coordinator = new TestCoordinator({ topics: createTopics({ orders: 2 }) });
   const { uninitialized: attempted } = heartbeat(coordinator, 'a', 0, ['orders']);
   coordinator.get((core, scope) => core.share.addInitialized('workers', [{ ...attempted[0]!, partitions: [0] }], scope, { attempted }));

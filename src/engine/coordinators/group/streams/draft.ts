@@ -17,8 +17,8 @@ const standbyConfig = 'num.standby.replicas';
 /** Collects the records that one request writes for a streams group. */
 export class StreamsGroupDraft extends ModernGroupDraft<StreamsGroup, StreamsGroupRecord> {
   /**
-   * The task offsets in the current heartbeat. They are set only after the records are applied, because the records may create the member
-   * or the group.
+   * The task offsets in the current heartbeat. They are added to the group only after the records are applied, because the member or the
+   * group may not exist before then.
    */
   reported: { readonly memberId: string; readonly offsets: TaskOffsets | undefined } | undefined;
 

@@ -40,8 +40,8 @@ export class TaskHolders {
   }
 
   /**
-   * Whether a member must wait for a task. A task is active at only one member (G1). The threads of a process share a state directory, so a
-   * process can hold a task only once.
+   * Whether a member must wait until another member has released a task. A task can be active on only one member (G1). Also, only one
+   * thread of a process can hold a task, because the threads share a state directory.
    * @param key role and subtopology of the task
    */
   isTaken(key: string, partition: number, { memberId, metadata: { processId } }: StreamsMember): boolean {

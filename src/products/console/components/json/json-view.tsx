@@ -75,7 +75,10 @@ function Frame({ label, onEnd, children }: { label: string; onEnd?(): void; chil
 }
 
 function Tree({ label, text, matches, fields }: Omit<JsonViewProps, 'isRaw'>): JSX.Element {
-  /** `isAll` is true after "Fold all". The objects and arrays that start at the positions in `toggled` have the opposite folding state. */
+  /**
+   * The folding state. `isAll` is true after "Fold all". `toggled` has the start positions of the objects and arrays that are exceptions to
+   * `isAll`.
+   */
   const [folding, setFolding] = useState({ isAll: false, toggled: new Set<number>() });
   const [range, setRange] = useState(() => rangeOfFirstMatch(text, matches));
   const [clicked, setClicked] = useState<number>();

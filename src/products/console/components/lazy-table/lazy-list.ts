@@ -13,7 +13,7 @@ export interface LoadedPart<Row> {
 export type LoadPart<Row> = (part: Part, signal: AbortSignal) => Promise<LoadedPart<Row>>;
 
 const rowsPerBlock = 50;
-/** Time for which rows must be in view before they are loaded, so that dragging the scroll bar does not load every row. */
+/** Rows are loaded only after they have been in view for this long, so that dragging the scroll bar does not load every row. */
 const restMs = 60;
 
 /** A list on the server. Loads only the rows in view. */
@@ -30,8 +30,7 @@ export class LazyList<Row> {
   #rest: ReturnType<typeof setTimeout> | undefined;
 
   /**
-   * @param steps functions that load the same rows, each with more details than the function before it. A refresh calls only the last
-   * function
+   * @param steps functions that load the same rows in increasing detail. A refresh calls only the last function
    * @param onChange called after each response
    */
   constructor(steps: readonly LoadPart<Row>[], onChange: () => void) {

@@ -68,7 +68,7 @@ export function LazyTable<Row>(props: LazyTableProps<Row>): JSX.Element {
             const row = rows.at(index);
             const key = row === undefined ? index : keyOf(row);
             return (
-              // While the table scrolls along with new rows, use the position of a row as its key. Changing the text of the rows is faster
+              // While the table auto-scrolls to new rows, use the position of a row as its key. Changing the text of the rows is faster
               // than recreating them many times per second.
               <tr key={isFollowing ? offset : key} class={key === current ? 'current' : ''} aria-rowindex={index + 2}>
                 {columns.map((column) => (

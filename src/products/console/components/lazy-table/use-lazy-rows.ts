@@ -22,7 +22,7 @@ export interface LoadedRows<Row> extends LazyRows<Row> {
 /**
  * Loads the rows of a long list as they scroll into view. When one of `inputs` changes, loads a new list, and shows the old rows until the
  * new rows arrive.
- * @param steps functions that load the same rows, each with more details than the function before it, so that names appear before numbers
+ * @param steps functions that load the same rows in increasing detail, so that names appear before numbers
  * @param options.everyMs loads the rows in view again at this interval, but only while the page is visible
  */
 export function useLazyRows<Row>(

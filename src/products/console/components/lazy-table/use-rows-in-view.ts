@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 /** Rows that are rendered above and below those in view, so that slow scrolling shows no gaps. */
 const margin = 10;
 
-/** Number of rows that a new table adds at once. The others follow in the next frames, because many new rows would block the page. */
+/** Number of rows that a new table renders per frame. Rendering all rows at once would block the page. */
 const rowsPerFrame = 8;
 
 interface View {
@@ -42,7 +42,7 @@ export function useRowsInView(
       width: clientWidth,
     };
     setView((view) => {
-      // Ignore the scroll position while the table follows new rows, because it then always shows the last rows.
+      // Ignore the scroll position while the table auto-scrolls to new rows, because it then always shows the last rows.
       const isSame = (isFollowing || view.above === next.above) && view.height === next.height && view.width === next.width;
       return isSame ? view : next;
     });
@@ -56,7 +56,7 @@ export function useRowsInView(
   const [limit, setLimit] = useState(rowsPerFrame);
   const lastStart = Math.max(0, total - height);
   const start = isFollowing ? lastStart : Math.min(above, lastStart);
-  // Render no extra rows while the table follows new rows, because the user is not scrolling.
+  // Render no extra rows while the table auto-scrolls to new rows, because the user is not scrolling.
   const more = isFollowing ? 0 : margin;
   const first = Math.max(0, start - more);
   const last = Math.min(total, start + height + more);

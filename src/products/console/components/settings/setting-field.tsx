@@ -45,7 +45,7 @@ export function SettingField(props: SettingFieldProps): JSX.Element {
   );
 }
 
-/** Formats a value as Kafka stores it, together with its meaning. */
+/** Formats a stored setting value for display, together with its meaning. An empty value becomes `none`. */
 function withMeaning(name: string, value: string | null): string {
   return value === null || value === '' ? 'none' : formatSetting(name, value);
 }

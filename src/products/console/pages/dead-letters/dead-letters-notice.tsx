@@ -13,7 +13,7 @@ const refreshMs = 5_000;
 /** The names that share groups, Kafka Connect, Spring and Quarkus give to dead-letter topics. */
 const deadLetterName = /(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])/i;
 
-/** On the page of a share group: the dead letters in its dead-letter topic, if it has one. */
+/** Shows the dead letters of a share group on the group's page, if the group has a dead-letter topic. */
 export function GroupDeadLetters({ group }: { group: string }): JSX.Element | null {
   const topic = useDeadLetterTopic(group);
   return topic ? <DeadLettersNotice topic={topic} hasLink /> : null;
@@ -37,8 +37,7 @@ function useDeadLetterTopic(group: string): string | null | undefined {
 }
 
 /**
- * Loads the result of a dry run of resending the dead letters. Returns no data if the server is read-only, because the server then refuses
- * the request.
+ * Does a dry run of resending the dead letters. Returns no data if the server is read-only, because such a server refuses even a dry run.
  */
 function useResendPlan(topic: string | null | undefined) {
   const mayChange = useMayChange();

@@ -69,8 +69,8 @@ const shortTitles: Record<Cause['cause'], string> = {
   'not-subscribed': 'Not subscribed',
 };
 /**
- * Alternative titles for causes that are only notes and not problems. As a note, `no-members` means that the group only tracks resent dead
- * letters. `retention` means that the deleted offsets may have held only transaction markers.
+ * The titles of causes whose level is `note`. At that level, `no-members` means that the group only tracks resent dead letters. `retention`
+ * means that the deleted offsets may have held only transaction markers.
  */
 const shortTitlesOfNotes: Partial<typeof shortTitles> = { 'no-members': 'Dead letters', retention: 'Offsets deleted' };
 

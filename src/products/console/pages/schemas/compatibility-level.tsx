@@ -49,8 +49,8 @@ interface LevelDialogProps {
 
 function LevelDialog({ subject, own, onChanged, onClose }: LevelDialogProps): JSX.Element {
   const [level, setLevel] = useState(own);
-  // Load the other fields of the subject's config, because a reset of the level also removes them. The API can only delete the whole config
-  // of a subject.
+  // Load the subject's config, to find the other fields that a reset of the compatibility level would remove. The API can only delete a
+  // subject's whole config.
   const { data: config } = useLoad(async (signal) => (subject === undefined ? {} : registry.getConfig(subject, signal)), [subject]);
   const others = Object.keys(config ?? {}).filter((name) => name !== 'compatibilityLevel');
   const losesOthers = level === '' && own !== '' && others.length > 0;

@@ -10,7 +10,7 @@ import { formatSchema } from './schema-text.ts';
 import { VersionLink, VersionLinks } from './version-link.tsx';
 import { loadReferrers, type VersionViewProps } from './versions.tsx';
 
-/** Shows the schema text of a version, the schemas that the version references, and the schemas that reference the version. */
+/** Shows the schema text of a version, with its outgoing and incoming references. */
 export function SchemaView({ version }: VersionViewProps): JSX.Element {
   const { subject, references, metadata, ruleSet } = version;
   const text = useMemo(() => formatSchema(version.schema), [version]);

@@ -18,7 +18,7 @@ interface Use extends SubjectTopic {
   readonly validation: string | undefined;
 }
 
-/** Shows the topics that use the schema of this version through any subject, and how the brokers validate the records of each topic. */
+/** Shows the topics that use this version's schema, under any subject. For each topic, also shows how the brokers validate its records. */
 export function TopicsView({ version }: VersionViewProps): JSX.Element {
   const { data, error, reload } = useLoad((signal) => loadUses(version, signal), [version]);
   return (

@@ -14,8 +14,8 @@ import type { TopicViewProps } from './types.ts';
 export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Element | null {
   const mayChange = useMayChange();
   const [isOpen, setOpen] = useState(false);
-  // No goals are loaded if the server is a gateway, or if the user lacks DESCRIBE on the cluster. In both cases, the replication factor
-  // cannot be changed.
+  // `goals` stays undefined if the server is a gateway, or if the user lacks DESCRIBE on the cluster. The replication factor then cannot be
+  // changed.
   const { data: goals, reload } = useGoals();
   const target = goals?.replicationFactors.find((each) => each.topic === topic)?.replicationFactor;
   const { data } = useLoad((signal) => api.getTopic({ topic }, { signal }), [topic, goals]);

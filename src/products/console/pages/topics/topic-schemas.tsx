@@ -9,8 +9,8 @@ import { useFeature } from '../../server.ts';
 const timeoutMs = 3_000;
 
 /**
- * Returns which of a topic's key and value have a subject in the registry. Undefined until the registry has responded; empty if the request
- * has failed.
+ * Returns the record parts (`key`, `value`) for which the topic has a subject in the registry. Undefined until the registry has responded;
+ * empty if the request has failed.
  */
 export function usePartsWithSchema(topic: string): readonly RecordPart[] | undefined {
   const hasRegistry = useFeature('schemas');

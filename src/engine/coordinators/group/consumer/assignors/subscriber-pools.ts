@@ -26,8 +26,8 @@ class Pool {
 }
 
 /**
- * Finds the subscriber of a topic with the fewest partitions. The search time depends on the number of different subscriptions, not on the
- * number of members. Members have the same subscription if they share one set of topic ids.
+ * Finds the member with the fewest partitions among the subscribers of a topic. The search time depends on the number of different
+ * subscriptions, not on the number of members. Subscriptions count as equal only if they are the same `Set` object.
  */
 export class SubscriberPools {
   readonly #bySubscription = new Map<ReadonlySet<string>, Pool>();

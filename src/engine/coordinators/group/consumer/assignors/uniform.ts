@@ -4,8 +4,8 @@ import { type Assignor, compareByInstanceAndMemberId } from './assignor.ts';
 import { type MemberLoad, SubscriberPools } from './subscriber-pools.ts';
 
 /**
- * Maximum number of rounds in which partitions move to members with fewer partitions. One or two rounds are usually enough. More are needed
- * if subscriptions overlap in a chain, such as {a, b}, {b, c}, {c, d}.
+ * Maximum number of balancing rounds. Each round moves partitions to members that have fewer partitions. One or two rounds are usually
+ * enough. More are needed if subscriptions overlap in a chain, such as {a, b}, {b, c}, {c, d}.
  */
 const maxBalancingRounds = 20;
 

@@ -16,12 +16,15 @@ export interface Holders<Owner> {
   readonly all: readonly Owner[];
 }
 
-/** Limits on how many tasks of one subtopology a process or thread may get: its share rounded down, its share rounded up, or no limit. */
+/**
+ * Limits on how many tasks of one subtopology a process or thread may get. The limit is either its proportional share (rounded down or up),
+ * or there is no limit.
+ */
 const spreadLimits = ['rounded down', 'rounded up', 'none'] as const;
 type SpreadLimit = (typeof spreadLimits)[number];
 
 /**
- * Number of search steps allowed per task. This limit keeps the search for task swaps linear in the number of tasks, whatever state the
+ * Number of search steps allowed per task. This limit keeps the search for task swaps linear in the number of tasks, regardless of what the
  * members report.
  */
 const searchStepsPerTask = 50;
@@ -41,8 +44,8 @@ export function* distribute<Owner>(
 ): Steps<ReadonlyMap<Owner, ReadonlySet<Task>>> {
   if (weights.size === 1) return new Map(weights.keys().map((owner) => [owner, new Set(tasks)]));
   const distribution = new Distribution(tasks, weights, holdersOf);
-  // Assign first the tasks whose state exists on only one owner. An owner with too many tasks then loses the tasks whose state also exists
-  // elsewhere.
+  // Start with the tasks whose state exists on only one owner. If an owner has too many tasks, it then loses tasks whose state also exists
+  // on another owner.
   const { single = [], several = [] } = Object.groupBy(tasks, (task) => (holdersOf(task).all.length > 1 ? 'several' : 'single'));
   let open = [...single, ...several];
   for (const kind of ['active', 'recent'] as const)
@@ -135,8 +138,8 @@ class Distribution<Owner> {
   }
 
   /**
-   * Gives a task to an owner that already has its state. If that owner is full, it makes room by passing one of its tasks to another owner
-   * with that task's state. This can continue as a chain of swaps. @returns false if no such chain exists
+   * Gives a task to an owner that already has the task's state. A full owner makes room by passing one of its other tasks on. The receiver
+   * must have the state of the passed task, and may have to make room in the same way. @returns false if no such chain of swaps exists
    */
   *swapIn(task: Task): Steps<boolean> {
     const swaps = new Map<Owner, Swap<Owner>>();
@@ -187,8 +190,8 @@ class Distribution<Owner> {
   }
 
   /**
-   * Improves the choice of tasks that move to another owner. A different task moves instead if that spreads the subtopologies more evenly.
-   * The number of moved tasks does not grow.
+   * Spreads the subtopologies more evenly, without moving more tasks. For each task that moves to another owner, checks whether it is
+   * better to move a different task instead.
    */
   *spreadMoves(): Steps<void> {
     for (const [to, tasks] of this.tasksByOwner)

@@ -83,7 +83,7 @@ test('when processes join one by one, each process stays within two tasks of its
   );
 });
 
-test('after a cold start, no task has to restore its state if some balanced assignment avoids all restores', () => {
+test('after a cold start, no task has to restore its state if a balanced assignment without restores exists', () => {
   const disks = fc.tuple(groups, topologies).chain(([group, topology]) => {
     const before = rebalance(startGroup(group), topology);
     const tasks = group.flatMap((_, process) => tasksOf(before, process));
@@ -120,7 +120,7 @@ test('a process that restarts gets only tasks whose state it has on its disk', (
   );
 });
 
-test('the process with the most recent state gets the active task, and the second most recent process gets the standby', () => {
+test('the process with the newest state gets the active task, and the process with the second newest state gets the standby', () => {
   const started = [10n, 20n, 30n].flatMap((offset, process) => startProcess(process, 1, ['0_0', '0_7', 'unknown_0'], offset));
 
   const members = rebalance(started, toTopology([1]), 1);

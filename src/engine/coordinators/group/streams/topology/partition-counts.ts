@@ -35,7 +35,8 @@ export function countTasks(
 
 /**
  * Decides the partition count of each repartition topic. Uses the count that the application sets, or else the count of the largest
- * upstream topic. The search starts at the largest source topics, so it visits each subtopology only once, even if there are cycles.
+ * upstream topic. The search starts at the largest source topics, so the first count that reaches a subtopology is final. Each subtopology
+ * is visited only once, even if there are cycles.
  */
 function countRepartitionTopics(subtopologies: readonly Subtopology[], existing: CountPartitions): Map<string, number> {
   const counts = new Map<string, number>();

@@ -4,7 +4,7 @@ import type { StreamsGroupTopologyValue } from '#protocol/stored/streams-groups.
 /** The topology of a Kafka Streams application, as its clients send it and as the log stores it. */
 export type Topology = StreamsGroupTopologyValue;
 
-/** A part of a topology whose processors are connected. It has one task for each partition of its source topics. */
+/** A connected group of processors in a topology. A subtopology has one task for each partition of its source topics. */
 export type Subtopology = Topology['subtopologies'][number];
 
 /** A repartition topic or changelog topic. `partitions` is 0 if the coordinator decides the number. */

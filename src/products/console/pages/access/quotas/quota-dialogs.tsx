@@ -12,7 +12,7 @@ export interface Quota {
   readonly quotas: Readonly<Record<string, number>>;
 }
 
-/** The sets of clients that a quota can apply to. Each set lists the kinds of names that the user must enter. */
+/** The scopes of a quota. `types` lists the entity types for which the user must enter a name. */
 const scopes = {
   user: { text: 'A user', types: ['user'] },
   client: { text: 'A client id', types: ['client-id'] },

@@ -15,8 +15,8 @@ let isRunning = false;
 const listeners = new Set<() => void>();
 
 /**
- * Reads cluster events until the console is closed. Pages that show no events also call this, because brokers keep events only while a
- * client reads them.
+ * Polls the cluster's events until the console is closed. Brokers keep events only while a client reads them, so even pages that show no
+ * events call this.
  */
 export function recordEvents(): void {
   if (isRunning) return;

@@ -33,7 +33,7 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
     },
     [key],
   );
-  // Ignore the plan for the previous form values, which stays in `data` until the next response.
+  // Do not show an outdated plan. After the form has changed, `data` still holds the previous plan until the next response.
   const plan = request !== undefined && error === undefined && data?.key === key ? data.offsets : undefined;
   const submit = async () => {
     // Commit exactly the offsets that the preview has shown, because the end of a partition may have moved since then.

@@ -3,8 +3,8 @@ import { hasStatus, registry, type SchemaContent } from '../../../registry.ts';
 import { findPosition, type Position, parseIncompatibility } from './messages.ts';
 
 /**
- * The result of the registry's check of a schema. `failed` means that the check itself has failed, so the user learns only at registration
- * whether the schema is accepted.
+ * The result of checking a schema with the registry. `failed` means that the check could not be done. Only registering the schema then
+ * shows whether it is accepted.
  */
 export type Check =
   | { readonly kind: 'new' }

@@ -128,10 +128,7 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
   );
 }
 
-/**
- * Guesses the schema type from the name of a file. If the name does not tell, the file is treated as JSON text, which can be Avro or JSON
- * Schema.
- */
+/** Guesses the schema type from a file name. A file with an unknown extension is assumed to be JSON: either Avro or JSON Schema. */
 function schemaTypeOfFile(name: string, selected: SchemaType): SchemaType {
   if (name.endsWith('.proto')) return 'PROTOBUF';
   if (name.endsWith('.avsc')) return 'AVRO';

@@ -16,7 +16,7 @@ message Order {
   string item = 1;
   int32 count = 2;
 }`,
-  // The template forbids additional properties, because only then is adding an optional property later a compatible change.
+  // The template forbids additional properties. Otherwise, adding an optional property later would be an incompatible change.
   JSON: `{
   "type": "object",
   "properties": {

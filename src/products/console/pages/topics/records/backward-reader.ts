@@ -13,8 +13,7 @@ const maxWindowMs = 10 * 365 * 86_400_000;
 
 /**
  * Reads the newest matching records first. The API reads only forwards, so this class reads one time window after another, going back in
- * time. The windows grow until they contain matching records. Each window ends exactly where the previously read window starts, so that no
- * record is lost or repeated.
+ * time. The windows grow until they contain matches. Adjacent windows share an exact boundary, so no record is lost or repeated.
  */
 export class BackwardReader implements RecordSource {
   readonly #api: KafkaHttp;

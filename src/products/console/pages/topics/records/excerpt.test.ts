@@ -3,7 +3,7 @@ import { excerptOf } from './excerpt.ts';
 
 const text = `{"note":"${'a'.repeat(100)} needle","customer":{"name":"Zoë"}}`;
 
-test('an excerpt starts at the beginning of the text if the match then fits into the excerpt, or if there is no match', () => {
+test('an excerpt starts at the beginning of the text if there is no match, or if the match is near the beginning', () => {
   expect(excerptOf(text, true, /note/g, 64)).toMatch(/^\{"note":"a{71}…$/);
   expect(excerptOf(text, true, /other/g, 64)).toMatch(/^\{"note"/);
 });

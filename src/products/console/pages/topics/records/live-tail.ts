@@ -18,9 +18,7 @@ export class LiveTail {
   received = 0;
   /** Number of records that the topic has deleted before they could be read. */
   deleted = 0;
-  /**
-   * How far the view lags behind the producers: the age of the last record when it arrived, minus the smallest arrival age of any record.
-   */
+  /** How far the view lags behind the producers. This is the age of the last record on arrival, minus the smallest such age seen so far. */
   delayMs = 0;
   error: Error | undefined;
   #transactions = new OpenTransactions();
@@ -140,8 +138,8 @@ export class LiveTail {
 }
 
 /**
- * Updates the transaction state of the records in the live view when their transaction ends. The records of a transaction share one
- * `transaction` object, so this class need not store the records.
+ * Updates the records in the live view when their transaction commits or aborts. All records of a transaction share one `transaction`
+ * object, so only that object is stored and updated.
  */
 class OpenTransactions {
   readonly #open = new Map<string, NonNullable<KafkaRecord['transaction']>>();

@@ -20,7 +20,7 @@ export async function findNext({ topic, partition, offset }: RecordAddress): Pro
 
 /**
  * Finds the previous record of the partition. The API reads only forwards, and transactions and compaction leave gaps between offsets. So
- * this function goes back in growing steps until it finds a record. It then searches the range between the last two steps.
+ * this function goes back in doubling steps until it finds a record. A binary search then finds the nearest record.
  */
 export async function findPrevious({ topic, partition, offset }: RecordAddress): Promise<RecordAddress | undefined> {
   const end = BigInt(offset);

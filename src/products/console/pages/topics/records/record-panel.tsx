@@ -22,7 +22,7 @@ import { isMarker, StateDetails } from './transactions/record-state.tsx';
 import { RecordActions } from './write/record-actions.tsx';
 import './record-panel.css';
 
-/** Number of characters of a header value that are shown before the user expands it. */
+/** A header value is cut off after this many characters, until the user expands it. */
 const headerLength = 300;
 
 export interface RecordPanelProps {

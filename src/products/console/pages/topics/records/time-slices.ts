@@ -2,7 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { TimeSlice } from '../../../pause.ts';
 
 const updateIntervalMs = 100;
-/** How long to wait for the next update, as a multiple of the time that the browser needs to show a change. */
+/** The delay before the next update is this multiple of the browser's rendering time. */
 const pausePerFrame = 5;
 
 /** Yields the records unchanged, but regularly lets the browser handle user input. A fast stream would otherwise block the page. */

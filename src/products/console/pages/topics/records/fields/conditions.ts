@@ -32,8 +32,8 @@ function escapePattern(text: string): string {
 }
 
 /**
- * Returns the source of a regular expression for a search text. It also matches the text inside a JSON string, and allows the space that
- * the viewer adds after each property name.
+ * Converts a search text to the source of a regular expression. The expression also matches the JSON-escaped text. It allows the spaces
+ * that the viewer adds to JSON.
  */
 function sourceOfText(text: string): string {
   return `(?:${escapePattern(text).replaceAll(/(":|,) ?/g, '$1 ?')}|${escapePattern(JSON.stringify(text).slice(1, -1))})`;

@@ -121,7 +121,10 @@ export function FieldList({ chosen, values }: { chosen: string; values: Decoder 
   );
 }
 
-/** Summarizes the values of the loaded records. The summary is recomputed, because a search or the live view may still add records. */
+/**
+ * Summarizes the values of the loaded records. Recomputes the summary every second, because a search or the live view may still add
+ * records.
+ */
 function useSample<Result>(values: Decoder, count: number, summarize: (previews: (Preview | undefined)[]) => Result): Result | undefined {
   const list = useContext(RecordList);
   const load = async () => summarize(await Promise.all(sampleOf(list.records, count).map((record) => previewOf(record, values))));

@@ -77,8 +77,8 @@ export class LatestReader implements RecordSource {
   }
 
   /**
-   * Selects the partitions to read; undefined means all. A search for a key needs only the partition that has the key. The broker finds
-   * that partition, and first tries the partition that the default partitioner would choose.
+   * Returns the partitions to read, or undefined for all partitions. For a key search, asks the broker which partition has the key. The
+   * broker first looks in the partition that the default partitioner would choose.
    */
   async #selectPartitions(signal: AbortSignal): Promise<number[] | undefined> {
     const { partition, key, keyBase64 } = this.#query;

@@ -15,7 +15,7 @@ export interface EditedBytes {
 /** Characters that text fields alter. Bytes that contain them are only safe to edit as hex. */
 const changedByTextFields = /\r/;
 
-/** Chooses a format in which the user can edit some of the bytes without accidentally changing the others. */
+/** Chooses the format (text, JSON or hex) for editing the bytes. The format preserves all bytes that the user does not edit. */
 export function editBytes(bytes: Uint8Array | null): EditedBytes {
   if (bytes === null) return { format: 'null', text: '' };
   const text = readableText(bytes);

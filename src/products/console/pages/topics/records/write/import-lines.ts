@@ -16,7 +16,7 @@ export interface ImportOptions {
 export interface ImportSummary {
   readonly records: number;
   readonly bytes: number;
-  /** Whether every record in the file names the target topic as its original topic. */
+  /** Whether all records in the file originally came from the target topic. */
   readonly isResend: boolean;
 }
 

@@ -17,8 +17,8 @@ const recordJson = new RecordJson<Uint8Array>({
 });
 
 /**
- * Chooses the export format of a value. A JSON value is exported as nested JSON, so that tools such as jq can read it. The exception is a
- * value that would lose line breaks or surrounding white space.
+ * Chooses the export format of a value. JSON values are nested as JSON, so that tools such as jq can read them. A value with line breaks or
+ * surrounding white space is exported as text, to preserve these characters.
  */
 function losslessFormatOf(value: Uint8Array | null): ValueFormat {
   return value !== null && /^\s|\s$|[\r\n]/.test(decodeUtf8(value) ?? '') ? 'text' : 'json';
