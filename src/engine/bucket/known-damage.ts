@@ -8,8 +8,8 @@ export class KnownDamage {
   /** The error message for each missing or damaged object, by object name. */
   readonly objects = new Map<string, string>();
   /**
-   * Descriptions of the tiered records that can no longer be located in the bucket. Their location was stored in a bucket entry that is now
-   * missing or damaged.
+   * A bucket entry says where tiered records are stored. If the entry is missing or damaged, those records cannot be found.
+   * These messages describe the affected records.
    */
   holes: readonly string[] = [];
   readonly #bucket: Bucket;
@@ -54,9 +54,9 @@ export class KnownDamage {
   }
 
   /**
-   * Whether the bucket can be trusted to have all records of `log` below `endOffset`. Always true if no bucket entry was missing or damaged
-   * when the catalog was built. Otherwise true only if the uploader has listed the packs in the bucket, and {@link isIntact} is true for
-   * the log.
+   * Whether the bucket can be trusted to have all records of `log` below `endOffset`.
+   * The catalog is normally trusted. But if it was built with missing or damaged entries, it may refer to deleted packs. In that case, the
+   * uploader must have listed the existing packs, and the log must pass {@link isIntact}.
    */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));

@@ -27,14 +27,14 @@ const silentIntervals = 2.5;
 const leaseIntervals = 2;
 const announcementsPerInterval = 4;
 /**
- * How many times per `bucket.idle.interval.ms` the owner checks whether another cluster is waiting to take over. While a cluster is
- * waiting, the owner renews its lease at the same rate.
+ * The cluster that owns a prefix regularly checks whether another cluster is waiting to take over. This is the number of checks per
+ * `bucket.idle.interval.ms`. While another cluster is waiting, it is also the number of lease renewals per interval.
  */
 const checksPerInterval = 2;
 /**
- * A process assumes that it was paused if too much time passes between two runs of its periodic lease work. The limit is
- * `bucket.idle.interval.ms`, but at least the value given here. A successor gets a higher minimum, because its runs also wait for bucket
- * requests.
+ * The owner and the successor each poll in a loop. A long gap between two iterations means that the process was paused.
+ * A gap is long if it exceeds both `bucket.idle.interval.ms` and the value here.
+ * The successor's value is higher, because its loop also waits for bucket requests.
  */
 const minPauseMs = { owner: 1200, successor: 2000 };
 /**
@@ -124,10 +124,10 @@ export class Silence {
 }
 
 /**
- * Decides when a successor (a new cluster) may take over a bucket prefix. The successor waits until the owner has written no entry for some
- * time.
- * While it waits, the successor regularly writes an object to the bucket to announce the takeover. The wait restarts if these writes fail,
- * because a bucket outage may also keep a live owner from renewing its lease. Times are monotonic.
+ * Decides when a successor (a new cluster) may take over a bucket prefix. Times are monotonic.
+ * - The successor announces the takeover by regularly writing an object to the bucket.
+ * - It may take over once the current owner has written no entry for {@link takeOverDelayMs}.
+ * - If an announcement fails, the bucket may be down. Even a live owner cannot write then, so the wait restarts.
  */
 export class SuccessorWait {
   /**
@@ -163,8 +163,8 @@ export class SuccessorWait {
   }
 
   /**
-   * Restarts the wait for the takeover if this cluster has not written its takeover announcement for too long. That happens if the process
-   * was paused, or if a request hung. The bucket may have been down in the meantime without this cluster noticing.
+   * While this process is paused or a request hangs, this cluster can miss a bucket outage. The outage may keep a live owner from writing.
+   * So this method restarts the wait if this cluster's last announcement is too old.
    */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
@@ -185,33 +185,30 @@ type RecordedState = Extract<OwnerState, 'uncontested' | 'contested' | 'displace
 
 /**
  * Computes the {@link OwnerState} of one broker, without I/O. Times are monotonic, in milliseconds.
- * The class also detects process pauses. `LeaseKeeper` calls {@link state} several times per `bucket.idle.interval.ms`. A gap of more than
- * that interval between two calls indicates a pause.
- * A *check* reads the bucket to find out whether another cluster wants to take over. A *sign* is what a check finds of that cluster: the
- * content of its takeover announcement, or the writer token in its bucket entry.
+ * The caller must call {@link state} several times per `bucket.idle.interval.ms`. After a long gap between two calls, this class assumes
+ * that the process was paused.
  */
 export class OwnerLease {
   #idleIntervalMs: number;
   #recorded: RecordedState = 'uncontested';
   #endsAt = never;
+  /** The last sign of a successor that this broker found in the bucket: a takeover announcement, or the writer token of an entry. */
   #lastSign: string | undefined;
   /**
-   * The start of the timeout after which the broker forgets a successor (a cluster waiting to take over). The timeout restarts when the
-   * successor shows activity, or when an expired lease is renewed. Undefined if no successor seems to be waiting.
+   * When the waiting successor last showed activity. Undefined if no successor seems to be waiting.
+   * The broker forgets a successor that stays quiet for too long. {@link renew} can also reset this time.
    */
   #quietSince: number | undefined;
   #awakeAt: number;
   /** The latest attempt to read the bucket in order to detect a takeover. */
   #attempt = { startedAt: never, isRunning: false };
   /**
-   * The check for a takeover that is in progress, if any. A check stays in progress until a read of the bucket succeeds, so it can span
-   * several attempts.
+   * The unfinished takeover check, if any. A check finishes only when a read of the bucket succeeds. This can take several attempts.
    */
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
   /**
-   * @param sign the content of the bucket object that announces a takeover by another cluster. The object is read before this broker
-   * starts. Undefined if the object did not exist
+   * @param sign the content of another cluster's takeover announcement, if the bucket had one just before this broker started
    */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
@@ -252,8 +249,8 @@ export class OwnerLease {
   /** Updates this lease with two values from the metadata log: the recorded ownership state and `bucket.idle.interval.ms`. */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // Forget the waiting successor, because it has now taken over. If this cluster ever owns a prefix again, it must start in the state
-    // `uncontested`.
+    // Once the successor has taken over, it is no longer waiting. Clear `#quietSince`, so that `expectsSuccessor` becomes false.
+    // Otherwise this broker would still expect that successor if this cluster later owns a prefix again.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
@@ -261,11 +258,11 @@ export class OwnerLease {
 
   /**
    * Extends the lease.
-   * @param endsAt the new end of the lease. The lease starts when the write of a bucket entry starts, and its length is {@link leaseMsOf}
+   * @param endsAt the new end of the lease: the time when the owner began to write its latest entry, plus {@link leaseMsOf}
    */
   renew(now: number, endsAt: number): void {
-    // If the lease had expired, keep assuming for another full timeout that a cluster is waiting to take over. The bucket may have been
-    // down, so that the waiting cluster could not announce its takeover again.
+    // The lease may have expired because the bucket was down. During such an outage, a successor cannot write to the bucket either.
+    // Its silence then does not prove that it is gone. So restart the timeout after which this broker forgets the successor.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
@@ -273,9 +270,10 @@ export class OwnerLease {
   /**
    * Starts an attempt to check the bucket for a takeover by another cluster. The caller must end the attempt with {@link finishCheck} or
    * {@link failCheck}.
-   * @returns what the caller must read, or undefined if no attempt is due. `routine` means only the object that announces a takeover.
-   * `thorough` also includes the newest entry, which shows whether a takeover has already happened. A check is `thorough` after a process
-   * pause or a failed attempt
+   * @returns what the caller must do:
+   * - undefined: nothing, because no attempt is due.
+   * - `routine`: read the takeover announcement.
+   * - `thorough`: read the announcement and the newest entry. After a process pause or a failed attempt, a takeover may be complete.
    */
   startCheck(now: number): 'routine' | 'thorough' | undefined {
     const { startedAt, isRunning } = this.#attempt;
@@ -287,10 +285,10 @@ export class OwnerLease {
   }
 
   /**
-   * Records a successful attempt to check the bucket for a takeover. The broker forgets a waiting successor once `sign` has not changed for
-   * 2.5 times `bucket.idle.interval.ms`. The lease must have been valid for that whole time.
-   * @param sign what the attempt found from another cluster, if anything: the content of the object that announces a takeover, or a writer
-   * token
+   * Records a successful attempt to check the bucket for a takeover.
+   * A waiting successor keeps changing its announcement. If `sign` stays the same for {@link silentIntervals} intervals, the broker assumes
+   * that the successor is gone. This timeout restarts if the lease expires.
+   * @param sign the successor's takeover announcement, or the writer token in its bucket entry. Undefined if the attempt found neither
    */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
@@ -311,8 +309,8 @@ export class OwnerLease {
   }
 
   /**
-   * Detects whether this process was paused. After a pause, the broker must check the bucket for a takeover again. A bucket read that is
-   * still in flight does not count, because its result may be from before the pause.
+   * Detects whether this process was paused. Another cluster may have taken over during the pause, so the broker must read the bucket
+   * again. The broker ignores any read that began before the pause, because the result may be outdated.
    */
   #noticePause(now: number): void {
     if (now - this.#awakeAt > this.#pauseMs) {
@@ -406,8 +404,9 @@ export class Tenure {
   }
 
   /**
-   * After this uploader has written its first bucket entry, stores the entry's sequence number in the metadata log. A bucket that lacks
-   * this entry can then be recognized as a stale copy. Call this after every entry; only the first successful call has an effect.
+   * Stores the sequence number of this uploader's first bucket entry in the metadata log. If the bucket later lacks that entry, the cluster
+   * knows that the bucket is a stale copy.
+   * Call this method after writing each entry. Only the first successful call has an effect.
    * @throws KafkaError if the metadata log cannot be written
    */
   async confirm({ prefixId, sequence }: EntryHead): Promise<void> {
@@ -416,11 +415,11 @@ export class Tenure {
   }
 
   /**
-   * Whether this cluster wrote the given bucket entry. The cluster id and the writer token do not prove that, because a clone (a cluster
-   * started from copied data directories) has the same values. A clone can even reach the same metadata offsets and epochs. So this method
-   * also compares the timestamp of the metadata batch that the entry refers to.
-   * @param known the bucket ownership, as stored in the metadata log. Undefined if the stored ownership is for another prefix, or is newer
-   * than the entry
+   * Whether this cluster wrote the given bucket entry.
+   *
+   * An operator may have started a clone of this cluster from copied data directories. A clone has the same cluster id and writer tokens.
+   * To tell the two apart, each entry names a batch of its writer's metadata log. This method looks for that batch in the local log.
+   * @param known the ownership from the metadata log. Undefined if it is for another prefix, or is newer than the entry
    */
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
@@ -428,9 +427,10 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // The metadata batch is gone, because a snapshot has replaced it. So compare only the writer token. But return false if another cluster
-    // has already taken over the prefix, because that cluster may be a clone with the same token.
+    // A snapshot may have replaced the metadata batch. Then only the writer token is left to compare.
+    // After a takeover, a matching token proves nothing: the new owner may be a clone of this cluster.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
+    // A clone can reach the same offset in the same epoch, so compare the timestamp too.
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;
   }
 }

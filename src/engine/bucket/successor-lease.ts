@@ -11,7 +11,7 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** The fields that a lease entry copies from the previous bucket entry. A lease entry only takes, renews or releases the lease. */
+/** Some bucket entries only take, renew or release the lease. Such an entry copies these fields from the previous entry. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
 /**
@@ -24,9 +24,8 @@ export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseB
 }
 
 /**
- * Takes or renews the successor lease, by writing a new bucket entry that leaves the backup unchanged.
- * @param releaseTo the previous owner of the prefix. If set, the function releases the lease instead, and writes the entry in the name of
- * the previous owner
+ * Writes a bucket entry that takes, renews or releases the successor lease. The entry leaves the backup unchanged.
+ * @param releaseTo to release the lease, pass the previous owner of the prefix. The entry then names that owner as its writer
  * @returns false if another writer has already written an entry with the same sequence number
  * @throws ObjectStoreError
  */
@@ -38,9 +37,9 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 }
 
 /**
- * Renews or releases a successor lease.
- * @param releaseTo the previous owner of the prefix. If set, the lease is returned to that owner, which may then continue its backup. This
- * is safe because the restoring broker has not accepted any records
+ * Renews or releases the lease that this broker holds while it restores a backup. A release is safe, because this broker has not accepted
+ * any records yet.
+ * @param releaseTo the previous owner of the prefix. Pass it to release the lease. That owner may then continue its backup
  * @returns false if another writer has taken over
  * @throws ObjectStoreError, BucketError
  */

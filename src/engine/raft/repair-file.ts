@@ -11,8 +11,8 @@ export interface RepairState {
   /** Whether the broker must still move the corrupt log to the quarantine. */
   readonly settingAside: boolean;
   /**
-   * The content of `formation.json`, saved here because that file moves to the quarantine together with the corrupt log. The broker must
-   * then write the file again.
+   * A copy of `formation.json`, which holds the original `--peers` of a new cluster. The file moves to the quarantine with the corrupt log.
+   * The broker then restores the file from this copy.
    */
   readonly formation: FormationState | undefined;
 }

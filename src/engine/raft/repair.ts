@@ -4,17 +4,20 @@ import type { EpochEnd, LogView } from './types.ts';
 export interface LeaderStatus {
   readonly epoch: number;
   readonly highWatermark: bigint;
-  /** Whether this follower had flushed the leader's entire log at the time of the Fetch response. */
+  /** Whether the leader had no more records to send, because this follower had already fetched and flushed them all. */
   readonly hasNoMoreRecords: boolean;
 }
 
 /**
- * Whether the repair of a corrupt metadata log is complete, so that this node may vote again (R13). The log must again have every record
- * that this node had acknowledged. Three conditions ensure that:
+ * Whether the repair of a corrupt metadata log is complete. During the repair, this node fetches the log from the leader again. It must not
+ * vote until it has regained the records that it had acknowledged (R13). All three conditions must hold:
  *
- * - The local high watermark has reached the leader's high watermark.
- * - The local log has a committed record of the leader's epoch. So the log lacks no record of earlier leaders.
- * - The leader's epoch is later than the corruption, or the log has regained its old length, or the leader has no more records.
+ * 1. The local high watermark has reached the leader's high watermark.
+ * 2. The local log has a committed record of the leader's epoch.
+ * 3. At least one of these is true:
+ *    - The leader was elected in a later epoch than `repairTarget.epoch`.
+ *    - This node has flushed its log up to `repairTarget.endOffset`.
+ *    - This node has flushed the leader's entire log.
  *
  * For the proof, see "Repair" in docs/internals/raft.md.
  * @param repairTarget this node's epoch and flushed offset at the time when it found the corruption

@@ -41,7 +41,10 @@ type ReplicaCopy = Copy & { readonly intactEndOffset: bigint };
  */
 export interface CopySources {
   readReplica(brokerId: number, wanted: WantedRange): Promise<ReplicaCopy>;
-  /** Yields the batches that the bucket has for the range. The batches may come from several diverged versions of the partition's log. */
+  /**
+   * Yields the batches that the bucket has for the range. The bucket may hold several versions of a partition's log, with different records
+   * at the same offsets. The batches can come from any version.
+   */
   readBucket(wanted: PartitionRange): AsyncIterable<Omit<Copy, 'purgedOffset'>> | readonly [];
 }
 
@@ -250,8 +253,8 @@ export class RangeRepairs {
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
-    // If this broker is the leader, keep the damaged log until leadership has moved to the intact replica. Discarding the log now would
-    // lose the latest records that were produced with acks=1 (P17).
+    // The only remedy left is to discard this log, and copy it again from the intact replica (`replacement`). But a leader would lose its
+    // latest acks=1 records that way (P17). So a leader first waits for that replica to take over, if the replica is in the ISR.
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
@@ -293,8 +296,8 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // If large segments are missing entirely, a follower replicates the whole log again instead of repairing it. A repair would put all
-    // missing batches into one segment, which would be rewritten many times and could exceed 2 GiB.
+    // Whole segments may be missing (`from === to`). A repair would put all their batches into one segment, which could exceed 2 GiB.
+    // It would also rewrite that segment many times. So if a follower lacks that much data, it replicates the whole log again instead.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {
@@ -310,8 +313,8 @@ export class RangeRepairs {
     };
     const askBucket = async () => {
       for await (const copy of copies.readBucket({ topicId, partition, ...missing()[0]!, endOffset: range.endOffset })) {
-        // If the partition has several replicas, assume that the batches in the bucket lack tombstones. They may come from another replica,
-        // where compaction was further ahead.
+        // Another replica may have uploaded these batches after its log cleaner had removed tombstones from them.
+        // So if the partition has several replicas, assume that tombstones may be missing anywhere in this copy.
         accept('the bucket', { ...copy, purgedOffset: state.replicas.length > 1 ? copy.endOffset : 0n });
         if (missing().length === 0) return;
       }

@@ -30,8 +30,8 @@ export const readIntactBatches = defineApi({
   response: {
     ...outcome(),
     /**
-     * `records` contains all batches that the responding replica has from `startOffset` to `endOffset`. The two offsets are equal if the
-     * replica has no part of the requested range.
+     * `startOffset` and `endOffset` give the range that this response covers. `records` contains all of the replica's batches in it.
+     * The range is empty if the replica has none of the requested offsets.
      */
     startOffset: int64({ default: -1n }),
     endOffset: int64({ default: -1n }),

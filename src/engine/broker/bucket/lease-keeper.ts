@@ -56,7 +56,7 @@ export class LeaseKeeper {
   #known: Ownership | undefined;
   #timer: Timer | undefined;
   #loggedState: OwnerState = 'uncontested';
-  /** The cached differences from the monotonic clock: `wallMs` for the wall clock, and `elapsedMs` for `Clock.elapsed`. */
+  /** How far the wall clock and `Clock.elapsed` were ahead of the monotonic clock when {@link #now} last measured them. */
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
   /**
@@ -143,8 +143,8 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // Keep the end time of the lease up to date, even while no other cluster is waiting to take over. Once a cluster is waiting, this
-    // broker accepts records only until that end time. An outdated value would block producers until the controller has responded.
+    // A successor can appear at any time. From then on, this broker accepts records only until the lease ends. An outdated end time
+    // would block producers until the controller sends a new one. So refresh the end time even while there is no successor.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -156,9 +156,9 @@ export class LeaseKeeper {
       // deletes its announcement. So in this order, at least one of the two reads detects that cluster.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // If the newest entry seems to come from another cluster, treat the takeover as pending, not as complete. This broker's metadata may
-      // be stale, so the entry could come from a new controller of its own cluster. Only the uploader decides whether the bucket is really
-      // lost.
+      // The newest entry may have a writer that this broker does not know. That does not prove a takeover: the writer could be this
+      // cluster's new controller, if the local metadata lags. So treat the writer only as a waiting successor.
+      // The controller's uploader decides whether a takeover has happened.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {
@@ -181,8 +181,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Asks the controller how much time is left on the bucket lease. The remaining time is added to the send time of the request, because the
-   * response can be delayed.
+   * Asks the controller how much time is left on the bucket lease. A delayed response must not make the lease seem longer. So this broker
+   * counts the remaining time from the moment when it sent the request.
    */
   async #askController(): Promise<void> {
     const { nodeId, raft, cluster } = this.#options;

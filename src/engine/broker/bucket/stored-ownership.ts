@@ -1,6 +1,6 @@
 /**
- * Stores the bucket `Ownership` of a cluster in the metadata log. Until a restored cluster has made its first upload, its `Ownership` is
- * kept in a file in each data directory.
+ * Reads and writes `Ownership`, a cluster's record of the bucket prefix that it owns. The record is normally in the metadata log.
+ * After a restore, it is in a file in each data directory, until the cluster's first upload.
  */
 import type { Ownership } from '#bucket';
 import { bucketOwnershipConfig, clusterConfigRecords, type MetadataImage } from '#metadata';
@@ -9,8 +9,8 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
 
 /**
- * The content of the file `bucket.claim`. `--restore-if-empty` takes a lease on the bucket during the restore, and uses this file to pass
- * the lease to the new broker.
+ * The content of the file `bucket.claim`. With `--restore-if-empty`, a restore runs before the broker starts. The restore takes a lease on
+ * the bucket, and saves the lease in this file. The broker reads the file when it starts.
  */
 export interface StoredLease {
   readonly token: string;

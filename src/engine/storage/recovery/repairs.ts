@@ -88,8 +88,9 @@ export class Repairs {
     // If a log has lost its end (`shortenedLog`), there may be no bytes to quarantine. Create a quarantine directory anyway, with only the
     // reason in it, so that `doctor` reports the loss.
     if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
-    // The disk has no space for the quarantine copy. If the unusable bytes are at the end of a partition's log, fail the log, so that the
-    // next start tries again. Otherwise remove the bytes without a copy. For example, the journal must be replayed even on a full disk.
+    // The disk has no space for the quarantine copy.
+    // - The end of a partition's log may hold acknowledged records. Keep those bytes and throw, so that the next start tries again.
+    // - Any other bytes are removed without a copy, so that recovery can continue on a full disk.
     if (kind === 'shortenedLog' || kind === 'damagedEnd')
       throw new DiskError('ENOSPC', path, `the disk has no space to set aside the end of ${path}`);
     logger.error({ finding: kind, file: path }, 'the disk is full: removing bytes that cannot be used, without setting them aside');
@@ -99,8 +100,8 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // Sync the directory, so that a power failure cannot bring the removed files back. They would conflict with newer records, or with the
-    // compacted segment that replaces them.
+    // A power failure could bring a removed file back. The file would then conflict with newer records, or with a compacted segment that
+    // has replaced it. Sync the directory to prevent this.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

@@ -14,9 +14,7 @@ import { buildFiller, isFiller } from './filler.ts';
  */
 export interface Copy extends OffsetRange {
   readonly records: Buffer;
-  /**
-   * An offset in the source log of these batches. Below this offset, the log cleaner may have removed tombstones and transaction markers.
-   */
+  /** Below this offset, these batches may lack tombstones and transaction markers, because the log cleaner may have removed them. */
   readonly purgedOffset: bigint;
 }
 
@@ -24,9 +22,9 @@ export interface Copy extends OffsetRange {
 export interface Patch extends OffsetRange {
   readonly batches: readonly RecordBatch[];
   /**
-   * - `original`: exactly the batches that the damage has destroyed.
-   * - `equivalent`: batches of a source that was compacted differently, or that has given up these offsets.
-   * - `given up`: empty batches and markers, because no source has the records.
+   * - `original`: the batches are identical to the lost ones.
+   * - `equivalent`: the batches may differ from the lost ones. Their source log was compacted differently, or has given up the range.
+   * - `given up`: the records are lost for good. The patch has only empty batches and transaction markers.
    */
   readonly kind: 'original' | 'equivalent' | 'given up';
 }
@@ -40,8 +38,7 @@ export interface LocalLog {
 }
 
 /**
- * The reason why a repair rejects batches from another replica or the bucket as unsafe. Applies only to batches that are intact and have
- * the right leader epochs. The text is appended to a message for the operator.
+ * A {@link Copy} can be intact and have the right leader epochs, but still be unsafe for a repair. This text tells the operator why.
  */
 export type Refusal =
   | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
@@ -74,22 +71,23 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   const hasSameSize = startOffset === range.startOffset && endOffset === range.endOffset && sum('sizeInBytes') === range.originalBytes;
   const patch = { startOffset, endOffset, batches };
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
-  // Reject these batches if they could bring a deleted key back (S10). They may contain an old value, while the local log has already
-  // removed its tombstone. Or they may lack a tombstone, while the local log still has the old value.
+  // Reject these batches if they could bring a deleted key back (S10). That can happen in two ways:
+  // - The copy still has the key's old value, but the local log has purged the tombstone.
+  // - The local log still has the key's old value, but the copy's source has purged the tombstone.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
   if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
   return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
 /**
- * Whether `batch` is an intact copy of the damaged local batch. The sizes must be equal, and at least two of these must match: the CRC, the
- * base offset and the first bytes of the records. Comparing offsets is not enough, because a less compacted replica has additional batches
- * in the same range.
+ * Whether `batch` is an intact copy of the damaged local batch. Another replica may have batches in this range that compaction has
+ * already removed from the local log. So the offset range alone does not identify the batch.
  */
 function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): boolean {
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;
   const { crc, baseOffset } = new RecordBatch(head);
   const hasSameStart = head.subarray(recordBatchHeaderSize).equals(batch.buffer.subarray(recordBatchHeaderSize, head.length));
+  // The damage may have changed the CRC, the base offset or the first bytes of the records. So two matches out of three are enough.
   return Number(crc === batch.crc) + Number(baseOffset === batch.baseOffset) + Number(hasSameStart) >= 2;
 }
 

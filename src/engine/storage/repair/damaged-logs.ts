@@ -18,8 +18,8 @@ export class DamagedLogs {
   readonly #cleaner: LogCleaner;
   readonly #reported: Set<PartitionLog>;
   /**
-   * The searches that found no intact batches in a corrupt log. They are cached because a search can read a whole segment, and the
-   * requesting replica retries every few seconds.
+   * A replica that needs a repair asks for the same offsets every few seconds. Each time, {@link searchFiles} could read a whole segment.
+   * To avoid that, this map remembers the searches that found nothing.
    */
   readonly #failedSearches = new BoundedMap<string, true>(maxRememberedSearches);
 
@@ -33,8 +33,8 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // Unblock the producers of this log, because the log no longer waits for a repair. For example, retention may have deleted the
-      // damaged range before the first repair attempt.
+      // A log may reject some producers until the first repair attempt. This log will get no further attempt, for example because
+      // retention has deleted the damaged range. So stop rejecting those producers.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
@@ -42,13 +42,12 @@ export class DamagedLogs {
   }
 
   /**
-   * Rereads the first batch of each damaged range, and forgets the range if that batch is intact now. For example, the I/O error may have
-   * been temporary. The other batches of the range are verified when they are next read.
-   * Keeps a range if the broker skipped it while rebuilding the producer states (`undecidedFrom` is set). Only a repair corrects those
-   * states.
+   * A temporary I/O error can make intact batches look damaged. So this method rereads the first batch of each damaged range. If that
+   * batch is intact, the range no longer counts as damaged. Later reads verify the other batches.
    * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
    */
   checkAgain(log: PartitionLog): void {
+    // If `undecidedFrom` is set, the producer states were rebuilt without the range. Only a repair corrects them, so keep that range.
     for (const segment of log.segments.list)
       segment.damage.remove((range) => range.undecidedFrom === undefined && new DamageScan(segment, log.damageScan).startsIntact(range));
   }

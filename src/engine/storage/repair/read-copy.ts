@@ -11,19 +11,19 @@ import type { Copy } from './copies.ts';
 const maxBytes = 1024 * 1024;
 
 /**
- * Reads about 1 MiB of intact, committed batches from a range, for another replica that needs them for a repair. Skips the offsets that are
- * damaged in this log too.
- * @param wanted.isCommitted whether the requesting replica knows that the range is committed. If so, the read may go past the local high
- * watermark. This is safe, because the requesting replica checks the leader epoch of each batch
- * @returns undefined if this log has no such batches
+ * Another replica has requested a range of offsets to repair its log. Reads about 1 MiB of committed batches from that range. Skips the
+ * offsets that are damaged in this log too.
+ * @param wanted.isCommitted whether the requester knows that the range is committed. If so, the read may go past the local high watermark.
+ * The requester detects divergent batches by their leader epoch
+ * @returns undefined if this log has no intact, committed batch in the range
  * @throws KafkaError KAFKA_STORAGE_ERROR if the log is closed or corrupt; OFFSET_OUT_OF_RANGE if the offsets are deleted during the read
  */
 export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readonly isCommitted: boolean }): Promise<Copy | undefined> {
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // If the offset is in a gap between two segments, start the response after the gap. Otherwise the requesting replica would assume that
-    // compaction had removed these offsets, although they are lost.
+    // The offsets in a gap between two segments may be lost. But the requesting replica treats any gap in a response as the result of
+    // compaction. So start the response after the gap.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;
@@ -50,8 +50,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
 }
 
 /**
- * Like {@link readCopy}, but reads directly from the files of a corrupt log. A corrupt log has no high watermark. So the caller must pass
- * only offsets that the requesting replica knows to be committed.
+ * Like {@link readCopy}, but reads directly from the files of a corrupt log. A corrupt log has no high watermark, so this function cannot
+ * tell which offsets are committed. Call it only if the requesting replica knows that the range is committed.
  * @throws DiskError if the error is transient, such as too many open files
  */
 export async function readCopyFromFiles(

@@ -47,7 +47,7 @@ export class SegmentRepair {
    */
   readonly #view: SegmentView<Segment>;
 
-  /** @throws StaleViewError if the known damage has changed, so that no segment has all of `ranges` any more */
+  /** @throws StaleViewError if `ranges` is out of date: no segment lists all of these ranges as damaged */
   constructor(host: LogHost, log: PartitionLog, ranges: readonly DamagedRange[], signal: AbortSignal) {
     assert(ranges.length > 0, `a repair of ${log.name} has no damaged range (S17)`);
     const view = log.segments.view(0n);
@@ -131,8 +131,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Asserts the invariants that must hold before the repaired segment replaces the damaged segment. Call this only after checking that
-   * `#view` is still current. A truncation of the log would change the damaged ranges, the indexes and the cleaned offset.
+   * Asserts the invariants that must hold before the repaired segment replaces the damaged segment. These assertions can fail if the
+   * log was truncated during the repair. So the caller must first check that `#view` is still current.
    */
   #assertReadyToSwap(copy: Segment, patches: readonly Patch[], wasReplayed: boolean): void {
     const { compaction, logStartOffset } = this.#log;
@@ -144,16 +144,14 @@ export class SegmentRepair {
       this.#assert((compaction.cleanedOffset ?? 0n) <= maxOffset(startOffset, logStartOffset), 'hides old values from the cleaner (S10)');
   }
 
-  /**
-   * Updates the compaction state of the log before the patches are written. If a patch has offset gaps, marks the log as allowing gaps.
-   * A patch of kind `equivalent` comes from a log that was compacted differently, so it can bring old values back. So mark the log as dirty
-   * from the patch's start offset. The cleaner then removes the old values before their tombstones (S10).
-   */
+  /** Updates the compaction state of the log before the patches are written. */
   async #prepareCompaction(patches: readonly Patch[]): Promise<void> {
     const { compaction } = this.#log;
     for (const patch of patches) {
       const { kind, startOffset } = patch;
       if (!compaction.hasGaps && hasOffsetGaps(patch)) await compaction.allowOffsetGaps();
+      // An `equivalent` patch may contain old values that the local cleaner had already removed. The cleaner must remove them again before
+      // it purges their tombstones (S10). So mark the log as dirty from the start of the patch.
       if (kind === 'equivalent' && (compaction.cleanedOffset ?? 0n) > startOffset) await compaction.saveCleanedOffset(startOffset);
     }
   }
@@ -169,8 +167,8 @@ export class SegmentRepair {
       this.#assert(new RecordBatch(bytes).baseOffset >= target.endOffset, 'writes a batch out of order (S18)');
       this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
     };
-    // Fills an offset gap with empty batches. This is needed before a range that stays damaged, and at the end of the segment. Otherwise
-    // the next start would treat the gap as damage.
+    // The copy may have an offset gap just before an unrepaired range, or at the end of the segment. After a restart, the broker would
+    // mistake such a gap for damage. So this function fills the gap with empty batches.
     const fillUpTo = (endOffset: bigint) => {
       for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
     };
@@ -178,8 +176,9 @@ export class SegmentRepair {
       yield;
       if (part instanceof RecordBatch) add(part.buffer);
       if (part instanceof RecordBatch || part === undefined) continue;
-      // Abort this attempt if a reader has just found damage in batches that were already copied. Otherwise those offsets would be written
-      // twice. Also abort if two damaged ranges overlap. Corrupt base offsets can cause such an overlap.
+      // Abort the repair in two cases, which would both write some offsets twice:
+      // - A concurrent read has found new damage in batches that this loop has already copied.
+      // - Two damaged ranges overlap, because base offsets are corrupt.
       const { baseOffset, endOffset: segmentEnd, damage } = this.#segment;
       if (part.startOffset < target.endOffset || !ascendWithin(damage.all, { startOffset: baseOffset, endOffset: segmentEnd }))
         throw new StaleViewError('the damage has changed');
@@ -237,8 +236,8 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // Also set `undecidedFrom` on the damaged ranges of the old segment, where the transaction outcomes are unknown too. Readers still use
-    // the old segment until it is replaced, and the replacement may fail.
+    // Readers use the old segment until the copy replaces it, and that step may fail. These readers must also know which transaction
+    // outcomes are unknown. So set `undecidedFrom` in the old segment too.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -306,9 +305,9 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the latest producer states that are unaffected by damage. Normally these are the current states. But if a replay has skipped
-   * damaged ranges, returns the states from before the first of those ranges. Later states can wrongly show a transaction as committed,
-   * because its abort marker may have been skipped.
+   * Returns the latest producer states that are unaffected by damage.
+   * A replay of the log may have skipped a damaged range with an abort marker in it. The aborted transaction can then look committed.
+   * So if any range was skipped, returns the states from before the first skipped range.
    */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
@@ -335,7 +334,7 @@ export class SegmentRepair {
     return types;
   }
 
-  /** Saves the damaged bytes in a quarantine directory. Skips a range if the repair restores exactly its original batches. */
+  /** Saves the damaged bytes in a quarantine directory. A range needs no saving if `patches` has exact copies of all its batches. */
   async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
@@ -353,8 +352,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the leader epochs to use for the batches that a repair creates (empty batches, markers and placeholders). Offsets below the log
-   * start offset get `previousEpoch`, because the log's epoch cache does not cover them.
+   * Returns the leader epochs for the batches that a repair creates. The segment may begin below the log start offset. The log's epoch
+   * cache does not cover those offsets, so they get `previousEpoch`.
    */
   #epochsAfter(previousEpoch: number): EpochCache {
     const { epochs } = this.#log;

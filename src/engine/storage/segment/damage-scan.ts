@@ -111,9 +111,9 @@ export class DamageScan {
   }
 
   /**
-   * Finds the end of the damage that begins at `start`, as a file position and as an offset.
-   * @param end the start of the next known damaged range, or the end of the segment
-   * @returns undefined if no offsets are lost, that is, if the next intact batch has the offset of `start`
+   * Searches for the first intact batch after the damage at `start`. Returns the damaged range up to that batch.
+   * @param end the limit of the search: the next known damaged range, or the end of the segment
+   * @returns undefined if the damaged bytes cover no offsets, because the intact batch begins at `start.offset`
    */
   *measure(start: Boundary, end: Boundary, fault: string): Generator<undefined, DamagedRange | undefined> {
     const { position: from, offset: startOffset } = start;

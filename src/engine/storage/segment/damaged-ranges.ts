@@ -34,9 +34,9 @@ export interface DamagedRange extends OffsetRange {
   /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * Set if the broker skipped this range when it rebuilt the indexes or the producer states. The broker may then have missed transaction
-   * markers, so the range is called *undecided*. The outcome of transactions is unknown between the offset `undecidedFrom` and the start of
-   * the range.
+   * When the broker rebuilds the indexes or the producer states, it skips damaged ranges. So it may miss commit or abort markers.
+   * This field is the first offset whose transaction outcome is unknown as a result. It is at or before the start of the range.
+   * It is set only on a skipped range, which is called *undecided*.
    */
   undecidedFrom?: bigint | undefined;
 }
@@ -128,8 +128,10 @@ export function describeOffsets({ startOffset, endOffset }: OffsetRange): string
 }
 
 /**
- * Returns the open transactions whose commit or abort marker (KIP-98) may have been in a damaged range. By default, returns all open
- * transactions. Returns fewer if the damaged bytes still show that the range had no marker, or show which producer the marker belonged to.
+ * Returns the open transactions whose commit or abort marker (KIP-98) may have been in a damaged range:
+ * - None, if the damaged bytes show that the range had no marker.
+ * - One, if the damaged bytes identify the marker's producer.
+ * - Otherwise, all open transactions.
  * @param producers the producer states at the start of the range
  */
 export function findAffectedTransactions(range: DamagedRange, producers: readonly OpenTransaction[]): OpenTransaction[] {
@@ -139,8 +141,8 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
   if (head === undefined) return open;
   if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // Assume that the damaged batch is not a transaction marker if its header has a sequence number and no control flag. In a marker, both
-  // fields would have to be corrupt to look like this. Also require a plausible timestamp and record count, to rule out random bytes.
+  // A transaction marker has the control flag and no sequence number. Damage is unlikely to change both fields. So if both fields indicate
+  // a data batch, trust them. The checks of the timestamp and the record count rule out random bytes.
   if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
     return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {

@@ -10,8 +10,8 @@ export interface DamagePlan {
   readonly partition: Pick<OfflinePartition, 'topic' | 'topicId' | 'partition' | 'leaderEpoch'>;
   readonly leader: number;
   /**
-   * The damaged ranges. Accepting the loss of a range may abort transactions. This affects the transactions that are open between
-   * `undecidedOffset` and the damaged range.
+   * A damaged range may have held transaction markers. So transactions from `undecidedOffset` up to the range have an unknown outcome.
+   * If the operator accepts the loss of the range, the leader may abort those transactions.
    */
   readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
   /** The replicas that are down. They may have intact copies. */

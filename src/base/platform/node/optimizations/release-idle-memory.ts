@@ -14,10 +14,6 @@ const minGrowthBytes = 16 * 1024 * 1024;
 /**
  * Returns unused memory to the operating system while this process is idle. Otherwise V8 would keep its garbage until the broker is busy
  * again. With 10,000 partitions, that garbage is 100 MB.
- * The first release happens after one idle interval. Later releases wait for {@link idleIntervals} intervals, because each release makes V8
- * discard most of its optimized code. Without the longer wait, a load with pauses of a few seconds would need 40 % more CPU time.
- * V8 has no function that releases memory incrementally. So this function sets two V8 flags, which make V8 collect garbage soon, mostly in
- * other threads. The flags are reset after the next major garbage collection. Otherwise a busy broker would collect garbage all the time.
  */
 export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
   if (!v8Flags.isActive) return;
@@ -30,6 +26,7 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
     const kinds = (entries.getEntries() as readonly { detail?: NodeGCPerformanceDetail }[]).map(({ detail }) => detail?.kind);
     if (!kinds.includes(constants.NODE_PERFORMANCE_GC_MAJOR)) return;
     collections.disconnect();
+    // The major garbage collection is done. Reset the flags, or a busy broker would collect garbage all the time.
     setV8Flag('incremental-marking-hard-trigger', 0);
     setV8Flag('optimize-for-size', false);
     isReleasing = false;
@@ -42,8 +39,11 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
     idleFor = isIdle ? idleFor + 1 : 0;
     if (isReleasing || idleFor < idleUntilRelease || getHeapStatistics().total_heap_size < heapBytesAfterRelease + minGrowthBytes) return;
     isReleasing = true;
+    // Each release makes V8 discard most of its optimized code. So wait longer before all later releases.
+    // Otherwise a load with pauses of a few seconds would need 40 % more CPU time.
     idleUntilRelease = idleIntervals;
     collections.observe({ type: 'gc' });
+    // V8 has no function that releases memory incrementally. These two flags make V8 collect garbage soon, mostly in other threads.
     setV8Flag('optimize-for-size', true);
     setV8Flag('incremental-marking-hard-trigger', 1);
   }, intervalMs).unref();

@@ -13,9 +13,9 @@ export type RejoinRequest = {
   /** The addresses of brokers in the cluster to rejoin. The first address is that of the peer that triggered this request. */
   readonly addresses: readonly Address[];
   /**
-   * This broker's address. Set only if this broker was the only voter of its own cluster. It may then have been started by accident on a
-   * port that belongs to the cluster `clusterId`. So the rejoin request expires if this broker's address changes, or if the cluster
-   * `clusterId` stops responding.
+   * This broker's address when it stored the request. Set only if this broker was the only voter of a separate cluster.
+   * An operator may have started such a broker by accident on a port of the target cluster.
+   * So the request can expire: when this broker gets a new address, or when the target cluster stops responding.
    */
   readonly alone?: Address & { readonly hasTopics: boolean };
 };
@@ -68,8 +68,9 @@ export function rejoinError(logDirectory: DataDirectory, clusterId: string | und
 /**
  * Carries out the stored rejoin request, if there is one. Resets the data directory, so that the broker joins the requested cluster as if
  * it had a new disk.
- * @returns the request if it may have expired. Nothing is reset in that case, and the broker must check with its peers before it serves
- * clients
+ *
+ * Exception: nothing is reset if the broker was the only voter of its cluster, and has topics or records. Its request may have expired.
+ * @returns the request in that case, otherwise undefined. The broker must then check the request with its peers before it serves clients
  * @throws ClusterMismatchError if the directory has records
  */
 export async function followRejoinRequest(

@@ -30,11 +30,11 @@ export function isOtherCluster(own: PeerStatus, other: PeerStatus): boolean {
 }
 
 /**
- * Whether this broker (`own`) agrees to leave its cluster and join the cluster of `sender` (C2). A broker always refuses if its own cluster
- * has several voters.
- * With a single voter, the answer depends on the sender's cluster. If that cluster is older, the broker agrees. If it is younger and still
- * bootstrapping, the broker agrees only if it has no records to lose. If it is younger and has finished bootstrapping, the broker agrees
- * only if the sender's cluster has several voters.
+ * Whether this broker (`own`) agrees to leave its cluster and join the cluster of `sender` (C2). The first matching rule applies:
+ * 1. This broker's cluster has several voters: refuse.
+ * 2. The sender's cluster is older: agree.
+ * 3. The sender's cluster is still bootstrapping: agree only if this broker has no records to lose.
+ * 4. Otherwise: agree only if the sender's cluster has several voters.
  * @param expected the member that the sender expects at this broker's address
  */
 export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expected: Address & { readonly id: number }): boolean {
@@ -43,18 +43,17 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * Whether a bootstrap voter abandons its new cluster, and joins the cluster of a peer that missed the bootstrap (`late`). If false, the
- * voter asks that peer to join the new cluster instead.
- * The older of the two clusters normally wins. But a new cluster with topics wins against a single broker without records, because that
- * broker has less to lose.
+ * This broker has formed a new cluster while the peer `late` was unreachable. Now the peer responds, and belongs to another cluster.
+ * The older cluster normally wins. But a new cluster with topics wins if the peer has no records and is its cluster's only voter.
+ * @returns true if this broker must join the peer's cluster, false if it must ask the peer to join the new cluster
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
 /**
- * Whether this broker should send its newer metadata batches to a restarted voter. True only if this broker is an observer, and the voter's
- * election is deferred. An observer cannot be elected, so it passes its metadata on to a voter instead.
+ * After a restart, an observer may have newer metadata batches than a voter. An observer cannot be elected, so it sends those batches to
+ * the voter. Returns true if this broker is an observer, and `sender` is a restarted voter that starts no elections yet.
  */
 export function sharesLaterMetadata(own: PeerStatus, sender: PeerStatus, expected: { readonly id: number }): boolean {
   return (
@@ -83,12 +82,12 @@ export interface Peer {
 /** The input of the start-up rules: what a broker knows about itself and its peers before it registers with the controller. */
 export interface StartFacts {
   readonly own: Pick<PeerStatus, 'id' | 'host' | 'port' | 'clusterId' | 'voters' | 'isElectionDeferred'> & LogPosition;
-  /** Whether this broker has neither metadata nor records. An empty broker has only a cluster id, which it has learned from a peer. */
+  /** Whether this broker's metadata log and all its partitions are empty. The broker may still have learned a cluster id from a peer. */
   readonly isEmpty: boolean;
   readonly peers: readonly Peer[];
   /**
-   * How long this broker has waited for its peers. The count begins at start-up, and some responses reset it, such as a peer's first
-   * response.
+   * How long this broker has waited for its peers. The timer restarts when a peer responds for the first time. A response with more recent
+   * metadata can also restart the timer.
    */
   readonly waitedMs: number;
   /** The other brokers that are registered in the metadata log. */
@@ -124,8 +123,10 @@ export function decideStart(facts: StartFacts): StartDecision {
 }
 
 /**
- * Decides whether a stored rejoin request still applies. The request names a target cluster. As soon as the target cluster responds, this
- * broker leaves its own cluster. The request expires if the target cluster does not respond in time, or if this broker has a new address.
+ * In an earlier run, another cluster expected one of its members at this broker's address. So this broker stored a rejoin request.
+ * Decides whether that request still applies:
+ * - If the other cluster responds, this broker leaves its own cluster.
+ * - If the other cluster stays silent for too long, or this broker has a new address, the request expires. The result is then undefined.
  */
 function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts): StartDecision | undefined {
   if (rejoinRequest?.alone === undefined || !isSameAddress(rejoinRequest.alone, own)) return undefined;
@@ -153,8 +154,8 @@ function decideAlone(facts: StartFacts): StartDecision {
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // In a cluster of two brokers, the wait for the peer may time out. This is safe because this broker is the only voter of such a cluster,
-  // so the peer cannot have elected another leader.
+  // A cluster of two brokers has only one voter, which is this broker. So the peer cannot have become leader. If the peer does not
+  // respond in time, this broker can safely lead without it.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
@@ -187,9 +188,8 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
 }
 
 /**
- * Whether this restarted voter should defer its election for longer, so that the peer `other` can be elected first. True if the peer is a
- * voter with a more recent log, and this broker started only recently. The extra time is needed because an election can be slow on a busy
- * machine.
+ * Whether this restarted voter should wait longer before it starts an election. A voter with a more recent log (`other`) should win, but
+ * its election can be slow on a busy machine. So this voter keeps waiting, until its uptime reaches {@link laterVoterGraceMs}.
  */
 export function extendsWait(own: PeerStatus, other: PeerStatus, uptimeMs: number): boolean {
   return uptimeMs < laterVoterGraceMs && isFellowVoter(own, other) && compareLogPositions(other, own) > 0;
@@ -204,16 +204,15 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
  */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // Ignore a response from another cluster if it comes from a voter's DNS name. The DNS entry may be stale, and point to the wrong broker.
+  // A voter's DNS entry may be stale, and point to a broker of another cluster. So never leave because of a response from such an address.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * Decides whether a broker without data leaves a dead cluster. A cluster is dead if its voters have moved to a new cluster. A new broker
- * can join a dead cluster by accident, because it takes its cluster id from the first peer that responds.
- * The broker moves to the new cluster only if that cluster has several voters. A single voter might still abandon its cluster.
+ * A new broker takes its cluster id from the first peer that responds. That peer may belong to a dead cluster, whose voters have moved to
+ * another cluster. This function decides whether the new broker, which has no data yet, follows those voters.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -221,12 +220,14 @@ function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartD
   const answers = listed.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
   const members = answers.filter(({ clusterId, logEndOffset }) => clusterId === own.clusterId && logEndOffset > 0n);
   if (!members.every((member) => findReplacedVoters(member, answers) !== undefined)) return undefined;
+  // A single voter might still abandon its cluster. So move only to a cluster with several voters.
   const peer = listed.find((each) => isUnrelated(own, each) && (each.answer as PeerStatus).voters.length > 1);
   return peer && { action: 'leave', address: peer.address, other: peer.answer as PeerStatus };
 }
 
 /**
- * Returns the ids of this cluster's voters that now run in other clusters, if at least half of the voters do. Otherwise returns undefined.
+ * Finds the voters of this cluster that now report a different cluster id.
+ * @returns their broker ids, or undefined if they are fewer than half of the voters
  */
 function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, others: readonly PeerStatus[]): number[] | undefined {
   const foreign = others.filter(({ clusterId }) => clusterId !== null && clusterId !== own.clusterId);
@@ -235,8 +236,8 @@ function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, other
 }
 
 /**
- * Whether a peer belongs permanently to another cluster. Returns false while the peer's cluster is still bootstrapping. Such a peer will
- * either abandon its new cluster, or ask this broker to join.
+ * Whether a peer belongs to another cluster that has finished bootstrapping. During the bootstrap, the two brokers can still end up in the
+ * same cluster: the peer either abandons its new cluster, or asks this broker to join that cluster.
  */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isBootstrapping;
@@ -261,8 +262,10 @@ export function explainConflict(
   if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
-  // Check whether the metadata log has forked into two histories. It has if this broker lacks records that another voter committed in an
-  // earlier epoch. It also has if a majority of the voters is behind an epoch that this broker knows to be committed.
+  // The logs of the `older` voters end in an earlier epoch than the local log. Each of these cases shows that the metadata log has forked:
+  // - An older voter has committed records that this broker lacks.
+  // - An older voter may start elections, and considers itself the only voter.
+  // - An older voter may start elections, and a majority of the voters lacks the last epoch that this broker saw committed.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
   const leadsAlone = (voter: PeerStatus) => !voter.isElectionDeferred && isOnlyVoter(voter);
   const fork = older.find(

@@ -38,8 +38,8 @@ export interface LocalBroker {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * The rejoin request that this broker stored in its previous run. Set only if the request may have expired, and was therefore not carried
-   * out at start-up.
+   * A rejoin request from the previous run that is still pending. A broker normally carries out such a request as soon as it starts. But if
+   * the request may have expired, the broker must check with its peers first.
    */
   readonly rejoinRequest: RejoinRequest | undefined;
   image(): MetadataImage;
@@ -65,8 +65,8 @@ export class StartupMachine {
    */
   readonly #addresses: readonly Address[];
   /**
-   * The Raft leader epoch when this broker started. If this broker is the only voter, it has led every epoch up to this value. The last
-   * epoch in the log may be lower, because a power failure can remove the latest records.
+   * The Raft leader epoch when this broker started. A peer with records from a later epoch can prove that the local log is stale.
+   * The epoch of the last local record cannot serve this purpose, because a power failure can remove the latest records.
    */
   readonly #epochAtStart: number;
   /**
@@ -81,13 +81,13 @@ export class StartupMachine {
   readonly #responders = new Map<string, PeerStatus>();
   #state: StartupState = { name: 'joining' };
   /**
-   * The value of `--peers` when this broker last registered. If a peer in this list does not respond, it may be a retired broker. A peer
-   * that was added later never counts as retired.
+   * The value of `--peers` when this broker last registered. A restarted broker need not wait for peers that have been retired. It assumes
+   * that only peers in this list can have been retired.
    */
   #formerPeers: readonly string[];
   /**
-   * The result of replaying the whole metadata log up to `logEndOffset`. A broker that is the only voter needs this image before it may
-   * lead. `image` is undefined while the replay runs.
+   * If this broker is the only voter, it replays its whole metadata log before it may lead. The replay ends at `logEndOffset`.
+   * `image` is the result, and is undefined while the replay runs.
    */
   #replay: { readonly logEndOffset: bigint; readonly image?: MetadataImage } | undefined;
   #startedAt = 0;
@@ -107,8 +107,8 @@ export class StartupMachine {
   }
 
   /**
-   * The current start-up state. It is derived from Raft and from the broker's registration, because both can change without an event in
-   * this state machine. Only `steppingDown` and `stopped` are not derived.
+   * The current start-up state. Raft's state and the broker's registration can change without notice to this state machine. So this getter
+   * recomputes the state from them, unless the state is `steppingDown` or `stopped`.
    */
   get state(): StartupState {
     const state = this.#state;
@@ -167,8 +167,8 @@ export class StartupMachine {
     const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
     if (isOtherCluster(own, sender)) {
       if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
-      // The sender's cluster is older than the local cluster. The sender may be a peer that missed the bootstrap, but its request does not
-      // prove that. To find out, poll the brokers in `--peers` now.
+      // The local cluster has just formed, and the sender belongs to an older cluster. The sender matters only if it is one of the
+      // brokers in `--peers`. A request does not prove that, so poll those brokers now.
       else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
     } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
     else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
@@ -214,15 +214,16 @@ export class StartupMachine {
   // Transitions
 
   /**
-   * Applies the start-up rules to a broker that has not registered yet. The rules can end `electionDeferred`, which leads to `joining` or
-   * `provisional`. They can also make the broker leave its cluster, which leads to `steppingDown` or `stopped`.
+   * Applies the start-up rules to a broker that has not registered yet. The state can change in two ways:
+   * - The broker may now start elections. The state changes from `electionDeferred` to `joining` or `provisional`.
+   * - The broker must leave its cluster. The state changes to `steppingDown` or `stopped`.
    */
   #decide(): void {
     if (this.#is('steppingDown', 'stopped')) return;
     const isDeferred = this.#is('electionDeferred');
     if (this.#progress !== 'joining') {
-      // Allow elections now, because this broker has registered, which proves that a controller exists. But keep waiting if the local log
-      // still names this broker as the only voter. The controller must first send the newer voter set.
+      // This broker has registered, so the cluster has a controller. Elections no longer need to be deferred.
+      // Exception: a stale local log may still name this broker as the only voter. Then wait until the current voter set is replicated.
       if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
       return;
     }
@@ -257,8 +258,9 @@ export class StartupMachine {
   }
 
   #leave(address: Address, peer: PeerStatus): void {
-    // Join the peer's cluster if a stored rejoin request names that cluster. Also join if this broker has no data. Such a broker only got
-    // its cluster id from a peer, and that id may belong to a cluster that no longer exists.
+    // The peer belongs to another cluster. Join that cluster in two cases:
+    // - A stored rejoin request names the peer's cluster.
+    // - This broker has no data. It has merely copied its cluster id from some other broker, whose cluster may no longer exist.
     if (this.#broker.rejoinRequest?.clusterId === peer.clusterId || this.#isEmpty) this.#stepDown(peer);
     else
       this.#fail(
@@ -284,8 +286,8 @@ export class StartupMachine {
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
-    // Do not store the rejoin request if the broker will check with its peers again at its next start anyway. That applies to a sole voter
-    // that has its own data, and has not served clients in this run.
+    // This broker may be the only voter, have its own data, and still be waiting for its peers before its first election.
+    // Such a broker will ask its peers again at its next start. So it does not need to store the rejoin request.
     const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
     this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
   }
@@ -366,8 +368,9 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the cluster members that may be missing, apart from this broker. If there is a controller, these are the fenced brokers.
-   * Otherwise returns all brokers and voters, because only a controller can fence a broker.
+   * Returns the other cluster members that may be down or unreachable.
+   * - With a controller: the fenced brokers.
+   * - Without a controller: all brokers and voters, because nobody fences a broker that fails.
    */
   #findMissingMembers(): Member[] {
     const [image, hasController, raft] = [this.#broker.image(), this.#broker.hasController(), this.#raft];
@@ -381,8 +384,8 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the addresses in `--peers` at which a member may be reachable. The member's address from the metadata log is used only if
-   * `--peers` also lists it. The reason is that this cluster may have moved to other ports, and another cluster may now use the old ports.
+   * Returns the addresses at which to look for a member. Its address in the metadata log may be outdated, and another cluster may now use
+   * that port. So this method returns that address only if `--peers` lists it too. Otherwise it returns all of `--peers`.
    */
   #findPeersOf(member: Member): readonly Address[] {
     const same = this.#broker.peers.filter((address) => isSameAddress(address, member));
@@ -390,8 +393,9 @@ export class StartupMachine {
   }
 
   /**
-   * Whether a peer's status proves that the local metadata log is stale. True if the local log lacks metadata that the peer has committed.
-   * Also true if the peer has records from an epoch that this voter did not lead.
+   * Whether a peer's status proves that the local metadata log is stale. There are two proofs:
+   * - The local log lacks records that the peer has committed.
+   * - This broker is still starting, and its log lacks records that the peer has from an epoch after {@link #epochAtStart}.
    */
   #provesStale(peer: PeerStatus): boolean {
     const raft = this.#raft;
@@ -406,8 +410,8 @@ export class StartupMachine {
   }
 
   /**
-   * Whether a peer is a current member of this cluster, so that its metadata log can be trusted. Retired brokers do not count, because two
-   * retired brokers can elect a leader using an outdated voter set.
+   * Whether a peer is a current member of this cluster. Only a member's metadata log can be trusted. Retired brokers may still have an old
+   * voter set. Two of them could then elect their own leader, and their logs would diverge from the cluster's log.
    */
   #isMember({ id, directoryId, clusterId }: PeerStatus): boolean {
     return clusterId === this.#raft.clusterId && !isRetired(this.#latestImage, id, directoryId);

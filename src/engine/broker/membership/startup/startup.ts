@@ -84,8 +84,8 @@ export class Startup {
         return this.#call(effect.call);
       case 'replayLog': {
         const loader = new MetadataLoader({ clock, log });
-        // The replay fails if a Raft leader truncates the metadata log meanwhile. In that case, use the broker's current image, which is
-        // then the most recent image.
+        // A Raft leader may make this broker truncate its metadata log during the replay. The replay then fails.
+        // In that case, fall back to the broker's current image.
         const replayed = raft.replay(loader).then(() => loader.image, image);
         return void replayed.then((image) => this.#dispatch({ type: 'replayed', logEndOffset: effect.logEndOffset, image }));
       }
@@ -144,8 +144,8 @@ function readFailure(error: unknown): PeerResponse | undefined {
 }
 
 /**
- * Reads the `--peers` addresses that an earlier run has saved. Returns an empty list if the file is unreadable. This is safe, because at
- * worst the only voter of a cluster then waits for more peers at start-up.
+ * Reads the `--peers` addresses that an earlier run has saved. Returns an empty list if the file is unreadable.
+ * An empty list is safe. At worst, this broker waits for more peers than necessary before it becomes the controller.
  */
 function readPeers(disk: Disk, path: string): readonly string[] {
   try {

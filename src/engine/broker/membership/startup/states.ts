@@ -8,8 +8,8 @@ export type StartupState =
   /** A restarted voter compares its log with those of its peers. It votes, but starts no election. */
   | { readonly name: 'electionDeferred'; readonly reason?: string }
   /**
-   * This broker is the only voter in a cluster of two brokers, and leads although its peer has not responded. If the peer turns out to have
-   * more recent metadata, this broker hides its leader epoch from the peer. Otherwise the peer would follow a stale leader.
+   * This broker is the only voter in a cluster of two brokers, and its peer has not responded. The broker leads, although its metadata log
+   * may be stale. A peer with more recent metadata must not follow this leader. So the broker hides its leader epoch from such a peer.
    */
   | { readonly name: 'provisional' }
   /**
@@ -67,8 +67,8 @@ export type StartupEffect =
   | { readonly type: 'savePeers'; readonly addresses: readonly string[] }
   | { readonly type: 'noteReplica'; readonly replica: PeerStatus }
   /**
-   * Appends metadata batches from an observer to the local metadata log. `own` is this broker's status when it requested the batches. Does
-   * nothing if the end of the local log has changed since then.
+   * An observer has sent metadata batches that this broker lacks. Appends them to the local metadata log.
+   * `own` is this broker's status at the time of its request. Nothing is appended if the end of the local log has changed since then.
    */
   | { readonly type: 'adopt'; readonly own: PeerStatus; readonly batches: Buffer }
   | { readonly type: 'allowElection'; readonly isProvisional: boolean }
