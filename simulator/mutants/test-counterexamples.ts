@@ -22,7 +22,7 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
     name: 'copies of different ages',
     failsWith: 'AssertionError',
   },
-  'shutdown-does-not-drain': { file: 'simulator/scenarios/identity.test.ts', name: 'clean restarts', failsWith: 'AssertionError' },
+  'shutdown-does-not-drain': { file: 'simulator/scenarios/handovers.test.ts', name: 'followers that need seconds', failsWith: 'P17' },
   'handover-accepts-records': { file: 'simulator/scenarios/handovers.test.ts', name: 'without a response to its', failsWith: 'P17' },
   'handover-is-never-cancelled': {
     file: 'simulator/scenarios/handovers.test.ts',
