@@ -8,7 +8,7 @@ if (codeDirectory !== undefined) module.enableCompileCache?.(codeDirectory);
 
 setHeapFlags();
 
-// If a launcher has started this process with an IPC channel, end this process when the launcher is killed.
+// Exit when the launcher that started this process is killed. The launcher's IPC channel then disconnects.
 if (process.env['KAFKA_LITE_LAUNCHED'] !== undefined) {
   delete process.env['KAFKA_LITE_LAUNCHED'];
   process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));

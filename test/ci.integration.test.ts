@@ -45,7 +45,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(stdout).toMatch(/\nreason\n\n== b: echo fine\nfine\n\n== the last lines of a\nreason\n\nstep /);
   });
 
-  test('runs background steps beside the later steps, waits for them, and reports their failures', async () => {
+  test('the CI runner runs background steps in parallel with later steps, waits for them, and reports their failures', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'ci-steps-')), 'started');
     onTestFinished(() => rmSync(join(file, '..'), { recursive: true }));
     const first = `background_step a 30s 'until test -e ${file}; do sleep 0.05; done'`;
@@ -80,7 +80,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(await once(child, 'close')).toEqual([130, null]);
   });
 
-  test('runs only the named steps, and rejects an unknown name', async () => {
+  test('the CI script runs only the named steps, and rejects an unknown step name', async () => {
     const steps = 'step a 1m false; step a-b 1m true';
 
     expect(await runSteps(steps, 'a-b')).toMatchObject({ code: 0, table: ['a-b passed', '0 of 1 steps failed'] });
@@ -96,7 +96,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(full.stdout).toMatch(/exit code 4\n +to repeat it: SEED=\d\d[01]\d[0-3]\d bash \.ci\/run --full a\n/);
   });
 
-  test('lists flaky, skipped and failed tests and errors outside tests; each of these except a flaky test fails the step', async () => {
+  test('CI lists flaky, skipped and failed tests and errors outside tests, and fails the step for all but flaky tests', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));

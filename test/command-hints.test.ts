@@ -65,7 +65,7 @@ test.each([
   expect(errors).not.toContain('secret');
 });
 
-test('every hint is for a command or flag that does not exist, because the hint would otherwise never be shown', () => {
+test('hints exist only for unknown commands and flags, because a valid command never shows a hint', () => {
   const typed = Object.keys(hints).map((key) => key.replaceAll(/\|\S+/g, '').replace(/^-/, 'topic list -'));
 
   expect(typed.filter((command) => commandParseError(`${command} x`) === undefined)).toEqual([]);

@@ -82,7 +82,7 @@ test('every command block in the README and docs/ is run by a test, or a comment
   expect(untested.map(({ page, line, code }) => `${page}:${line}: ${code.split('\n')[0]}`)).toEqual([]);
 });
 
-test('every code block in the documentation starts with ``` at the beginning of a line, because other blocks would not be tested', () => {
+test('every code block in the documentation starts with ``` in column 1, because indented blocks would not be tested', () => {
   const hidden = ['README.md', ...listMarkdownFiles('docs')].filter((page) =>
     /^(?:[ \t>]+```|[ \t>]*~~~)/m.test(readFileSync(join(root, page), 'utf8')),
   );

@@ -19,7 +19,7 @@ test.each([
   ['kafka-run-class kafka.tools.GetOffsetShell --topic orders', 'topic describe orders'],
   ['kafka-console-producer --topic orders --producer-property sasl.password=secret', 'produce orders'],
   ['kafka-metadata-quorum describe --replication', 'quorum describe'],
-])('"%s" fails, and names our command "%s"', async (typed, own) => {
+])('the Kafka tool command "%s" fails, and suggests the equivalent command "%s"', async (typed, own) => {
   const { code, errors } = await runInProcess(['kafka-tool', ...typed.split(' '), '--bootstrap-server', 'kafka:9092']);
 
   expect(code).toBe(1);

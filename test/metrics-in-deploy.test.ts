@@ -36,7 +36,7 @@ test('metric names are unique, and only the names of counters end with _total', 
 test.each([
   ['the Prometheus alerts', alerts],
   ['the Grafana dashboard', dashboard],
-])('only existing metrics are used by %s', (_, content) => {
+])('%s uses only metrics that exist', (_, content) => {
   const usedMetrics = new Set(
     content.match(/\b(kafka|kafkalite|process|nodejs)_[a-z0-9_]+(?=[[{) ]| *$)/gm)!.filter((name) => name !== 'kafka_cluster'),
   );
@@ -51,7 +51,7 @@ test.each(problemKinds)('the problem %s has exactly one alert, whose severity ma
   expect(found.map(({ labels }) => labels?.severity)).toEqual([{ fail: 'critical', warn: 'warning' }[describeKind(kind).level]]);
 });
 
-test('every alert that is not tied to a kind of problem fires in a recorded scenario or in a handwritten test case', () => {
+test('every alert that is not based on a kafkalite:problem metric fires in a recorded scenario or a handwritten test case', () => {
   const recorded = Object.values(stories).flatMap((story) => story.alerts.map((alert) => `KafkaLite${alert.split(' ')[0]}`));
   const written = text('test/compatibility/clients/prometheus/alert-cases.yml').match(/KafkaLite\w+/g)!;
 

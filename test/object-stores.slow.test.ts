@@ -24,7 +24,7 @@ describe.each(['minio', 'seaweedfs'] as const)('%s', (kind) => {
     { mistake: 'a wrong secret', variables: { AWS_SECRET_ACCESS_KEY: 'wrong' }, hint: 'Check the credentials in AWS_ACCESS_KEY_ID' },
     { mistake: 'an unknown key id', variables: { AWS_ACCESS_KEY_ID: 'wrong' }, hint: 'Check the credentials in AWS_ACCESS_KEY_ID' },
     { mistake: 'a missing bucket', suffix: '-none', hint: 'has no bucket backups-none' },
-  ])('reads with $mistake fail with an error, instead of reporting an empty bucket', async ({ variables, suffix = '', hint }) => {
+  ])('reading a bucket fails with an error instead of returning nothing, given $mistake', async ({ variables, suffix = '', hint }) => {
     const store = await openObjectStore(`${server.url}${suffix}/prefix`, { ...server.environment, ...variables });
     onTestFinished(() => store.close());
     const refusal = { failure: 'refused', message: expect.stringContaining(hint) };

@@ -25,7 +25,7 @@ test('Grafana in compose.yaml gives anonymous users only the Viewer role, and cr
   expect(compose).toContain("GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: 'true'\n");
 });
 
-test('all services in compose.yaml run with a read-only file system and without capabilities', () => {
+test('all services in compose.yaml have a read-only file system and drop all Linux capabilities', () => {
   const services = read('compose.yaml')
     .split(/^services:\n/m)[1]!
     .split(/^volumes:\n/m)[0]!;

@@ -40,7 +40,7 @@ test('the release check refuses a chart that names the image of another owner', 
   expect(() => checkAnnounced('1.1.0')).toThrow(/ghcr\.io\/not-the-owner\/kafka-lite-cluster: .*deploy\/kubernetes\/values\.yaml/);
 });
 
-test('the merged licenses name each version of a library once, and keep the headings inside a license', () => {
+test('the merged licenses list each library version once, and keep the headings within each license text', () => {
   const first = '# Licenses\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n';
   const second =
     '# Licenses\n\n## @scope/a - 2.0.0\n\n## b - 1.0.0 (MIT)\n\n## Terms\n\nFree.\n\n## b - 1.1.0 (MIT)\n\n## b-hooks - 0.0.0\n';

@@ -65,7 +65,7 @@ test("in hints, the value of a flag or setting is either the user's own value or
   expect(hints.filter(({ words }) => /=[^A-Z]/.test(words.replaceAll(value, 'VALUE')))).toEqual([]);
 });
 
-test('a command that a broker suggests either changes no cluster, or does not rely on the default address', () => {
+test('every command that a broker suggests for changing a cluster includes an address option', () => {
   const ofBrokers = commands.filter(({ path }) => !/^(admin|cli|client|migrate)\//.test(path));
   const changesNoCluster = /^(backup status|topic recover|cluster certificates.*|graduate|.* --help)$/;
 

@@ -29,7 +29,7 @@ test('a transaction survives a crash of the leader', async () => {
   await producer.disconnect();
 });
 
-test('the producer retries after an error from the wrong broker', async () => {
+test('the producer retries after NOT_LEADER_OR_FOLLOWER', async () => {
   const fault = cluster.inject({ api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER', times: 2 });
   const producer = shop().producer();
   await producer.connect();

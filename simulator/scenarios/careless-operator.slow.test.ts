@@ -168,7 +168,7 @@ test('a restored voter recommends `quorum recover` if the second voter has a new
   expect(result.counts['times that the operator ran quorum recover']).toBe(1);
 });
 
-test('if a restored broker knows only a retired voter, the broker recovers once that voter is started again (C7)', {
+test('a restored broker that knows only a retired voter recovers when that voter is started again (C7)', {
   timeout: 120_000,
 }, async () => {
   const result = await runSteps(2, [

@@ -27,7 +27,7 @@ async function start(command: 'broker' | 'up', args: readonly string[], env: Nod
   return Object.assign(program, { stop });
 }
 
-test('an encrypted backup needs its key, belongs to one cluster, and is not recreated while its disk is unmounted', async () => {
+test('an encrypted backup needs its key, rejects a second cluster, and is not recreated while its disk is unmounted', async () => {
   const [createKey] = codeBlocksOf('docs/operating/bucket-providers.md').filter(hasShellCommands);
   await runSuccessfully('sh', ['-c', `${createKey!.code}\n${createKey!.code.replace('bucket.key', 'other.key')}`], { cwd });
   const root = join(cwd, 'nas');

@@ -106,7 +106,9 @@ test('a topic copy creates the target topic with the configs of the source topic
   });
 });
 
-test('with --groups, a topic copy commits the offset of the same record for a consumer group', { timeout: 120_000 }, async () => {
+test('with --groups, a topic copy commits offsets so that each group resumes at the same record in the target', {
+  timeout: 120_000,
+}, async () => {
   const source = await newTopic('worked');
   const writer = await startCopy(source);
   // Each transaction adds a marker, so the offsets of records differ in the copy.

@@ -44,7 +44,7 @@ describe('a correct service', () => {
     expect(result.stderr).toContain('The service has not ended 10 s after SIGTERM, so each stop kills it.\n');
   });
 
-  test('a correct service passes on three brokers, with --json', async () => {
+  test('explore --json reports that a correct service passes on a cluster of three brokers', async () => {
     const { code, stdout } = await explore(relay(), { flags: ['--count=3', '--fault=redelivery:orders-0@0', '--json'] });
 
     expect({ code, ...JSON.parse(stdout) }).toEqual({ code: 0, passed: true, survived: ['redelivery:orders-0@0'], notTried: [] });

@@ -180,7 +180,7 @@ test("if a broker crashes after storing one of a user's two SCRAM credentials, t
   expect(cluster.metadata.scramCredentials.of('erin')!.size).toBe(2);
 });
 
-test('a removed ACL stays removed until the user follows the printed advice, and an ACL declared later is added', async () => {
+test('init adds a newly declared ACL, but restores a removed ACL only after the user has unset cluster.init.acls', async () => {
   const aclOf = (topic: string) => ({ user: 'User:fred', topic, allow: 'read' as const });
   const topics = () =>
     cluster.metadata.acls.all().flatMap(({ principal, resourceName }) => (principal === 'User:fred' ? resourceName : []));
@@ -239,7 +239,7 @@ test('no declared topic is created if the cluster rejects any of the declared to
   expect(cluster.metadata.topics.byName('fine')).toBeUndefined();
 });
 
-test('a client that connects to an embedded cluster during its start writes after the seed records', async () => {
+test('if a producer connects while an embedded cluster is starting, its record is appended after the seed records', async () => {
   const [port] = await freePorts(3);
   const retry = { retries: 10_000, initialRetryTime: 1, maxRetryTime: 2 };
   const producer = new Kafka({ brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING, retry }).producer({ retry });

@@ -62,7 +62,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => cluster?.destroy());
 
-test('grow: a fourth broker gets its share of the replicas', { timeout: 90_000 }, async () => {
+test('when a cluster grows to four brokers, the new broker gets its share of the replicas', { timeout: 90_000 }, async () => {
   const printed = await runPage('docs/operating/grow.md');
 
   expect(printed).toContain('4 of 4 brokers running');

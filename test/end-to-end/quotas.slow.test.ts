@@ -41,7 +41,7 @@ async function measurePauseMs(clientId: string): Promise<number> {
   return pauseMs;
 }
 
-test('a producer above its quota must pause, and the metrics name it', async () => {
+test('a producer above its quota is throttled, and the metrics identify that producer', async () => {
   // 12,500 bytes exceed the quota of a 10 s window by 2.5 s.
   expect(await measurePauseMs('slow')).toBeGreaterThan(2400);
 

@@ -54,7 +54,7 @@ afterAll(async () => {
 const here = (text: string) => text.replaceAll(/localhost:808([0-2])/g, (_, digit: string) => cluster.address(Number(digit) + 1));
 const bash = (command: string) => runSuccessfully('bash', ['-c', here(command)], { cwd: root });
 
-test('every code block of both pages is run by CI, by another test or by this file', () => {
+test('every code block of README.md and original-interface.md is run by CI, by another test or by this file', () => {
   expect(blocks.map(({ lines }) => Object.values(firstWords).find((beginning) => lines[0]!.startsWith(beginning)) ?? lines[0])).toEqual(
     Object.values(firstWords),
   );

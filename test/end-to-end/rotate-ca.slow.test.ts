@@ -127,7 +127,7 @@ test("if the CA's key is lost, the brokers switch to the new CA only after the c
   await joinBroker(3);
 });
 
-test("a CA from `cluster certificates` is rotated with that command's output directory, and no broker gets the CA key", {
+test('a CA from `cluster certificates` can be rotated using its output directory, without giving its key to a broker', {
   timeout: 180_000,
 }, async () => {
   const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', 'removed', '--out=files');
@@ -166,7 +166,7 @@ test("a CA from `cluster certificates` is rotated with that command's output dir
   expect([await isAccepted(3, old), await isAccepted(3, read('files/ca.pem'))]).toEqual([false, true]);
 });
 
-test("the broker with the old CA's key can rejoin with a join token after it was left out of the rotation", {
+test("a broker that has the old CA's key and was left out of the rotation can rejoin with a join token", {
   timeout: 180_000,
 }, async () => {
   const first = await startBroker(1, ['--secure']);

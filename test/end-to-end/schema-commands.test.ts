@@ -100,7 +100,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(await schema('register users second.json')).toMatchObject({ code: 0 });
   });
 
-  test('`schema check` accepts a compatible change in an import, and an incompatible schema registers no imports', async () => {
+  test('`schema check` accepts a compatible change to an import, and a rejected `schema register` stores no imports', async () => {
     const [money, payment] = ['proto/shop/money.proto', 'proto/shop/payment.proto'];
     await schema(`register payments ${payment}`);
     const before = await readLog();
@@ -121,7 +121,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     );
   });
 
-  test('delete --permanent removes only the latest version, and completion lists subjects', async () => {
+  test('`schema delete --schema-version=latest --permanent` removes only that version, and shell completion lists subjects', async () => {
     write('second.avsc', readFileSync('order.avsc', 'utf8').replace('"fields"', '"doc": "2", "fields"'));
     for (const file of ['order.avsc', 'second.avsc']) await schema(`register orders-value ${file}`);
 
@@ -145,7 +145,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect((await schema(`get --topic=orders --registry=${cluster.schemaRegistryUrl}`)).errors).toMatch(/^orders-value, /);
   });
 
-  test('delete --topic refuses a topic that does not exist, because its context is unknown', async () => {
+  test("delete --topic fails if the topic does not exist, because the topic's schema context is then unknown", async () => {
     await schema('register orders-value order.avsc');
 
     expect(await schema('delete --topic=orders --permanent --yes')).toMatchObject({ code: 2, errors: expect.stringContaining('unknown') });

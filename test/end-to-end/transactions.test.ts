@@ -111,7 +111,7 @@ test('a transaction that commits during the search is not reported as hanging', 
   expect((await findHangingTransactions(cluster, 'quick')).hanging).toEqual([]);
 });
 
-test('a transaction gets no marker while a coordinator is offline', async () => {
+test('aborting a hanging transaction is refused while a transaction coordinator is offline', async () => {
   await createTopic('offline');
   const transaction = await openTransaction(brokers, 'offline', 'offline');
   const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, errorCode: 'NOT_LEADER_OR_FOLLOWER' }));
@@ -158,7 +158,7 @@ test('`doctor` and `find-hanging` find the transaction of an unknown producer, a
   expect(await (await fetch(brokers.url(0, '/v1/topics/orphan/records?from=earliest'))).json()).toMatchObject({ records: [] });
 });
 
-test('aborting the hanging transaction of a late write fences the producer, so that its next transaction is not split', async () => {
+test('aborting a hanging transaction caused by a late write fences the producer, so its next transaction stays atomic', async () => {
   await Promise.all(['late', 'next'].map(createTopic));
   const transaction = await openTransaction(brokers, 'late', 'next');
   const { producerId, producerEpoch } = await api.getTransaction({ transactionalId: 'late' });

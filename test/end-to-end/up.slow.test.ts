@@ -175,7 +175,7 @@ test('if a port is in use, `up` prints an error that explains what to do, and st
   expect(await isFree(port)).toBe(true);
 });
 
-test('if a port is in use, `npm start` suggests a whole command with free ports, which works', async () => {
+test('if a port is in use, `npm start` suggests a complete, working command with free ports', async () => {
   const [port] = (await freePorts(3)) as [number];
   const others = [port, port + 101].map((taken) =>
     createServer()
@@ -191,7 +191,7 @@ test('if a port is in use, `npm start` suggests a whole command with free ports,
   for (const other of others) other.close();
 });
 
-test('`npm start` explains that Node is too old, in a clone without dependencies', async () => {
+test('in a clone without installed dependencies, `npm start` still reports that the Node version is too old', async () => {
   const clone = newDirectory();
   for (const name of ['package.json', 'kafka-lite-cluster']) cpSync(join(root, name), join(clone, name));
   const pretend = `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'20.0.0'})`;

@@ -1,4 +1,4 @@
-/** Number of parts that are kept separately. */
+/** When this many separate parts have arrived, they are joined into one buffer. */
 const maxSeparateParts = 256;
 
 /**

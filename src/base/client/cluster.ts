@@ -19,8 +19,9 @@ export interface SendOptions {
 }
 
 /**
- * The broker that gets a request: a broker id; `anyone` for read-only requests that any broker can serve (in a broker: this one); or `controller` for cluster
- * changes such as CreateTopics, which any broker forwards to the controller.
+ * The broker that gets a request: a broker id, `anyone` or `controller`. Use `anyone` for read-only requests that any broker can serve.
+ * Inside a broker, `anyone` means that broker itself. Use `controller` for cluster changes such as CreateTopics, which any broker forwards
+ * to the controller.
  */
 export type Recipient = number | 'anyone' | 'controller';
 
@@ -60,7 +61,7 @@ export class ClusterWithTimeouts implements Cluster {
   readonly #cluster: Cluster;
   readonly #timeout: SendOptions;
 
-  /** @param timeoutMs timeout of requests that do not set one; `unchanged` leaves it to `cluster` */
+  /** @param timeoutMs default timeout of requests. With `unchanged`, the default timeout of `cluster` applies */
   constructor(cluster: Cluster, retryTimeoutMs: number, timeoutMs: number | 'unchanged' = retryTimeoutMs) {
     this.clock = cluster.clock;
     this.retryTimeoutMs = retryTimeoutMs;

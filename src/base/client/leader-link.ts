@@ -58,8 +58,8 @@ export interface ProduceSettings {
 }
 
 /**
- * Creates the link to the leader of a partition. If the topic is deleted and recreated with the same name, the link never writes to the new
- * topic.
+ * Creates a link for sending Produce requests to the leader of a partition. If the topic is deleted and recreated with the same name, the
+ * link never writes to the new topic.
  */
 export function createLeaderLink(
   cluster: Cluster,
@@ -79,7 +79,7 @@ export function createLeaderLink(
       const { responses } = await cluster.send(leader, produce, request, {
         channel,
         timeoutMs: timeoutMs + additionalResponseTimeoutMs,
-        // In a transaction, Produce version 12 requires transaction.version 2. So do not use a version above 11.
+        // Use at most Produce version 11 in a transaction, because version 12 requires transaction.version 2.
         ...(transactionalId !== undefined && { maxVersion: 11 }),
       });
       return responses[0]?.partitionResponses[0];

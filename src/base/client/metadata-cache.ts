@@ -42,7 +42,7 @@ export class MetadataCache implements ClusterMetadata {
 
   /** @param isComplete whether the response contains all topics of the cluster */
   apply({ brokers, clusterId, controllerId, topics }: MetadataResponse, isComplete: boolean): void {
-    // Ignore an empty list. It comes from a broker that has not caught up with the metadata log.
+    // Keep the known brokers if the response lists none. Such a response comes from a broker that has not caught up with the metadata log.
     if (brokers.length > 0) {
       const sorted = brokers.toSorted((a, b) => a.nodeId - b.nodeId);
       this.#brokers = new Map(sorted.map(({ nodeId: id, host, port }) => [id, { id, fenced: false, endpoints: [{ host, port }] }]));
@@ -52,7 +52,7 @@ export class MetadataCache implements ClusterMetadata {
     for (const row of topics) {
       if (row.name === null) continue;
       if (row.errorCode !== 'NONE' && row.errorCode !== 'LEADER_NOT_AVAILABLE') this.#remove(row.name);
-      // A broker that does not know yet whether the topic exists returns no partitions.
+      // Ignore a topic without partitions. It means that the broker does not know yet whether the topic exists.
       else if (row.partitions.length > 0) this.#update(toKnownTopic(row));
     }
     if (!isComplete) return;

@@ -30,8 +30,8 @@ export const backoffs = {
   /** For a dependency that takes seconds to change its state, such as an identity provider or the voters of the quorum. */
   external: { initialMs: 1_000, maxMs: 5_000 },
   /**
-   * For a large write that has filled the disk, although the disk seemed to have enough space. The delays are long, because each attempt
-   * blocks producers for a while.
+   * For retrying a large write that has unexpectedly filled the disk. The delays are long, because each attempt blocks producers for a
+   * while.
    */
   filledDisk: { initialMs: 30_000, maxMs: 1_800_000 },
 } as const satisfies Record<string, BackoffPolicy>;
@@ -83,7 +83,10 @@ export interface RetryOptions {
   readonly isRetriable?: (error: unknown) => boolean;
 }
 
-/** Repeats `attempt` until it succeeds. @throws the error of the last attempt; the reason of `signal` */
+/**
+ * Repeats `attempt` until it succeeds.
+ * @throws the error of the last attempt if the retries end, or the abort reason if `signal` aborts
+ */
 export async function retry<Result>(clock: Clock, options: RetryOptions, attempt: () => Promise<Result>): Promise<Result> {
   const { timeoutMs = Number.POSITIVE_INFINITY, signal, isRetriable } = options;
   const deadline = clock.monotonic() + timeoutMs;

@@ -65,7 +65,7 @@ export async function retryInBackground<Result>(options: BackgroundRetry, operat
 /** A rename, or a deletion. */
 export interface NameChange {
   readonly from: string;
-  /** Undefined for a deletion. */
+  /** The new path of a rename. Undefined for a deletion. */
   readonly to?: string;
   /** Makes the change on the file system. @throws DiskError */
   readonly apply: () => void;
@@ -93,7 +93,7 @@ export class PendingChanges {
     return this.#changes.length === 0;
   }
 
-  /** The new paths of the pending renames. */
+  /** The destination paths of the pending renames. */
   get targets(): string[] {
     return this.#changes.flatMap(({ to }) => to ?? []);
   }
@@ -126,7 +126,10 @@ export class PendingChanges {
     return oldest === undefined || pathsOf(oldest).some((path) => this.system.isInUse(path)) ? undefined : oldest.from;
   }
 
-  /** Makes a change now if possible, and otherwise in the background. @throws DiskError unless the file is busy */
+  /**
+   * Applies a change immediately if possible. If the file is busy, retries the change in the background.
+   * @throws DiskError if the change fails for any other reason
+   */
   make(change: NameChange): void {
     const paths = pathsOf(change);
     const earlier = this.#changes.filter((other) => paths.some((path) => overlaps(other, path)));
@@ -178,8 +181,8 @@ export class PendingChanges {
   }
 
   /**
-   * Applies a change. Normally, open files stay readable after they are deleted. But if the file system rejects the change as busy, this
-   * process closes its idle descriptors for them, and they become unreadable.
+   * Applies a rename or deletion. If it fails because the files are busy, closes this process's idle descriptors for them. Those files then
+   * become unreadable, although open files normally stay readable after a deletion.
    */
   #apply({ from, to, apply }: NameChange): void {
     try {

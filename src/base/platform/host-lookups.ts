@@ -80,8 +80,8 @@ export class HostLookups {
   /** Starts a lookup. It ends with the error code EAI_AGAIN if the resolver does not answer within 30 s. */
   start(host: string): HostLookup {
     const rotation = this.#rotations.get(host) ?? 0;
-    // Rotate the address list relative to its position at the start of this lookup. This way, several connections that fail together skip
-    // only one address in total.
+    // Base the next rotation of the address list on the rotation at the start of this lookup. Then several connections that fail together
+    // skip only one address in total.
     const lookup = new HostLookup(host, this.#clock, () => this.#rotations.set(host, rotation + 1));
     (this.#queries.get(host) ?? this.#query(host)).onAnswer((answer) => lookup.end(rotate(answer, rotation)));
     const recent = this.#recentAnswers.get(host);

@@ -54,7 +54,7 @@ export const maxPort = 65_535;
 
 /**
  * Explains why a host is not a valid broker address. The text is meant for the end of an error message. Returns undefined for a valid host.
- * Allows the same characters as Apache Kafka does in advertised.listeners.
+ * The allowed characters are the same as in Apache Kafka's advertised.listeners.
  */
 export function explainInvalidHost(host: string): string | undefined {
   if (host === '') return 'it is empty';

@@ -13,7 +13,7 @@ export interface Platform {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;
-  /** The disk from which files named in settings are read, such as certificates. Set if `disk` is virtual. */
+  /** The disk for files that settings refer to, such as certificates. Set if `disk` is virtual. */
   readonly settingsDisk?: Disk;
   readonly network: Network;
   readonly log: Logger;

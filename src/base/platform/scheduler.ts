@@ -74,16 +74,16 @@ export class Scheduler {
   }
 
   /**
-   * Lets the event loop poll its sockets again before queued work continues. Each such delay lasts at most as long as a tick's time budget.
-   * Node accepts only one connection per tick, so a busy broker would otherwise need seconds to accept a burst of clients.
+   * Lets the event loop poll its sockets once more before queued work continues. Node accepts only one connection per tick, so a busy
+   * broker would otherwise need seconds to accept a burst of clients. Queued work is delayed by at most one tick's time budget.
    */
   pollAgain(): void {
     this.#mustPollAgain = this.#endsAt !== undefined;
   }
 
   /**
-   * Resolves when `work` ends, or earlier if the scheduler becomes idle. Idle means that a tick has ended with no paused task. In that
-   * case, `work` is waiting for something other than the scheduler.
+   * Resolves when `work` ends, or earlier if the scheduler becomes idle, which means that a tick has ended with no paused task. `work` is
+   * then waiting for something other than the scheduler.
    */
   untilIdle(work: Promise<unknown>): Promise<void> {
     // Start a tick, if none is running.
@@ -190,7 +190,7 @@ export class Scheduler {
     }
   }
 
-  /** Resumes waiting work in its order of arrival. Resumes at least one item, so that neither queue can starve. */
+  /** Resumes waiting work in order of arrival. Always resumes at least one item, so that no queue starves. */
   async #resume(queue: Queue | Turns): Promise<void> {
     for (let resume = queue.shift(); resume !== undefined; resume = this.#hasTime() ? queue.shift() : undefined) {
       resume();

@@ -2,14 +2,14 @@ import { getOrInsert, Semaphore } from '#util';
 import { performance } from './node/optimizations/real-timers.ts';
 
 /**
- * The kinds of work that can occupy a pool thread for a long time. Each kind has its own queue. So one slow kind, such as work on a hanging
- * NAS or the reads of a replay, does not block the other kinds.
+ * The kinds of work that can occupy a pool thread for a long time. Each kind has its own queue, so that a slow kind does not block the
+ * others. For example, work on a hanging NAS can be slow.
  */
 export type PoolWork = 'read' | 'cached read' | 'removal' | 'bucket' | 'key derivation' | 'lookup';
 
 /**
- * When reads from the page cache may bypass the thread limits. A fast cached read enables the bypass for 10 ms, for up to eight reads at a
- * time. A slow cached read disables the bypass for ten times the duration of that read.
+ * Rules for letting page cache reads bypass the thread limits. After a fast read, up to eight concurrent reads may bypass the limits for 10
+ * ms. After a slow read, the bypass is off for ten times as long as that read took.
  */
 const cachedReads = { max: 8, trustMs: 10, slowMs: 50, distrustFactor: 10 };
 

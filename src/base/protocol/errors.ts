@@ -194,8 +194,8 @@ export function errorSentence(name: ErrorName): string {
 }
 
 /**
- * Matches a message whose first word may be capitalized, because the word is not a name. For example, "group readers is empty" matches.
- * "group is empty" does not match, because "group" may be the name of a group.
+ * Matches a message that starts with an ordinary word, which is safe to capitalize, and not with a name. For example, "group readers is
+ * empty" matches. "group is empty" does not match, because "group" may be the name of a group.
  */
 const startsWithCommonWord =
   /^(the|an|there|this|on broker|no|nothing|nobody|it|(group|topic|broker|partition) (?!(is|has|was|holds) )\S+) /;

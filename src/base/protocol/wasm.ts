@@ -6,7 +6,9 @@
 import { readWasmCode } from '#platform/node/wasm-code.ts';
 
 type BlockCodec = 'lz4' | 'snappy';
-/** A codec returns the address of its output in the upper 32 bits, and the length in the lower ones. */
+/**
+ * Names of the exported codec functions. Each returns 64 bits: the output's address in the upper half, and its length in the lower half.
+ */
 type CodecName = `${BlockCodec}_${'compress' | 'decompress'}`;
 
 interface Instance extends Record<CodecName, (address: number, length: number) => bigint> {
@@ -16,7 +18,7 @@ interface Instance extends Record<CodecName, (address: number, length: number) =
   crc32c(address: number, length: number): number;
 }
 
-/** Node's types lack this global. */
+/** Declare this global here, because Node's type definitions lack it. */
 declare const WebAssembly: {
   RuntimeError: new () => Error;
   Module: new (code: Uint8Array) => object;
@@ -24,8 +26,8 @@ declare const WebAssembly: {
 };
 
 /**
- * An instance is replaced after this many malformed inputs, or earlier if its memory reaches `maxBytesAfterFailure`. Creating an instance
- * takes milliseconds.
+ * Number of malformed inputs after which the WebAssembly instance is replaced. This is not done after every failure, because it takes
+ * milliseconds. The instance is replaced earlier if its memory reaches `maxBytesAfterFailure`.
  */
 const maxFailures = 64;
 const maxBytesAfterFailure = 16 * 1024 * 1024;

@@ -6,11 +6,11 @@ export type Header = readonly [name: string, value: Uint8Array | null];
 /** Where a dead letter came from, according to its headers. */
 export interface DeadLetterOrigin {
   readonly topic: string;
-  /** Undefined if the headers do not name it. */
+  /** The original partition; undefined if the headers do not contain it. */
   readonly partition: number | undefined;
   /**
-   * Offset of the original record. Set only for share groups, whose dead letters may lack the key and value. The key and value can then be
-   * read from the original record.
+   * Offset of the original record. Set only for dead letters of share groups. These may lack the key and value, which must then be read
+   * from the original record.
    */
   readonly offset: bigint | undefined;
   /** The share group that produced the dead letter. Undefined for other dead letters. */
@@ -38,7 +38,7 @@ const formats: readonly Format[] = [
     group: '__dlq.errors.group',
     added: /^__dlq\.errors\./,
   },
-  // Kafka Connect and Kafka Streams
+  // The headers that Kafka Connect and Kafka Streams add to dead letters.
   { topic: '__connect.errors.topic', partition: '__connect.errors.partition', added: /^__connect\.errors\./ },
   { topic: '__streams.errors.topic', partition: '__streams.errors.partition', added: /^__streams\.errors\./ },
   // Spring Kafka, its retry topics, and Spring Cloud Stream

@@ -54,7 +54,7 @@ export function endOfString(text: string, at: number): number {
 }
 
 /**
- * Creates a function that counts the given characters in a text. That function returns true if their total is at least `count`.
+ * Creates a function that tests whether a text contains the given characters at least `count` times in total.
  * @param count must be a multiple of 1,024
  */
 function createCounter(characters: string, count: number): (text: string) => boolean {
@@ -72,10 +72,11 @@ function createCounter(characters: string, count: number): (text: string) => boo
  */
 const maxParsedValues = 2 ** 19;
 const hasManySeparators = createCounter(',{[', maxParsedValues);
-/** The limit for object keys is a quarter of the limit for values, because a new key takes four times as long to parse as a value. */
+/** Allow only a quarter as many object keys as values, because parsing a new key takes four times as long. */
 const hasManyKeys = createCounter(':', maxParsedValues / 4);
 /**
- * Maximum nesting depth. It has its own limit, because an opening bracket needs only one byte, but takes longer to parse than any value.
+ * Maximum nesting depth. Depth needs a separate limit, because an opening bracket is only one byte long, but is slower to parse than any
+ * value.
  */
 const maxParsedDepth = 10_000;
 
@@ -99,7 +100,7 @@ export function hasTooManyEscapes(text: string): boolean {
 
 /** Whether objects and arrays in a JSON text are nested more than `maxDepth` levels deep. */
 export function isNestedDeeper(text: string, maxDepth: number): boolean {
-  // Most texts have so few brackets that they cannot be nested that deep.
+  // Skip the scan if the text has too few brackets to exceed `maxDepth`. This is true of most texts.
   if (text.length <= maxDepth * 2 || countUpTo(text, '{', maxDepth) + countUpTo(text, '[', maxDepth) <= maxDepth) return false;
   let depth = 0;
   for (let at = skipMatch(untilQuoteOrBracket, text, 0); at < text.length; at = skipMatch(untilQuoteOrBracket, text, at + 1)) {
@@ -143,7 +144,7 @@ export function* splitArray(text: string, minLength: number): Generator<string, 
   }
 }
 
-/** Reads the source text of one member of each object in a valid JSON text. The text is an object, or an array of objects. */
+/** Extracts the raw text of one named property from valid JSON. The JSON is an object, or an array of objects that are read one by one. */
 export class MemberSources {
   readonly #text: string;
   readonly #name: string;

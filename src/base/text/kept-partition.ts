@@ -6,10 +6,10 @@ interface KeyedRecord {
 }
 
 /**
- * Chooses the partition of a record that is resent or corrected. If the topic and the key are unchanged, the copy goes to the partition of
- * the original. This includes null keys. The key is not hashed again, because clients use different hash functions, and the partition count
- * can grow. A dead letter returns to the partition that it came from.
- * @param partitions the number of partitions in the topic of the copy, if it is known
+ * Chooses the partition for a record that is resent or corrected. If the topic and the key (even a null key) are unchanged, the copy keeps
+ * the original partition. Hashing the key again could give another partition, because hash functions differ and partition counts grow. A
+ * dead letter returns to its source partition.
+ * @param partitions the partition count of the target topic, if known
  * @returns undefined if the copy is partitioned like a new record
  */
 export function keptPartition(

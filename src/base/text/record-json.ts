@@ -56,7 +56,7 @@ export interface DecodedRecord {
 /** A key or value as JSON input, which may still have to be encoded with a schema. */
 export interface GivenJson {
   readonly text: string;
-  /** Whether the text may also be a string without quotes, as in a URL or on a terminal. */
+  /** Whether `text` may be an unquoted string instead of JSON, as typed in a URL or on a terminal. */
   readonly isText?: boolean;
   readonly schema?: SchemaName | undefined;
 }
@@ -76,7 +76,7 @@ export interface JsonRecord<Bytes> {
   readonly topic: string | undefined;
   readonly partition: number | undefined;
   readonly sourceOffset: bigint | undefined;
-  /** Present if a schema may have to encode the key or the value. */
+  /** The key and value as given in JSON. Present if one of them may need to be encoded with a schema. */
   readonly json?: { readonly key?: GivenJson | undefined; readonly value?: GivenJson | undefined } | undefined;
 }
 
@@ -285,8 +285,8 @@ function schemaAsJson(name: string, part: DecodedPart | undefined): string {
 }
 
 /**
- * Returns a function that finds the source text of the next record's key and value. The text is searched only if `JSON.parse` may have
- * changed a key or value, which can happen to numbers, objects and arrays.
+ * Returns a function that finds the original JSON text of the next record's key and value. The search is needed only for numbers, objects
+ * and arrays, because `JSON.parse` may change those.
  */
 function readSources(text: string, records: readonly unknown[]): () => Sources {
   const [keys, values] = sourceFields.map((name) =>
@@ -300,8 +300,8 @@ function needsSource(value: unknown): boolean {
 }
 
 /**
- * Returns the JSON of a key or value that must be encoded with a schema. `null` and `{"base64":...}` count as ordinary JSON only if the
- * record names a schema, because decoding with a schema can produce these values.
+ * Returns the JSON of a key or value that must be encoded with a schema. If the record names a schema, `null` and `{"base64":...}` have no
+ * special meaning, because decoding with a schema can produce these values.
  */
 function toGivenJson(
   name: 'key' | 'value',

@@ -1,4 +1,7 @@
-/** Units in the values of settings and quotas. The name of a setting decides which units it takes. */
+/**
+ * Handles the units, such as durations and sizes, in the values of settings and quotas. The name of a setting determines which units it
+ * accepts.
+ */
 
 import { formatBytes, parseSize, pluralize } from './amounts.ts';
 import { formatDuration, parseDuration } from './duration.ts';
@@ -66,7 +69,7 @@ function unitOf(name: string): Unit | undefined {
 export interface ParsedSetting {
   /** The value in the form that Kafka expects. If `problem` is set, this is the unchanged input. */
   readonly value: string;
-  /** The rule that the text breaks, with examples. It starts with "must be", and has no full stop. */
+  /** Why the text is invalid, with examples of valid values. The message starts with "must be", and has no full stop. */
   readonly problem?: string;
 }
 

@@ -1,4 +1,4 @@
-/** The decoder with which the console and the command line show keys, values and headers that have no schema. */
+/** Decodes keys, values and headers without a schema, for display in the console and the CLI. */
 
 /** The formats, with their titles. Numbers are big-endian, as Kafka's serializers write them. */
 export const byteFormats = {
@@ -67,8 +67,8 @@ function guessFormat(bytes: Uint8Array): keyof typeof sizes | undefined {
   // Guess a UUID only if the bytes have a valid version and variant (RFC 9562).
   if (bytes.length === 16) return /^.{12}[1-8].{3}[89ab]/.test(toHex(bytes, '')) ? 'uuid' : undefined;
   if (bytes.length === 4) return 'integer';
-  // Guess a Double if its magnitude is ordinary. As a Long, the same bytes would be above 4e18. Counters, timestamps and most ids are never
-  // that large.
+  // Treat the bytes as a Double if the result has a plausible magnitude. Read as a Long, the same bytes would exceed 4e18, which is too
+  // large for counters, timestamps and most ids.
   const magnitude = Math.abs(toDouble(bytes));
   return magnitude >= 1e-9 && magnitude <= 1e15 ? 'double' : 'long';
 }
@@ -87,7 +87,9 @@ export function escapeControls(text: string): string {
   return text.replace(controlCharacters, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Returns undefined if the bytes are not UTF-8, or have control characters other than tabs and line breaks. */
+/**
+ * Decodes bytes as readable text. Returns undefined if they are not UTF-8, or contain control characters other than tabs and line breaks.
+ */
 export function readableText(bytes: Uint8Array): string | undefined {
   const text = decodeUtf8(bytes);
   return text?.search(controlCharacters) === -1 ? text : undefined;

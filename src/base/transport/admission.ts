@@ -18,10 +18,7 @@ const minApplicants = 64;
  * that a large request has a cost as soon as it arrives.
  */
 const headStartMs = 100;
-/**
- * Connections from one client address are evicted first if together they hold more than this fraction of the memory of all eviction
- * candidates.
- */
+/** If the connections from one client address hold more than this fraction of the evictable memory, they are evicted first. */
 const maxPartOfSource = 1 / 4;
 
 /** The Kafka or HTTP connection that an {@link Admission} belongs to. */
@@ -106,7 +103,8 @@ export class ListenerPlaces {
   readonly options: ListenerPlacesOptions;
   readonly #placed = new Set<Admission>();
   /**
-   * Connections that do not count towards the connection limit: they have not logged in yet, or the limit was reached when they logged in.
+   * Connections that do not count towards the connection limit. Their clients have not logged in yet, or logged in while the listener was
+   * at its limit.
    */
   readonly #applicants = new Set<Admission>();
 
@@ -174,7 +172,10 @@ export class Admission {
   readonly #places: ListenerPlaces;
   #state: AdmissionState = 'new';
   #heldBytes = connectionBytes.plain;
-  /** The eviction cost that has accumulated up to the time `#countedAt`: bytes held, multiplied by milliseconds. */
+  /**
+   * The eviction cost of this connection up to the time `#countedAt`. The cost is the bytes held, multiplied by the milliseconds for which
+   * they were held.
+   */
   #pastCost = 0;
   #countedAt: number;
 

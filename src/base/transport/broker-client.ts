@@ -88,7 +88,7 @@ export class BrokerClient {
    * An entry is deleted when any connection to its destination closes.
    */
   readonly #versions = new Map<string, BrokerVersions>();
-  /** Index of the TLS choice for the next connection, by address. Default: 0. */
+  /** For each address, the index of the entry in `tlsChoices` that the next connection tries. Default: 0. */
   readonly #tlsChoice = new Map<string, number>();
   /**
    * For each connection, the monotonic time at which it becomes outdated. An outdated connection is replaced as soon as it has no pending

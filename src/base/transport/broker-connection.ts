@@ -314,7 +314,7 @@ export class BrokerConnection {
     const isUnsupported = frame.readInt16BE(4) === unsupportedVersionCode;
     const { response } = decodeResponse(apiVersions, isUnsupported ? 0 : this.#apiVersionsVersion, frame);
     if (isUnsupported) {
-      // Fail the connection, because the login was already sent with cached API versions that are outdated. The next connection negotiates
+      // Fail the connection, because the login was already sent with outdated API versions from the cache. The next connection negotiates
       // the versions before it logs in.
       if (this.#handleLogin !== undefined) throw new Error('the broker no longer supports the API versions of its other connections');
       const lower = Math.min(highestVersion(response, apiVersions.key) ?? 0, this.#apiVersionsVersion - 1);

@@ -26,7 +26,7 @@ test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: st
   { activity: { partialRequestBytes: 1e6, blocksRequests: true }, expectedS: 21, reason: 'sends a request too slowly while other' },
   { activity: { partialRequestBytes: 4 }, expectedS: 60, reason: 'sent an incomplete request and then no more data' },
   { activity: {}, expectedS: 600, reason: 'is idle' },
-])('a connection with $activity is closed after $expectedS s, with the reason that it $reason', ({ activity, expectedS, reason }) => {
+])('a connection with $activity is closed after $expectedS s, and the reason contains $reason', ({ activity, expectedS, reason }) => {
   const timeouts = createTimeouts();
 
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toEqual([expectedS, expect.stringContaining(reason)]);

@@ -20,7 +20,7 @@ export interface ConnectionActivity {
   readonly requestsInProgress: number;
   /** Response bytes that the client has not received yet. */
   readonly unsentBytes: number;
-  /** Whether other responses are waiting for the memory of this connection's `unsentBytes`. */
+  /** Whether other responses are waiting for the memory that this connection's unsent bytes occupy. */
   readonly blocksResponses: boolean;
   /**
    * Number of bytes received so far of an incomplete request. Undefined if there is no such request, or if the server has stopped reading.

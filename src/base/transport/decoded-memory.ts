@@ -1,8 +1,8 @@
 import type { MemoryAccount } from './memory-account.ts';
 
 /**
- * The memory for the decoded requests of one connection. A request holds this memory until the client has received the response. The reason
- * is that the response is similarly large: it has an item for each element of the request.
+ * Tracks the memory for the decoded requests of one connection. A request holds this memory until the client has received the response. The
+ * response is about as large, because it has one item for each element of the request.
  */
 export class DecodedMemory {
   readonly #account: MemoryAccount;
@@ -15,8 +15,8 @@ export class DecodedMemory {
   #respondedBytes = 0;
   #cancelReservation: (() => void) | undefined;
   /**
-   * Monotonic time since which other connections have been waiting for this connection's memory. It is reset when this connection releases
-   * memory.
+   * Monotonic time at which other connections began to wait for memory that this connection holds. It is reset when this connection
+   * releases memory.
    */
   #blockingSince: number | undefined;
 

@@ -25,7 +25,7 @@ const loginApis: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.k
  */
 export interface ConnectionDelay {
   readonly delayMs: number;
-  /** The exceeded limit, for the log. */
+  /** Description of the exceeded limit, for the log message. */
   readonly refusal?: string;
 }
 
@@ -48,7 +48,7 @@ export interface KafkaServerOptions {
   readonly limits?: Partial<ServerLimits>;
   /** Returns the other listeners whose connections also count towards this listener's `max.connections`. Default: none. */
   otherServers?(): readonly KafkaServer[];
-  /** Memory for requests and responses, shared by all listeners of a broker. Default: 256 MiB for this server. */
+  /** Memory for requests and responses, shared by all listeners of a broker. By default, this server gets its own budget of 256 MiB. */
   readonly memory?: MemoryBudget;
   /**
    * Called for each request, in the order of arrival. `frame` has no length prefix. The handler must copy `frame` if it uses the bytes

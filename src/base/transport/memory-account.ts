@@ -5,8 +5,8 @@ import { BoundedMap } from '#util';
 const largeReservationBytes = 1.5 * 1024 * 1024;
 
 /**
- * One user may hold at most the limit of a memory account divided by this number, which is two thirds of the account. The remaining third
- * is enough for the largest reservation of another user.
+ * Divisor for the per-user limit: one user may hold at most two thirds of a memory account. The remaining third is enough for the largest
+ * reservation of another user.
  */
 export const sharesPerAccount = 1.5;
 
@@ -67,8 +67,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Number of reservations that are waiting for this account's memory. For a user's share, this also counts the reservations of other users
-   * that are waiting for the parent account.
+   * Number of reservations that are waiting for this account's memory. If the account is a user's share, the count includes other users'
+   * reservations that wait for the parent account.
    */
   get waitingCount(): number {
     let count = 0;
@@ -104,9 +104,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Returns how much to reserve for a request: its size, but at most half of the account. The largest requests then run one at a time, and
-   * smaller requests can still run beside them. Any further bytes of the request are not counted. Only the request size limits apply to
-   * them.
+   * Returns the bytes to reserve for a request: its size, capped at half of the account. So the largest requests run one at a time, and
+   * leave room for smaller requests. Bytes above the cap are not counted here, but the request size limits still apply.
    */
   chargeFor(bytes: number): number {
     return Math.min(bytes, this.limitBytes / 2);
@@ -129,7 +128,7 @@ export class MemoryAccount {
     const queue = isLarge(bytes) ? this.#waitingLarge : this.#waitingSmall;
     queue.add(waiting);
     this.#whole.#contenders.add(this);
-    // If the reservation was still waiting, call `release` with 0 bytes anyway, because the next reservation in the queue may now fit.
+    // When a waiting reservation is cancelled, still call `release`, with 0 bytes. The next reservation in the queue may now fit.
     return () => this.release(this.#dequeue(queue, waiting) ? 0 : bytes);
   }
 
@@ -150,8 +149,8 @@ export class MemoryAccount {
   }
 
   /**
-   * Whether a reservation fits into this account's own limit. A reservation counts as at most half of the account. Otherwise, the largest
-   * requests could never be read while other requests are in progress.
+   * Whether a reservation fits within this account's own limit. A reservation is charged at most half of that limit. Without this cap, the
+   * largest requests could never be read while other requests are in progress.
    */
   #fitsOwnLimit(bytes: number): boolean {
     return this.#usedBytes + this.chargeFor(bytes) <= (isLarge(bytes) ? this.limitBytes * 0.75 : this.limitBytes);

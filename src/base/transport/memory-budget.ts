@@ -20,10 +20,7 @@ export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded
  * block another user.
  */
 export class MemoryBudget {
-  /**
-   * Memory for Kafka requests. A request releases it when the request has been handled, or earlier if its handler has nothing left to do
-   * but wait.
-   */
+  /** Memory for Kafka requests. A request releases its memory once it has been handled, or earlier if its handler is only waiting. */
   readonly requests: MemoryAccount;
   /**
    * Memory for the received parts of large Kafka requests that have no reservation in `requests` yet. Requests never queue for this
@@ -38,8 +35,8 @@ export class MemoryBudget {
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
   /**
-   * Limits the memory of unread responses by closing connections. The limit is twice one user's share of `responses`. It is needed because
-   * only Fetch responses reserve memory in advance. The size of other responses is known only after they are built.
+   * Limits the memory of unread responses to twice one user's share of `responses`, by closing connections. This limit is needed because
+   * only Fetch responses reserve memory in advance. Other responses have no known size until they are built.
    */
   readonly unread: UnreadResponses;
   /** Bodies of HTTP requests and responses. */

@@ -10,7 +10,7 @@ const maxProblems = 100;
 
 interface Problem {
   readonly error: NetworkError;
-  /** Monotonic times of the first and the last failure. */
+  /** `since` is the monotonic time of the first failure, and `at` that of the latest failure. */
   readonly since: number;
   readonly at: number;
 }
@@ -30,8 +30,8 @@ export class PeerProblems {
   }
 
   connected(peer: Peer): void {
-    // A successful connection clears the problem. The exception is a "wrong broker" problem: a connection with the peer id 'anyone' does
-    // not clear it, because that connection does not verify the broker's id.
+    // Clear the problem after a successful connection. Keep a "wrong broker" problem if the peer id is 'anyone', because such a connection
+    // does not verify the broker's id.
     if (peer.id !== 'anyone' || !this.#hasWrongBroker(peer)) this.#problems.delete(formatAddress(peer.address));
   }
 

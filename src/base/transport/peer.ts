@@ -38,7 +38,7 @@ export function addressErrorOf(error: unknown): AddressError | undefined {
 
 /** Creates the error for an ApiVersions response with REBOOTSTRAP_REQUIRED, which means that the wrong broker has answered. */
 export function wrongBrokerError({ id, address }: Peer, lookup: HostLookup | undefined, { responder }: ApiVersionsResponse): AddressError {
-  // The field `responder` is our extension, so a broker of Apache Kafka does not send it.
+  // The id of the responding broker may be unknown. The field `responder` is our extension, which Apache Kafka does not send.
   const who =
     responder.nodeId < 0 ? 'another broker' : `broker ${responder.nodeId}${responder.isOtherCluster ? ' of another cluster' : ''}`;
   const resolved = resolvedAddresses(lookup);

@@ -9,7 +9,7 @@ import type { MemoryAccount } from './memory-account.ts';
 export interface RequestHold {
   /** Call this when nothing references the bytes of the request frame any more. The bytes may be freed at once. */
   freeFrame(): void;
-  /** Call this when the handler has nothing left to do but wait, and no longer references the arrays and byte fields of the request. */
+  /** Call this when the handler is only waiting. The handler must no longer reference the arrays and byte fields of the request. */
   releaseAll(): void;
 }
 
@@ -37,8 +37,8 @@ export class HeldRequest implements RequestHold {
   #decodedBytes = 0;
 
   /**
-   * Takes over the memory that is charged for the request. Called only after the handler has run, because a handler may defer the request
-   * instead of starting it. If the handler has already asked to release the memory, the release takes effect now.
+   * Takes over the memory that is charged for the request. Called only after the handler has run, because the handler may defer the
+   * request. If the handler has already asked to release the memory, it is released now.
    */
   start(charge: RequestCharge): void {
     this.#requests = charge.requests;

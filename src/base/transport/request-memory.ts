@@ -2,16 +2,15 @@ import type { MemoryAccount } from './memory-account.ts';
 import { smallRequestBytes, type UserMemory } from './memory-budget.ts';
 
 /**
- * The first bytes of a request, up to this number, are always read, and no memory account is charged for them. They need no larger buffer
- * than a small request.
+ * This many bytes of each request are always read, without charging a memory account. Their buffer is no larger than that of a small
+ * request.
  */
 const uncountedBytes = smallRequestBytes / 4;
 
 /**
- * Accounts for the memory of the large request that a connection is receiving. While the request is incomplete, only its received bytes are
- * charged, to the account `incomplete`. So a length prefix alone takes no memory from other clients. Once the request is complete, it
- * reserves its full length in the account `requests`. If `incomplete` is full, the request makes this reservation early, and can then be
- * read to its end. Otherwise, incomplete requests could deadlock.
+ * Tracks the memory of a large request while a connection receives it. Received bytes are charged to the account `incomplete`, so a length
+ * prefix alone costs no memory. A complete request reserves its full length in the account `requests`. If `incomplete` is full, the request
+ * makes that reservation early, so that incomplete requests cannot deadlock.
  */
 export class RequestMemory {
   readonly #incomplete: MemoryAccount;
@@ -44,8 +43,8 @@ export class RequestMemory {
   }
 
   /**
-   * If the account for incomplete requests has room again, stops waiting for a reservation and resumes reading. Otherwise, stalled clients
-   * would stay in the reservation queue for a long time.
+   * Stops waiting for a reservation and resumes reading, if the memory account for incomplete requests has room again. This keeps stalled
+   * clients from staying in the reservation queue for a long time.
    */
   reconsider(): void {
     if (this.#waiting === undefined || !this.#chargeIncomplete(this.#waiting.frameBytes, this.#waiting.receivedBytes)) return;

@@ -10,7 +10,7 @@ const maxCopiedBytes = 4096;
 
 /** The entry for one request in a {@link ResponseQueue}. */
 export interface QueuedResponse {
-  /** Undefined while the request is in progress. */
+  /** The response. Undefined while the request is in progress. */
   response: RawResponse | undefined;
   /** Size of a response that waits for an earlier one, as counted in the memory account. */
   waitingBytes: number;

@@ -132,7 +132,7 @@ describe('a second connection between two brokers', () => {
     peer.respond(saslAuthenticate, authenticate!, { errorCode: 'NONE', authBytes: Buffer.from('done') });
   }
 
-  test('a second connection sends ApiVersions and the login together, and uses new API versions if the broker was updated', async () => {
+  test('a second connection pipelines ApiVersions and the login, and uses the new API versions of an upgraded broker', async () => {
     const { response, second } = await connect();
 
     const [versionsRequest, ...login] = await second.all();

@@ -40,7 +40,10 @@ export interface ServerConnectionOwner {
   readonly clock: Clock;
   readonly log: Logger;
   handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise;
-  /** Whether no part of a request is used after its response. If so, its memory is freed without waiting for the garbage collector. */
+  /**
+   * Whether the memory of a request can be freed right after the response, without waiting for the garbage collector. True if no part of
+   * the request is used later.
+   */
   isDisposable(frame: Buffer): boolean;
   readonly supportsHttp: boolean;
   /** Hands over the socket of an HTTP connection to the HTTP server. */
@@ -110,7 +113,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #unmuteTimer: Timer | undefined;
   #mutedUntil = 0;
   #processing = false;
-  /** Whether the next request waits for the scheduler. */
+  /** Whether the next request is waiting until the scheduler lets it run. */
   #waitsForTurn = false;
   #flushScheduled = false;
   readonly #closeCallbacks = new Set<() => void>();
@@ -168,8 +171,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * The user's share of the memory budget. The connection keeps this share even if its user changes. That happens only when an anonymous
-   * connection authenticates as a broker.
+   * The user's share of the memory budget. If an anonymous connection later authenticates as a broker, it keeps using the anonymous user's
+   * share.
    */
   get #memory(): UserMemory {
     return (this.#userMemory ??= this.#owner.memory.ofUser(this.principal.name));
@@ -322,8 +325,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   #admit(frameBytes: number, receivedBytes: number): boolean {
-    // Skip the reservation for small requests, and for requests before the login. The latter count against the budget for unauthenticated
-    // connections.
+    // Do not reserve memory for a small request, or before the client has logged in. Until the login, requests count against the budget for
+    // unauthenticated connections.
     if (frameBytes <= smallRequestBytes || this.#awaitsLogin()) return true;
     return (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes);
   }
@@ -342,8 +345,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #countUnreadBytes(): void {
     const bytes = this.closed ? 0 : this.#unsentBytes + this.#responses.waitingBytes;
-    // Do not count the unread responses of another broker, so that the limit never closes its connection. Clients depend on the connections
-    // between brokers.
+    // Exempt connections from other brokers from the limit on unread responses. The limit could close these connections, and clients depend
+    // on them.
     if (bytes === this.#unreadBytes || (bytes > 0 && this.#isBroker)) return;
     this.#unreadBytes = bytes;
     this.#owner.memory.unread.update(this, bytes);
@@ -412,7 +415,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     const { distinguishedName } = peerCertificate;
     const name = this.#owner.tls!.userNameOf(distinguishedName);
     this.certificateUser = name;
-    // With SASL, clients of both protocols log in with a password or token, even if they have a certificate.
+    // On a SASL listener, a certificate is not a login. Kafka clients and HTTP clients must still send a password or token.
     if (listener.protocol !== 'SSL') return true;
     if (name !== undefined) {
       this.login = certificateLogin(name, peerCertificate);
@@ -566,7 +569,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation. Its bytes are charged now, but only
+   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation yet, so this method charges its bytes
    * if the request is still in progress.
    */
   #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
@@ -611,7 +614,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     if (this.#connection.write(buffers)) return;
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     this.#countUnsentBytes(pendingBytes - pendingFileBytes);
-    // Hold back further requests while responses are unread, so that a slow reader cannot fill the memory with many small responses.
+    // Delay further requests until the client has read its responses. Otherwise, a slow client could fill the memory with many small
+    // responses.
     this.#hasUnreadResponses = this.#awaitsLogin() || pendingBytes > this.#limits.maxPendingBytes || this.#memory.responses.isFull;
   }
 

@@ -10,7 +10,7 @@ export interface SlowReader {
  */
 export class UnreadResponses {
   readonly #limitBytes: number;
-  /** The oldest comes first. */
+  /** Bytes held for each slow reader, oldest entry first. */
   readonly #heldBytes = new Map<SlowReader, number>();
   #usedBytes = 0;
 

@@ -2,8 +2,8 @@
 export function quoteForShell(word: string, system: NodeJS.Platform = process.platform): string {
   if (system !== 'win32') return /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
   if (/^[\w+=:./\\~-]+$/.test(word)) return word;
-  // Use double quotes, which both cmd.exe and PowerShell understand. If the word has characters that are special in PowerShell, the default
-  // shell, use single quotes instead.
+  // Use double quotes, which both cmd.exe and PowerShell understand. Use single quotes if the word has characters that are special in
+  // PowerShell, because PowerShell is the default shell.
   return /["$`]/.test(word) ? `'${word.replaceAll("'", "''")}'` : `"${word}"`;
 }
 

@@ -16,9 +16,9 @@ let salt: string | undefined;
 let last = { id: '', key: '' };
 
 /**
- * Converts an id that a client has chosen to a key that is safe in a map. Kafka allows ids of 32,767 bytes, but V8 hashes a string above
- * 16,383 characters only by its length. In a map with many such keys, each lookup compares all of them. The key of a long id is valid only
- * in this process.
+ * Converts a client-chosen id to a map key that is fast to look up. Kafka allows ids of 32,767 bytes, but V8 hashes strings above 16,383
+ * characters by their length alone. Such keys collide, so a lookup would compare all of them. The key of a long id is valid only in this
+ * process.
  */
 export function idKey(id: string): string {
   if (id.length <= maxPlainLength) return id;

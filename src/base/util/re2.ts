@@ -61,7 +61,7 @@ export function expandedSizeOf(regularExpression: string): number {
 
 /**
  * Finds the last top-level `|` at which a regular expression can be split without changing what it matches. Returns -1 if there is none.
- * @param start the beginning of the expression, which may be cut off at any position
+ * @param start a prefix of the expression, which may end at any character
  */
 export function lastAlternationOf(start: string): number {
   let depth = 0;

@@ -60,8 +60,8 @@ export interface BrokerReceiver extends Pick<KafkaServerOptions, 'onRequest' | '
 }
 
 /**
- * Opens the data directory, the listeners and the metadata log. If one of them fails, closes the others.
- * @throws as Broker.start
+ * Opens the data directory, the listeners and the metadata log. If one of them fails to open, closes the others.
+ * @throws the same errors as Broker.start
  */
 export async function openBrokerParts(options: BrokerOptions, receiver: BrokerReceiver): Promise<BrokerParts> {
   const { platform, config } = options;

@@ -37,7 +37,10 @@ import { rolesOf } from './roles.ts';
 import { createTelemetry } from './telemetry.ts';
 import { NewTopics } from './topics/new-topics.ts';
 
-/** Getters for parts that an earlier construction step refers to before they exist. Call a getter only after its part has been created. */
+/**
+ * Getters for broker components that are created in a later construction step. Earlier steps can keep a getter, but must not call it until
+ * the component exists.
+ */
 export interface LaterParts {
   readonly membership: () => Membership;
   readonly backup: () => BackupService;
@@ -129,8 +132,8 @@ export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof add
 export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof addReplicas>) {
   const { nodeId, clock, log, configs, servers, raft, image, membership, status } = parts;
   const { config } = options;
-  // Do not delay requests on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers. The
-  // command that cancels its retirement is one such client.
+  // Do not delay requests on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers,
+  // including the CLI command that cancels its retirement.
   const isBypassed = () => membership.hasCaughtUpAsRetired;
   const catchUpGate = new CatchUpGate(clock, { isBypassed, log });
   const initGate = options.awaitsInit ? new CatchUpGate(clock, { isBypassed, log, awaited: 'init file' }) : undefined;
@@ -153,7 +156,7 @@ export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof
   return { ...parts, ...logins, catchUpGate, initGate, isOnlyForBrokers, advertised };
 }
 
-/** The backup, and the health checks that include it. */
+/** Creates the backup service and the health checks, which also cover the backup. */
 export function addBackupAndHealth(options: BrokerOptions, parts: ReturnType<typeof addClientAccess>, later: LaterParts) {
   const { clock, raft, image, controller, replicaManager, membership, status } = parts;
   const backup = createBackup(options, parts, {
@@ -183,7 +186,7 @@ export function addBackupAndHealth(options: BrokerOptions, parts: ReturnType<typ
   return { ...parts, backup, localHealth, health };
 }
 
-/** The features, such as groups and transactions, with their request handlers. */
+/** Creates the broker's features, such as groups and transactions, and their request handlers. */
 export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof addBackupAndHealth>, later: LaterParts) {
   const { nodeId, clock, controller, isController, channel, membership, status } = parts;
   const events = new EventLog({ nodeId, clock, isController });

@@ -39,8 +39,8 @@ const minThreadHeapBytes = 24 * MiB;
 const minDecompressionBytes = { onSmallBroker: 40 * MiB, otherwise: 80 * MiB };
 
 /**
- * Limits on the size of a client's request. Only brokers with less than 728 MiB of memory lower these limits below
- * `socket.request.max.bytes` and {@link maxInputLimits}.
+ * Limits on the size of a client's request. They equal `socket.request.max.bytes` and {@link maxInputLimits}, but can be lower on brokers
+ * with less than 728 MiB of memory.
  */
 export interface LargestRequest extends InputLimits {
   readonly maxBytes: number;
@@ -113,7 +113,7 @@ export function threadHeapBytesOf(totalBytes: number): number | undefined {
   return scale < 1 ? Math.max(minThreadHeapBytes, maxThreadHeapBytes * scale) : undefined;
 }
 
-/** The fraction of the maximum request limits that a broker with this much memory can afford. */
+/** Returns the factor by which the maximum request limits are scaled down for a broker with this much memory. */
 function scaleOf(totalBytes: number): number {
   return Math.max(minRequestScale, Math.min((totalBytes - idleBytes) / memoryPerFrameByte / maxFrameBytes, 1));
 }

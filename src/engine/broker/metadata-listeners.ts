@@ -30,7 +30,7 @@ export function listenToMetadataLog(parts: AllParts): void {
 function listenToImages(parts: AllParts): void {
   const { loader, configs, servers, membership, catchUpGate } = parts;
   loader.onImage((image, delta) => {
-    // Limits for clients. They depend only on the image.
+    // Apply the credentials and quotas of clients. They depend only on the metadata image.
     parts.clientLogins.applyCredentials(image.scramCredentials);
     parts.quotas.apply(image);
 
@@ -49,7 +49,7 @@ function listenToImages(parts: AllParts): void {
     clearBackoffOfRegisteredBrokers(parts.client, delta);
     parts.features.apply(image, delta);
 
-    // Skip the old topics and registrations that this broker reads while it catches up with the metadata log.
+    // While this broker catches up with the metadata log, do not treat the replayed topics and registrations as new.
     if (!catchUpGate.isOpen) return;
     parts.newTopics.trackNewTopics(delta);
     membership.deadBrokerDetector.brokersChanged(delta);

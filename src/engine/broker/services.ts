@@ -35,7 +35,7 @@ import type { TopicCreator } from './topics/topic-creator.ts';
 import type { ProducerIdBlock, ProducerIdManager } from './transactions/producer-id-manager.ts';
 import type { TransactionVerifier } from './transactions/transaction-verifier.ts';
 
-/** The parts of a broker on which its features are built. `Broker` and `TestBroker` provide them. */
+/** The services that a broker's features depend on. `Broker` and `TestBroker` provide them. */
 export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'> {
   readonly clock: Clock;
   readonly random: Random;
@@ -78,7 +78,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly schemaCodecs?: (() => Promise<SchemaCodecs>) | undefined;
 }
 
-/** The services of the broker, and the parts that its features have built from them. */
+/** The services of the broker, plus the components that its features add. */
 interface AllServices extends BrokerServices {
   readonly partitions: LocalPartitions;
   readonly localLogs: Pick<LocalLogs, 'summarize' | 'salvage'>;

@@ -29,7 +29,9 @@ function explainClusterValue(name: (typeof selfStoredConfigs)[number], image: Me
   return [describe(name, wanted, `the cluster uses ${used}`, command)];
 }
 
-/** The settings of an internal topic are read only when it is created. */
+/**
+ * Describes the settings that differ from the values of an existing internal topic. These settings apply only when the topic is created.
+ */
 function* explainTopicValues(topic: InternalTopic, image: MetadataImage, configs: EffectiveConfigs): Generator<string> {
   const { name } = topic;
   const partitions = image.topics.byName(name)?.partitions;
@@ -44,8 +46,8 @@ function* explainTopicValues(topic: InternalTopic, image: MetadataImage, configs
 
   const replicas = replicationFactorOf(partitions[0]!);
   const factor = wantedOf(topic.replicationFactor);
-  // Warn only if the topic has too few replicas and there are enough brokers to add more. Extra replicas are normal in a cluster that has
-  // grown. A cluster with too few brokers cannot add replicas.
+  // Warn only if the topic has fewer replicas than configured, and the cluster has enough brokers to add the missing replicas. Extra
+  // replicas get no warning, because they are normal in a cluster that has grown.
   if (factor !== undefined && factor > replicas && factor <= image.brokers.all().length) {
     const command = commandLine`topic alter ${name} --replication-factor=${factor} --bootstrap-server=HOST:PORT`;
     yield describe(topic.replicationFactor, factor, `topic ${name} has ${pluralize(replicas, 'replica')}`, command);

@@ -26,7 +26,7 @@ export async function readAnnouncement({ store }: Bucket, prefixId: string): Pro
 }
 
 /**
- * Deletes the object by which a successor signals that it waits to take over the prefix. Deleting is safe, because a successor that is
+ * Deletes the bucket object that signals that a successor is waiting to take over the prefix. This is safe, because a successor that is
  * still waiting writes the object again. @throws ObjectStoreError
  */
 export function deleteAnnouncement({ store }: Bucket, prefixId: string): Promise<void> {

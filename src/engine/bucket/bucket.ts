@@ -14,7 +14,7 @@ export interface BucketAccess {
 }
 
 const parallelReads = 8;
-/** Number of extra names that a listing requests, so that a few files of other programs do not cause a second request. */
+/** Number of extra names to request in a listing. A few unrelated files in the bucket then do not force a second request. */
 const spareNames = 9;
 /** Extents of one pack are read with one request if at most this many bytes are between them. */
 const maxSkippedBytes = 128 * 1024;
@@ -23,7 +23,7 @@ const maxSkippedBytes = 128 * 1024;
  * deletes it after this time.
  */
 const probeLifetimeMs = 10 * 60_000;
-/** If many consecutive entries are missing, only this many of them are read again later, starting with the newest. */
+/** Maximum number of consecutive missing entries that are retried later. The newest entries are retried first. */
 const maxRetriedEntries = 20;
 const maxRepairs = 5;
 
@@ -181,7 +181,8 @@ export class Bucket {
 
   /**
    * Loads the newest usable catalog, and applies the later entries. A stored catalog omits entries that were unreadable when it was
-   * written. If such an entry has become readable, this method starts from an older catalog instead. Sweeps keep that older catalog.
+   * written. If such an entry has become readable, this method starts from an older catalog instead. The cleanup of the bucket keeps that
+   * older catalog.
    */
   async #loadCatalog(): Promise<Catalog> {
     const catalog = new Catalog();
@@ -254,8 +255,8 @@ export class Bucket {
   }
 
   /**
-   * Decodes a block, and drops the batches after the end of the extent. A block can be longer than its extent after a truncation, because
-   * the new log reuses only the first part of the old log's block.
+   * Decodes a block, and drops the batches after the end of the extent. After a log truncation, an extent may cover only the first part of
+   * its block.
    */
   #openExtent(block: Buffer, extent: Extent): Buffer | DamagedBackupError {
     try {

@@ -118,7 +118,7 @@ export class Catalog {
   }
 
   /**
-   * Remembers objects that cannot be read, and reserves the log ids that they may have used. The objects can then still be applied if they
+   * Records that these objects are unreadable. Reserves the log ids that they may have used, so that they can still be applied if they
    * become readable again.
    */
   skip(objects: readonly UnreadableObject[]): void {
@@ -203,7 +203,7 @@ export class Catalog {
 
   #insert(extent: Extent, sequence: number): void {
     const log = this.#logs.get(extent.logId);
-    // The log is unknown if the entry that created it is damaged.
+    // Skip an extent of an unknown log. This happens if the bucket entry that created the log is damaged.
     if (log === undefined) return;
     let first = extentIndexOf(log, extent.baseOffset);
     const overlapped = log.extents[first];
@@ -225,8 +225,8 @@ export class Catalog {
 }
 
 /**
- * Whether a retired item is no longer needed by any restore point from `oldestSequence` on. @param retiredAt sequence number of the entry
- * that retired the item; 0 if the item is still in use
+ * Whether a catalog item is retired, and no restore point at or after `oldestSequence` needs it.
+ * @param retiredAt sequence number of the entry that retired the item; 0 if the item is still in use
  */
 function isOver(retiredAt: number, oldestSequence: number): boolean {
   return retiredAt > 0 && retiredAt <= oldestSequence;

@@ -7,8 +7,8 @@ import { Semaphore } from '#util';
  */
 const protectedMs = 1000;
 /**
- * A queued download is dropped if no reader has asked for it for this long. Otherwise, each fetch of a slow consumer would download a chunk
- * for every partition, and most chunks would be evicted unread.
+ * A queued download is dropped after this time without a request from a reader. Otherwise, each fetch of a slow consumer would download a
+ * chunk for every partition, and most chunks would be evicted unread.
  */
 const abandonedMs = 1000;
 const idleMs = 30_000;
@@ -16,7 +16,7 @@ const idleMs = 30_000;
 const minChargedBytes = 32 * 1024;
 const parallelDownloads = 8;
 
-/** Consecutive batches of one log. A log only grows, so a chunk stays valid when its extents are merged. */
+/** The log and offset range of a chunk of consecutive batches. A log only grows, so a chunk stays valid when its extents are merged. */
 export interface ChunkPlace {
   readonly logId: number;
   readonly baseOffset: bigint;
@@ -80,8 +80,8 @@ export class ChunkCache {
   }
 
   /**
-   * Downloads a chunk when there is room for it.
-   * @param download may return fewer offsets than `place` has
+   * Downloads a chunk as soon as the cache has room for it.
+   * @param download may return only some of the offsets in `place`
    * @param mayAbandon whether the queued download may be dropped. If true, the reader must keep calling {@link get} while it still wants
    * the chunk
    * @returns undefined if the download was dropped

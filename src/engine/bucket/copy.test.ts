@@ -25,7 +25,7 @@ test.each([
   { change: 'adds a key', from: undefined, to: newKey },
   { change: 'changes the key', from: oldKey, to: newKey },
   { change: 'removes the key', from: oldKey, to: undefined },
-])('a backup copy that $change has all restore points, including those from before a truncation', async ({ from, to }) => {
+])('copying a backup keeps all restore points, including those from before a truncation, if the copy $change', async ({ from, to }) => {
   const backup = new TestBackup({ ...(from && { key: from }), mergedExtents: 2, mergeIntervalMs: 1000 });
   await backup.write('abcd');
   const { sequence } = await backup.findPoint();
@@ -73,7 +73,7 @@ test.each([
   { cluster: 'running', skewMs: -3_600_000, isComplete: false },
   { cluster: 'killed', skewMs: 3_600_000, isComplete: true },
   { cluster: 'killed', skewMs: -3_600_000, isComplete: true },
-])('copying a backup recognizes a $cluster cluster, even if the local clock is off by $skewMs ms (B15)', async ({
+])('copying a backup detects that the source cluster is $cluster, even if the local clock is off by $skewMs ms (B15)', async ({
   cluster,
   skewMs,
   isComplete,

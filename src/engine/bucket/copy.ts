@@ -15,17 +15,17 @@ const endlessOffset = 2n ** 63n;
 
 export interface CopyOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Called once. @param total bytes of all packs */
+  /** Called once to create a progress reporter. @param total size of all packs in bytes */
   observe?(total: number): Promise<{ at(done: number): void; end(): void }>;
-  /** Called once, before the copy starts to wait for a cluster that has not released its prefix. */
+  /** Called once if the copy must wait for a cluster to release its prefix, before the wait begins. */
   onWait?(waitMs: number): void;
 }
 
 /**
  * Copies the packs that the target lacks. If the cluster has stopped, also copies the entries with the restore points. While the cluster
- * runs, the target gets no entry, so that no broker mistakes the partial copy for a complete backup.
+ * runs, no entries are copied, so that no broker mistakes the partial copy for a complete backup.
  * @returns whether the copy is complete
- * @throws BucketError, DamagedBackupError, ObjectStoreError, the reason of the signal
+ * @throws BucketError, DamagedBackupError, ObjectStoreError; `signal.reason` if the copy is aborted
  */
 export async function copyBackup(source: RestoreSource, target: Bucket, { signal, observe, onWait }: CopyOptions = {}): Promise<boolean> {
   const { bucket, catalog } = source;
@@ -38,8 +38,8 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     entry.prefixId === head.prefixId && entry.sequence === head.sequence && entry.writtenAtMs === head.writtenAtMs;
   if (copied !== undefined && !isSame(copied)) throw new BucketError(`${target.store.location} has another backup. Use an empty prefix`);
   await target.probe();
-  // Do not wait for the cluster to stop if the wall clock shows that it has written recently. The wall clock is not used to prove that the
-  // cluster has stopped, because the clocks of machines differ.
+  // Do not wait for the cluster to stop if its last write is recent by the wall clock. An old write does not prove that the cluster has
+  // stopped, because the clocks of machines differ.
   const seemsRunning = !head.isReleased && Math.abs(bucket.clock.now() - head.writtenAtMs) < takeOverDelayMs(head);
   const silence = new Silence();
   const remainingMs = () => silence.remainingMs(bucket.clock.monotonic(), catalog);
@@ -66,7 +66,7 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
     await source.renewLease();
   }
 
-  // Put all logs and extents into the newest entry. The copies of the other entries then need only their restore points.
+  // Put all logs and extents into the newest entry. Older entries are then copied with only their restore points.
   const items = { logs: whole.logs, extents: extents.sort((a, b) => Number(a.baseOffset - b.baseOffset)) };
   await target.writeEntry({ ...(await bucket.readEntry(head.sequence)), ...items });
   await target.writeEntry({ ...whole, ...items }, 'catalogs');
@@ -87,7 +87,7 @@ export async function copyBackup(source: RestoreSource, target: Bucket, { signal
  * @returns the extents with their new locations
  */
 async function copyPack(extents: readonly Extent[], from: Bucket, to: Bucket, existing: ReadonlySet<string>): Promise<Extent[]> {
-  // After a truncation, two logs share a block.
+  // Remove duplicate blocks. After a truncation, two logs can share a block.
   const blocks = [...new Map(extents.map(({ position, bytes }) => [position, bytes]))].sort(([a], [b]) => a - b);
   const oldName = extents[0]!.object;
   const object = packName(numberOf(oldName)!, to.seal.fingerprint(`${oldName} ${blocks}`));

@@ -4,7 +4,7 @@ import type { Entry, EntryHead, Extent, LogHeader } from './format.ts';
 import { PackWriter } from './pack-writer.ts';
 import type { PartitionId } from './source.ts';
 
-/** Number of steps in which the oldest restore point advances during one retention period. */
+/** During one retention period, the oldest restore point moves forward in this many steps. */
 const marksPerRetention = 256;
 
 /** Another entry already has this sequence number. Either another broker wrote it, or this broker did and the response was lost. */
@@ -36,7 +36,7 @@ export class EntryWriter {
   readonly #bucket: Bucket;
   readonly #catalog: Catalog;
   readonly #logs = new Map<number, LogHeader>();
-  /** The open logs that this entry changes. The value is undefined for a log that this entry closes. */
+  /** Changes that this entry makes to the open logs. The value undefined means that this entry closes the log. */
   readonly #open = new Map<string, LogHeader | undefined>();
   readonly #sharedExtents: Extent[] = [];
   #maxLogId: number;
@@ -78,7 +78,8 @@ export class EntryWriter {
 
   /**
    * Writes the packs, then the entry, and applies the entry to the catalog.
-   * @param problems if set, the entry contains the offsets of all open logs. If the list is empty, the entry is a restore point
+   * @param problems the reasons why the entry is not a restore point; empty if it is one. If this list is passed, the entry contains the
+   * offsets of all open logs
    * @returns the `Clock.elapsed` time at which the write of the entry started
    * @throws EntryConflictError, ObjectStoreError
    */
@@ -89,8 +90,8 @@ export class EntryWriter {
     const { timeMs, retentionMs } = head;
     const extents = [...this.#sharedExtents, ...(await this.packs.finish())];
     const isPoint = problems?.length === 0;
-    // A mark is a restore point that is sampled for retention. Cap its time, because no new mark is added until that time has passed. With
-    // a mark far in the future, later restore points would never expire.
+    // Retention keeps track of time through a sample of the restore points, called marks. Cap the time of a mark, because a mark in the
+    // future would block new marks. Later restore points would then never expire.
     const markMs = Math.min(timeMs, retentionNowMs);
     const isMark = isPoint && markMs >= (catalog.marks.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY) + retentionMs / marksPerRetention;
     const entry: Entry = {

@@ -54,9 +54,9 @@ export class KnownDamage {
   }
 
   /**
-   * Whether the bucket can be trusted to have all records of `log` below `endOffset`.
-   * The catalog is normally trusted. But if it was built with missing or damaged entries, it may refer to deleted packs. In that case, the
-   * uploader must have listed the existing packs, and the log must pass {@link isIntact}.
+   * Whether the bucket can be trusted to have all records of `log` below `endOffset`. Normally true. But a catalog that was built with
+   * missing or damaged entries may refer to deleted packs. With such a catalog, returns true only if the uploader has listed the existing
+   * packs and {@link isIntact} accepts the log.
    */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));

@@ -2,9 +2,9 @@
 export interface BucketLimits {
   /** An extent is read, verified and cached as a whole. A single batch can exceed this size. */
   readonly extentBytes: number;
-  /** Smaller extents are merged. */
+  /** Extents smaller than this are merged. */
   readonly smallExtentBytes: number;
-  /** Number of small extents that are merged into one. */
+  /** How many small extents one merge combines. */
   readonly mergedExtents: number;
   readonly packBytes: number;
   /** A long upload writes an entry after this many bytes, so that a failure does not force the whole upload to start again. */

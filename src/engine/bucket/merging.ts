@@ -39,8 +39,8 @@ export function* planMerges(catalog: Catalog, limits: BucketLimits, damaged: Rea
 }
 
 /**
- * Rewrites each run of consecutive extents as one extent, and adds the result to an entry. @param onDamage called for a pack that cannot be
- * read. The run that needs this pack stays unchanged
+ * Merges each run of consecutive extents into one extent, and adds that extent to `entry`. @param onDamage called if a pack cannot be read.
+ * A run with an extent in that pack is not merged
  */
 export async function mergeRuns(
   runs: readonly Run[],

@@ -36,14 +36,17 @@ export function expiringName(folder: 'leases' | 'probes', expiresAtMs: number, u
 }
 
 /**
- * Returns the name of the object by which a successor signals that it waits to take over. The name is fixed, so that the owner can read the
- * object without a listing. The name contains the prefix id, so that no other cluster reacts to the object.
+ * Returns the name of the takeover request: the object that a waiting successor writes. The name is fixed, so the owner can read the object
+ * without listing the bucket. The name contains the prefix id, so other clusters ignore the object.
  */
 export function announcementName(prefixId: string): string {
   return `successors/of-${Buffer.from(prefixId).toString('hex')}`;
 }
 
-/** The sequence number of a pack, or the expiry of a lease or a probe; undefined for an object that another program has written. */
+/**
+ * Parses the number in an object's name: the sequence number of a pack, or the expiry time of a lease or probe. Returns undefined for
+ * objects of other programs.
+ */
 export function numberOf(name: string): number | undefined {
   const match = /^\w+\/(\d+)-[0-9a-f]+$/.exec(name);
   return match === null ? undefined : Number(match[1]);

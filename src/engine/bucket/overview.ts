@@ -32,7 +32,7 @@ export interface BackupOverview {
   readonly problems: readonly string[];
   /** Describes missing packs, and damaged objects that the catalog needs. */
   readonly damage: readonly string[];
-  /** Newest first. Topics that never had records are not listed. */
+  /** The deleted topics, newest first. Omits topics that never had records. */
   readonly deletedTopics: readonly DeletedTopic[];
 }
 

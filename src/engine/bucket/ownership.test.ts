@@ -91,7 +91,7 @@ describe('an owner (B17)', () => {
     expect(run(story)).toEqual(expected);
   });
 
-  test("ignores the result of a check for a successor if the owner's process was paused during the check", () => {
+  test('the owner lease ignores a check for a successor if the process was paused during that check', () => {
     const lease = new OwnerLease(0, idleIntervalMs);
     lease.startCheck(0);
 

@@ -16,25 +16,25 @@ import type { BackupSource, Ownership } from './source.ts';
 import { findTieredTopics } from './tiering.ts';
 
 /**
- * How long the owner must go without writing an entry before another cluster may take over the prefix. The unit is
+ * Time without a new entry from the owner, after which another cluster may take over the prefix. It is a multiple of
  * `bucket.idle.interval.ms`. A live owner writes at least one entry per interval, even if nothing changes.
  */
 const silentIntervals = 2.5;
 /**
- * The length of the owner's lease, as a multiple of `bucket.idle.interval.ms`. The lease ends before another cluster may take over ({@link
- * silentIntervals}). The margin allows for clock drift and for responses in flight.
+ * The length of the owner's lease, as a multiple of `bucket.idle.interval.ms`. It is shorter than the time that another cluster waits
+ * before a take-over ({@link silentIntervals}). The difference allows for clock drift and for responses in flight.
  */
 const leaseIntervals = 2;
 const announcementsPerInterval = 4;
 /**
- * The cluster that owns a prefix regularly checks whether another cluster is waiting to take over. This is the number of checks per
- * `bucket.idle.interval.ms`. While another cluster is waiting, it is also the number of lease renewals per interval.
+ * How many times per `bucket.idle.interval.ms` the owner of a prefix checks whether another cluster is waiting to take over. While a
+ * cluster is waiting, the owner also renews its lease at this rate.
  */
 const checksPerInterval = 2;
 /**
- * The owner and the successor each poll in a loop. A long gap between two iterations means that the process was paused.
- * A gap is long if it exceeds both `bucket.idle.interval.ms` and the value here.
- * The successor's value is higher, because its loop also waits for bucket requests.
+ * Threshold for detecting a paused process. The owner and the successor each poll in a loop. A gap between two iterations counts as a pause
+ * if it exceeds both this value and `bucket.idle.interval.ms`. The successor's value is higher, because its loop also waits for bucket
+ * requests.
  */
 const minPauseMs = { owner: 1200, successor: 2000 };
 /**
@@ -92,7 +92,7 @@ export function isTakenOver(known: Ownership | undefined, head: EntryHead): bool
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
 
-/** Builds the error message for the case that the configured bucket prefix lacks this cluster's tiered records. */
+/** Builds the error message for a configured bucket prefix that lacks this cluster's tiered records. */
 export function explainOtherPrefix(location: string, topics: readonly string[], problem = 'is another bucket'): string {
   return (
     `the old records of ${topics.slice(0, 3).join(', ')}${topics.length > 3 ? ' and other topics' : ''} are only in the bucket of this cluster, and ${location} ${problem}. ` +
@@ -113,7 +113,7 @@ export class Silence {
 
   /**
    * Returns the time left until the owner of the prefix is considered dead. Returns 0 if that time has passed, or if the owner has released
-   * the prefix. Each new entry restarts the countdown. This includes an unreadable entry, because a live owner may have written it.
+   * the prefix. Each new entry restarts the countdown. An unreadable entry counts too, because a live owner may have written it.
    */
   remainingMs(now: number, { head, unknownSequence }: Newest): number {
     const sequence = Math.max(head?.sequence ?? 0, unknownSequence);
@@ -131,7 +131,7 @@ export class Silence {
  */
 export class SuccessorWait {
   /**
-   * Measures how long the owner has written no entry. The measurement starts when this cluster has announced its takeover in the bucket.
+   * Measures the time since the owner last wrote an entry. Starts when this cluster has written to the bucket that it wants to take over.
    * Undefined before that, and reset by {@link restart}.
    */
   #silence: Silence | undefined;
@@ -141,7 +141,7 @@ export class SuccessorWait {
     return this.#silence === undefined || now - this.#announcedAt >= idleIntervalMs / announcementsPerInterval;
   }
 
-  /** Records that this cluster has successfully written its takeover announcement to the bucket. */
+  /** Called after this cluster has written its takeover request to the bucket. */
   recordAnnouncement(now: number, idleIntervalMs: number): void {
     this.#noticePause(now, idleIntervalMs);
     this.#silence ??= new Silence();
@@ -163,8 +163,8 @@ export class SuccessorWait {
   }
 
   /**
-   * While this process is paused or a request hangs, this cluster can miss a bucket outage. The outage may keep a live owner from writing.
-   * So this method restarts the wait if this cluster's last announcement is too old.
+   * Restarts the wait for the takeover if this cluster has not written its takeover announcement for too long. A paused process or a
+   * hanging request can hide a bucket outage, during which even a live owner cannot write.
    */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
@@ -192,11 +192,14 @@ export class OwnerLease {
   #idleIntervalMs: number;
   #recorded: RecordedState = 'uncontested';
   #endsAt = never;
-  /** The last sign of a successor that this broker found in the bucket: a takeover announcement, or the writer token of an entry. */
+  /**
+   * The last sign that a new cluster wants to take over the prefix. It is either that cluster's takeover notice in the bucket, or the
+   * writer token of an entry.
+   */
   #lastSign: string | undefined;
   /**
-   * When the waiting successor last showed activity. Undefined if no successor seems to be waiting.
-   * The broker forgets a successor that stays quiet for too long. {@link renew} can also reset this time.
+   * When the cluster that waits to take over the prefix was last seen active. Undefined if no cluster seems to be waiting, or if it has
+   * been inactive for too long. {@link renew} can also reset this time.
    */
   #quietSince: number | undefined;
   #awakeAt: number;
@@ -208,7 +211,7 @@ export class OwnerLease {
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
   /**
-   * @param sign the content of another cluster's takeover announcement, if the bucket had one just before this broker started
+   * @param sign the content of another cluster's takeover request, if the bucket contained such a request just before this broker started
    */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
@@ -249,8 +252,8 @@ export class OwnerLease {
   /** Updates this lease with two values from the metadata log: the recorded ownership state and `bucket.idle.interval.ms`. */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // Once the successor has taken over, it is no longer waiting. Clear `#quietSince`, so that `expectsSuccessor` becomes false.
-    // Otherwise this broker would still expect that successor if this cluster later owns a prefix again.
+    // After a takeover, clear `#quietSince`, so that `expectsSuccessor` becomes false. Otherwise, if this cluster later owned a prefix
+    // again, this broker would still expect the old successor.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
@@ -261,8 +264,8 @@ export class OwnerLease {
    * @param endsAt the new end of the lease: the time when the owner began to write its latest entry, plus {@link leaseMsOf}
    */
   renew(now: number, endsAt: number): void {
-    // The lease may have expired because the bucket was down. During such an outage, a successor cannot write to the bucket either.
-    // Its silence then does not prove that it is gone. So restart the timeout after which this broker forgets the successor.
+    // If the lease has expired, restart the timeout after which this broker forgets the successor. The bucket may have been down. A
+    // successor that is still alive could not have written to the bucket in that time.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
@@ -285,10 +288,10 @@ export class OwnerLease {
   }
 
   /**
-   * Records a successful attempt to check the bucket for a takeover.
-   * A waiting successor keeps changing its announcement. If `sign` stays the same for {@link silentIntervals} intervals, the broker assumes
-   * that the successor is gone. This timeout restarts if the lease expires.
-   * @param sign the successor's takeover announcement, or the writer token in its bucket entry. Undefined if the attempt found neither
+   * Records that a check of the bucket for a takeover has completed. A waiting successor regularly rewrites its takeover announcement. So
+   * if `sign` is unchanged for {@link silentIntervals} intervals, the broker assumes that the successor is gone. This timeout restarts if
+   * the lease expires.
+   * @param sign the successor's takeover announcement, or the writer token in its bucket entry. Undefined if the check found neither
    */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
@@ -427,10 +430,10 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // A snapshot may have replaced the metadata batch. Then only the writer token is left to compare.
-    // After a takeover, a matching token proves nothing: the new owner may be a clone of this cluster.
+    // If a snapshot has replaced the metadata batch, compare only the writer token. Do not trust the token after a takeover, because the
+    // new owner may be a clone of this cluster.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
-    // A clone can reach the same offset in the same epoch, so compare the timestamp too.
+    // Compare the timestamp too, because a clone of this cluster can reach the same offset in the same epoch.
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;
   }
 }

@@ -129,7 +129,7 @@ test.each(['entries', 'catalogs'])('a running uploader notices that one of its %
   expect(await backup.read()).toBe('abcd');
 });
 
-test("restore points after a damaged entry never get wrong records, because the entry's log ids and offsets are not reused", async () => {
+test('the log ids and offsets of a damaged entry are not reused, so later restore points never get wrong records', async () => {
   const backup = new TestBackup();
   const { cluster } = backup;
   await backup.write('a');

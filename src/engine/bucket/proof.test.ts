@@ -84,7 +84,7 @@ test('a sweep deletes abandoned probe objects, but not the probe object of a sta
 });
 
 describe('a prefix', () => {
-  test('is released by the final cut of a stopping cluster, so a restored cluster takes over at once', async () => {
+  test("is released by a stopping cluster's final cut, so that a restored cluster can take over immediately", async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.isStopping = true;
@@ -104,7 +104,7 @@ describe('a prefix', () => {
     expect(save.mock.calls.map(([ownership]) => isTakenOver(ownership, head))).toEqual([false, false]);
   });
 
-  test('makes its old owner report the takeover, and that no records are uploaded, after another cluster takes over', async () => {
+  test('after another cluster takes over a prefix, the old owner reports the takeover, and reports no records as uploaded', async () => {
     const backup = new TestBackup(busy);
     await backup.write('a');
     backup.uploader.close();

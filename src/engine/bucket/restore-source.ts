@@ -14,8 +14,8 @@ import { expiringName } from './names.ts';
 import { OpenTransactions } from './open-transactions.ts';
 
 /**
- * Duration of a restore's lease, which stops the owner of the prefix from deleting objects. A killed restore delays deletions for at most
- * this long.
+ * Duration of the lease that a restore holds. During the lease, the cluster that owns the prefix deletes no objects. If the restore is
+ * killed, deletions resume after at most this time.
  */
 const leaseMs = 30 * 60_000;
 const leaseTimeoutMs = 5000;
@@ -29,7 +29,7 @@ const maxProducerEpoch = 0x7fff;
 export interface PointChoice {
   /** The latest point at or before this wall-clock time. */
   readonly atMs?: number | undefined;
-  /** The latest point at or before this entry. */
+  /** Selects the latest restore point at or before the entry with this sequence number. */
   readonly sequence?: number | undefined;
   /** Also accept a cut that lacks the newest records of some partitions, and can therefore be inconsistent. */
   readonly acceptsIncomplete?: boolean | undefined;
@@ -84,8 +84,8 @@ export class RestoreSource {
 
   /**
    * Loads the catalog of a bucket.
-   * @param options.takesLease whether to take a lease, which stops the owner from deleting objects until {@link close}. A read-only bucket
-   * grants no lease. Without a lease, a read fails if its restore point expires meanwhile
+   * @param options.takesLease whether to take a lease. A lease stops the bucket's owner from deleting objects until {@link close}. Without
+   * one, a read fails if its restore point expires meanwhile. No lease can be taken on a read-only bucket
    * @throws ObjectStoreError, BucketError
    */
   static async open(bucket: Bucket, { takesLease }: { readonly takesLease: boolean }): Promise<RestoreSource> {
@@ -147,7 +147,7 @@ export class RestoreSource {
     return entry && new RestorePoint(entry, this);
   }
 
-  /** Reads extents of a log from `offset` on. A running cluster may have merged them since the catalog was read. */
+  /** Reads extents of a log from `offset` on. Handles extents that a running cluster has merged since the catalog was read. */
   async readFrom(sequence: number, logId: number, offset: bigint, endOffset: bigint): Promise<{ parts: Buffer[]; endOffset: bigint }> {
     await this.renewLease();
     for (;;) {
@@ -187,8 +187,8 @@ export class RestoreSource {
   }
 
   /**
-   * Finds the latest restore point that meets a condition, up to the entry `last`. Uses binary search: if a point meets the condition, all
-   * earlier points must meet it too.
+   * Finds the latest restore point that meets a condition, up to the entry `last`. Uses binary search, so the condition must also hold for
+   * all points before a matching point.
    */
   async #search(last: number, acceptsIncomplete: boolean, holds: (point: Entry) => boolean): Promise<Entry | undefined> {
     let found: Entry | undefined;

@@ -20,7 +20,7 @@ test.each(modes)('a $mode block decodes to its original content, and stores the 
   expect(blockOf(key).includes(content)).toBe(key === undefined);
 });
 
-test.each(modes)('a $mode block counts as damaged if any byte changes, if it is truncated, or if it is read from another place', ({
+test.each(modes)('a $mode block counts as damaged if any byte changes, if it is truncated, or if it moves to another position or object', ({
   key,
 }) => {
   const [seal, block] = [sealOf(key), blockOf(key)];
@@ -60,6 +60,6 @@ test.each([
   { written: key, read: otherKey, message: 'is encrypted with another key' },
   { written: key, read: undefined, message: 'is encrypted. Pass its key' },
   { written: undefined, read: key, message: 'is not encrypted' },
-])('a wrong key is not reported as damage, but with an error that says the backup $message', ({ written, read, message }) => {
+])('a wrong or missing key causes an error that says the backup $message', ({ written, read, message }) => {
   expect(() => sealOf(read).open(blockOf(written), place)).toThrow(message);
 });

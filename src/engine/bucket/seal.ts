@@ -47,7 +47,7 @@ export class Seal {
     return createHash('sha256').update(this.#header).update(text).digest().subarray(0, 8);
   }
 
-  /** @returns the parts of the block. Without a key, `content` is one of them */
+  /** Builds a block from its content. @returns the header, the body and the checksum. Without a key, the body is `content` itself */
   seal(content: Buffer, place: BlockPlace): Buffer[] {
     const body = this.#key === undefined ? content : this.#encrypt(content, place);
     const checksum = Buffer.allocUnsafe(checksumBytes);

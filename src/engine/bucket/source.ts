@@ -14,7 +14,7 @@ export interface Ownership {
   readonly displacedBy?: string | undefined;
   /** The bucket has all of this cluster's records from before this wall-clock time. Set only with `displacedBy`, and only if known. */
   readonly backedUpAtMs?: number | undefined;
-  /** Whether another cluster (a successor) has signaled that it waits to take over the prefix. */
+  /** Whether a successor cluster has signaled that it is waiting to take over the prefix. */
   readonly isContested?: boolean | undefined;
   /** Set only in a successor lease. It is the restore point from which the cluster's logs were copied. */
   readonly restoredPoint?: number | undefined;
@@ -40,7 +40,7 @@ export interface UploadedRange extends PartitionId {
   readonly stableOffset: bigint;
 }
 
-/** The end of the offset range that a replica has deleted from its disk, and can read only from the bucket. */
+/** The end of the offset range that exists only in the bucket, because the replica has deleted it from its disk. */
 export interface RemoteEnd {
   /** The local log start offset. */
   readonly endOffset: bigint;
@@ -114,16 +114,17 @@ export interface BackupSource {
   /** What this cluster has stored about its prefix; undefined if it has never owned one. */
   ownership(): Ownership | undefined;
   /**
-   * Resolves when the ownership is committed in the metadata log. Undefined in a broker that uploads without a controller. @throws
-   * KafkaError
+   * Stores the ownership in the metadata log, and resolves when it is committed. This function is undefined if the broker uploads without a
+   * controller.
+   * @throws KafkaError
    */
   readonly saveOwnership: ((ownership: Ownership) => Promise<void>) | undefined;
   /**
-   * Tells all brokers which offsets are uploaded, up to and including an entry. A partition that is not in the list has no uploaded
-   * records.
+   * Tells all brokers which offsets have been uploaded as of the bucket entry `entry`. A partition that is not in `uploaded` has no
+   * uploaded records.
    */
   announce(uploaded: readonly UploadedRange[], entry?: EntryIdentity): Promise<void>;
-  /** Call {@link announce} first. */
+  /** Takes a cut: the offsets of all partitions at one instant. Call {@link announce} before this method. */
   takeCut(): Promise<Cut>;
   /** Reads committed batches, in the order of `positions`. @throws KafkaError, NetworkError */
   fetch(leaderId: number, positions: readonly FetchPosition[], maxBytes: number): Promise<FetchedRecords[]>;

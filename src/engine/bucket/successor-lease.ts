@@ -11,7 +11,7 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** Some bucket entries only take, renew or release the lease. Such an entry copies these fields from the previous entry. */
+/** The fields that an entry copies from the previous entry if it only takes, renews or releases the lease. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
 /**
@@ -37,9 +37,9 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 }
 
 /**
- * Renews or releases the lease that this broker holds while it restores a backup. A release is safe, because this broker has not accepted
- * any records yet.
- * @param releaseTo the previous owner of the prefix. Pass it to release the lease. That owner may then continue its backup
+ * Renews or releases the lease that this broker holds while it restores a backup. Releasing the lease is safe, because this broker has not
+ * accepted any records yet.
+ * @param releaseTo if set, the lease returns to this previous owner of the prefix, which may then continue its backup
  * @returns false if another writer has taken over
  * @throws ObjectStoreError, BucketError
  */

@@ -14,8 +14,8 @@ export interface Needed {
 }
 
 /**
- * Deletes unneeded objects. No other code deletes any part of a backup. A sweep can run concurrently with later uploads, because a later
- * entry only adds packs with its own sequence number. It never reuses a pack that the catalog has dropped.
+ * Deletes unneeded objects. No other code deletes any part of a backup. Uploads can continue during a sweep, because a new entry never
+ * reuses a pack that the catalog has dropped.
  * @param options.mayDelete pass true only if all entries are known. An unknown entry could need a pack that is not in `needed`
  * @param options.nowMs wall-clock time, for the expiry of leases
  * @returns the missing objects that the latest restore point needs, and all other missing packs

@@ -71,8 +71,8 @@ export class TieredReader {
 
   /**
    * Reads whole batches from the cache.
-   * @returns the batches if they are cached. Otherwise, a promise that resolves when their download has ended, and never rejects. Undefined
-   * if the range has no more batches
+   * @returns the cached batches, or undefined if the range has no more batches. On a cache miss, returns a promise that resolves when the
+   * download ends. The promise never rejects
    */
   read(range: Range, request: ReadRequest): TieredBatches | Promise<void> | undefined {
     const log = this.#findLog(range);
@@ -126,8 +126,8 @@ export class TieredReader {
   }
 
   /**
-   * Returns the partition's log in the bucket, or undefined if the loaded catalog is too old for this range. The log is usable if it
-   * extends to the first local offset, and has not diverged. It must also contain the end of each transaction in the range.
+   * Returns the partition's log in the bucket, or undefined if the loaded catalog is too old for this range. The log must reach the first
+   * local offset without diverging. It must also contain the end of each transaction in the range.
    */
   #findLog(range: Range): StoredLog | undefined {
     const log = this.#catalog?.openLog(range);
@@ -153,7 +153,10 @@ export class TieredReader {
     return this.#withLog(range, offset, async (log) => (await this.#join(log, range, offset, false))!);
   }
 
-  /** Waits for the running download that contains an offset, or starts a new download. @returns undefined only if `mayAbandon` is true */
+  /**
+   * Waits for the running download that contains an offset. Starts a download if there is none.
+   * @returns the downloaded chunk; undefined if the download was dropped and `mayAbandon` is true
+   */
   async #join(log: StoredLog, range: Range, offset: bigint, mayAbandon: boolean): Promise<Chunk | undefined> {
     // Check again after each wait, because another reader's download may be dropped, or may end before this offset.
     for (let known = this.#cache.get(log.id, offset); known !== undefined; known = this.#cache.get(log.id, offset)) {
@@ -203,7 +206,7 @@ export class TieredReader {
     return new DamagedBackupError(this.#catalog?.damage[0] ?? `${location} does not have offset ${offset} of this partition`);
   }
 
-  /** The extents of the chunk that starts with `offset`. */
+  /** Returns the extents to download as one chunk, starting at `offset`. */
   #nextExtents(log: StoredLog, range: Range, offset: bigint): Extent[] {
     return nextExtents(log, offset, range.endOffset, this.#options.chunkBytes, maxExtentsPerChunk);
   }

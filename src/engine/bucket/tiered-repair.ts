@@ -8,8 +8,8 @@ import type { PackWriter } from './pack-writer.ts';
 import type { BackupSource, CutPartition } from './source.ts';
 
 /**
- * Repairs the damaged packs of a tiered log in the bucket. The log cannot be uploaded again as a whole, because only the bucket has its
- * older records. But the partition leader still has the newer records. This function fetches the damaged ones, and uploads them again.
+ * Repairs the damaged packs of a tiered log in the bucket. Fetches the affected records from the partition leader, and uploads them again.
+ * Older records that exist only in the bucket cannot be repaired this way.
  * @param log the log in the bucket. It must not have diverged from the partition
  */
 export async function repairTieredLog(

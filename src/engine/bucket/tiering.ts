@@ -62,8 +62,8 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
   const log = catalog.openLog(reported);
   const { remote } = reported.tiering!;
   if (remote !== undefined && !reachesLocalLog(log, remote)) {
-    // The bucket does not reach the local log. Raise the log start offset only if an unclean election explains the mismatch. A wrong or
-    // incomplete bucket must not cause any deletion.
+    // There is a gap or mismatch between the bucket and the local log. Raise the log start offset only if an unclean election explains it.
+    // A wrong or incomplete bucket must not cause any deletion.
     const isCatalogComplete = catalog.unknownSequence === 0;
     const isExplained = isCatalogComplete && showsUncleanElection(log, remote, uncleanLeaderEpoch);
     return isExplained ? { offset: remote.endOffset, reason: 'unclean election' } : undefined;
@@ -87,7 +87,7 @@ function findStart(reported: CutPartition, { catalog, cut, isIntact }: TieringRo
 function showsUncleanElection(log: StoredLog | undefined, remote: RemoteEnd, uncleanLeaderEpoch: number): boolean {
   if (log === undefined) return false;
   const isElectionRecorded = uncleanLeaderEpoch >= 0;
-  // A log in the bucket that is long enough can fail to match the local log for only one reason: it has diverged.
+  // If the log in the bucket is long enough but does not match the local log, the two logs have diverged.
   const hasDiverged = log.endOffset >= remote.endOffset;
   return isElectionRecorded || hasDiverged;
 }

@@ -7,7 +7,7 @@ export interface TopicIncarnation {
   /** The latest cut that contains this topic. The cut can be incomplete. */
   readonly point: RestorePoint;
   readonly isDeleted: boolean;
-  /** Approximate size of the topic's records in that point. */
+  /** Approximate size of the topic's records at `point`. */
   readonly bytes: number;
 }
 

@@ -97,7 +97,10 @@ export class UploadRound {
     entry().set(log, extents);
   }
 
-  /** Opens the log of a partition, and raises its start offset. @returns whether the log differs from the partition */
+  /**
+   * Opens a partition's log in the bucket, and raises the log's start offset.
+   * @returns whether that log differs from the partition
+   */
   async #start(partition: CutPartition): Promise<boolean> {
     const entry = this.#options.entry();
     this.#closeIfTombstonesAreMissing(partition);
@@ -110,8 +113,8 @@ export class UploadRound {
       return !this.#fail(partition, `has tiered records before offset ${remote.endOffset} that this bucket lacks. ${advice}`);
     }
     const log = withStartOffset(known ?? this.#newLog(partition, partition.startOffset), partition.startOffset);
-    // Leave the log unchanged if the catalog lacks some of its tiered records. The entry with these records may become readable again, and
-    // can then still be applied.
+    // Leave the log unchanged if some of its tiered records are missing from the catalog. The bucket entry that lists these records may
+    // become readable again, and must then still apply to the log.
     const stored = this.#options.catalog.log(log.id);
     const hole = stored !== undefined && this.#options.isTiered(stored) ? findHole(stored, log) : undefined;
     if (hole !== undefined) {
@@ -125,8 +128,8 @@ export class UploadRound {
   }
 
   /**
-   * Starts a new log that shares the records of a closed log. The leader may have deleted tiered records from its disk. After a take-over
-   * or an unclean election, a closed log may hold the only copy of these records.
+   * Starts a new log in the bucket that shares the records of a closed log. After a take-over or an unclean election, the closed log may
+   * hold the only copy of tiered records, because the leader may have deleted them from its disk.
    */
   async #reopenTieredLog(partition: CutPartition): Promise<void> {
     const { bucket, catalog, source, entry, mayShare } = this.#options;
@@ -147,8 +150,9 @@ export class UploadRound {
   }
 
   /**
-   * Closes a log in the bucket if compaction on the leader has removed tombstones before they were uploaded. That log may still contain the
-   * deleted values. This can happen if an election interrupts a re-upload, or if the cluster has run without the bucket.
+   * Closes a log in the bucket if compaction on the leader has removed tombstones before they were uploaded. The log in the bucket may then
+   * still contain the deleted values. Tombstones can be missed if an election interrupts a re-upload, or if the cluster has run without the
+   * bucket.
    */
   #closeIfTombstonesAreMissing({ purge, ...partition }: CutPartition): void {
     const { entry, copiedInEpoch } = this.#options;
@@ -165,8 +169,8 @@ export class UploadRound {
   async #copyFrom(leaderId: number, partitions: readonly CutPartition[]): Promise<void> {
     const { source, limits, entry, commit } = this.#options;
     const pending = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
-    // If a partition does not fit into one response, fetch the rest of it in separate requests. Otherwise, the leader would read all other
-    // partitions just to fill the last few bytes of each response.
+    // A partition whose records did not fit into the last response. It is fetched alone until it is complete. Otherwise, the leader would
+    // read all other partitions just to fill the last few bytes of each response.
     let unfinished: CutPartition | undefined;
     while (pending.size > 0) {
       const requested = unfinished === undefined ? pending.values().take(maxFetchedPartitions) : [unfinished];
@@ -211,12 +215,11 @@ export class UploadRound {
     const log = entry.openLog(partition)!;
     const { errorCode, divergingEpoch, logStartOffset, highWatermark } = fetched;
     if (divergingEpoch !== undefined) return this.#fork(partition, divergenceOffset(log, divergingEpoch));
-    // Treat OFFSET_OUT_OF_RANGE as a truncation here. It means that the leader has lost its log, because it has no record of the last
-    // uploaded epoch.
+    // Treat this OFFSET_OUT_OF_RANGE as a truncation. The leader has no record of the last uploaded epoch, so it must have lost its log.
     if (errorCode === 'OFFSET_OUT_OF_RANGE' && highWatermark >= 0n && logStartOffset <= log.endOffset)
       return this.#fork(partition, minOffset(highWatermark, log.endOffset - 1n));
-    // Fail the partition after any other error. This includes records that were deleted after the cut, because a committed offset in the
-    // cut may still point to them.
+    // Any other error fails the partition's upload. This includes the case that records were deleted after the cut, because a committed
+    // offset in the cut may still point to them.
     if (errorCode !== 'NONE') return this.#fail(partition, `could not be read: ${errorCode}`);
     if (log.endOffset > partition.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
     if (log.endOffset === partition.endOffset) return true;
@@ -236,7 +239,7 @@ export class UploadRound {
   async #fork(partition: CutPartition, offset: bigint): Promise<boolean> {
     const { bucket, catalog, entry, commit, mayShare } = this.#options;
     if (offset >= entry().openLog(partition)!.endOffset) return this.#fail(partition, 'has a leader that has not caught up yet');
-    // Commit first, because the new log shares extents of the old log, and these must be in the catalog.
+    // Commit first, so that the catalog contains the extents of the old log. The new log will share these extents.
     if (entry().openLog(partition) !== catalog.openLog(partition)) await commit();
     const old = catalog.openLog(partition)!;
     if (!mayShare(old, offset)) return this.#fail(partition, `was truncated, and waits for a missing object: ${catalog.damage[0]}`);

@@ -138,7 +138,7 @@ describe('merging and deleting', () => {
     expect([await backup.read({ sequence }), await backup.read()]).toEqual(['ab', 'abcdefghijk']);
   });
 
-  test('a restore without a lease still finds records that a merge has moved during the restore', async () => {
+  test('a restore without a lease still finds its records if a concurrent merge moves them to another pack', async () => {
     const backup = new TestBackup(busy);
     await backup.write('ab');
     const [point, packs] = [await backup.findPoint(), backup.list('packs')];
@@ -163,7 +163,7 @@ describe('merging and deleting', () => {
     expect([...backup.objects.values()].some((bytes) => bytes.includes('secret'))).toBe(false);
   });
 
-  test("a sweep deletes abandoned packs and leases, but keeps packs of later entries, two catalogs and other programs' files", async () => {
+  test('a sweep deletes abandoned packs and leases, but keeps two catalogs, packs for future entries and unrelated files', async () => {
     const backup = new TestBackup({ ...busy, retentionMs: 2000 });
     const kept = ['packs/000000000900-ab', 'packs/.DS_Store', 'entries/.DS_Store'];
     for (const name of [...kept, 'packs/000000000001-ab', 'leases/1000-ab']) backup.objects.set(name, Buffer.alloc(1));
@@ -186,7 +186,7 @@ describe('merging and deleting', () => {
     expect([await backup.read(), (await backup.open()).catalog.damage]).toEqual(['abcd', []]);
   });
 
-  test('if an entry is missing, its tiered records stay in the bucket and are reported as damage, even after newer catalogs', async () => {
+  test('if a bucket entry is missing, its tiered records are kept and reported as damaged, even after new catalogs are written', async () => {
     const backup = new TestBackup({ entriesPerCatalog: 6, sweepIntervalMs: 1000 });
     await backup.write('abcd');
     backup.cluster.tier(4n);
@@ -229,7 +229,7 @@ describe('merging and deleting', () => {
     expect(await backup.read()).toBe(`ab${later}`);
   });
 
-  test('the lease of a killed restore stops deletions for half an hour', async () => {
+  test('the lease of a killed restore process blocks deletions in the bucket for 30 minutes', async () => {
     const backup = new TestBackup({ sweepIntervalMs: 60_000 });
     Object.assign(backup.settings, { intervalMs: 60_000, idleIntervalMs: 600_000 });
     await backup.write('a');
@@ -291,7 +291,7 @@ describe('ownership', () => {
     expect(backup.uploader.status.problem).toContain('the bucket belongs to another copy of this cluster');
   });
 
-  test('the next controller resumes the backup at once, even if a snapshot has replaced the metadata of the last entry', async () => {
+  test('a new controller resumes the backup at once, even if the metadata log no longer goes back to the last bucket entry', async () => {
     const backup = new TestBackup();
     await backup.write('a');
     backup.cluster.restart();
@@ -335,7 +335,7 @@ describe('ownership', () => {
   test.each([
     { isTiered: false },
     { isTiered: true },
-  ])('a copied data directory that takes over uploads its own records, even with equal leader epochs (tiered: $isTiered)', async ({
+  ])('after a takeover, a copied data directory uploads its own records even if leader epochs match (tiered: $isTiered)', async ({
     isTiered,
   }) => {
     const backup = new TestBackup();
@@ -404,7 +404,7 @@ describe('ownership', () => {
     { log: 'the same epochs and offsets', hasSnapshot: false },
     { log: 'a snapshot in place of those offsets', hasSnapshot: true, ageMs: 3_600_000 },
     { log: 'a new snapshot in place of those offsets', hasSnapshot: true },
-  ])("a copy of a data directory never writes while the original cluster writes, even if the copy's metadata log has $log", async ({
+  ])('a copied data directory never writes to the bucket while the original cluster does, even if its metadata log has $log', async ({
     hasSnapshot,
     ageMs = 0,
   }) => {

@@ -20,8 +20,8 @@ import { UploadRound } from './upload-round.ts';
 
 const maxListedProblems = 5;
 /**
- * Number of quick retries after an incomplete cut. They do not wait for a full upload interval, because an election or a new topic makes
- * cuts incomplete only for a moment.
+ * Number of retries after an incomplete cut that do not wait for a full upload interval. An election or a new topic makes cuts incomplete
+ * only briefly.
  */
 const quickAttempts = 4;
 
@@ -55,7 +55,7 @@ export interface UploaderOptions {
 export interface UploaderStatus {
   /** Why the last attempt did not create a restore point; undefined if it did, or if it found nothing new. */
   readonly problem: string | undefined;
-  /** Whether another attempt would fail too, until an operator acts. */
+  /** Whether retries will keep failing until an operator intervenes. */
   readonly needsOperator: boolean;
   /** Whether this cluster has released the prefix, and has accepted no records since. */
   readonly isReleased: boolean;
@@ -92,7 +92,7 @@ export class Uploader {
   #catalog: Catalog | undefined;
   /** The next entry to write. Undefined until the catalog is known to be current and to belong to this cluster. */
   #entry: EntryWriter | undefined;
-  /** Undefined until the first write after the catalog was read. */
+  /** The prefix id and the writer token of this uploader's entries. Undefined after the catalog was read, until the next write. */
   #signature: Pick<EntryHead, 'prefixId' | 'writerToken'> | undefined;
   #cut: Cut | undefined;
   /** The metadata offset that this uploader last wrote. */
@@ -100,7 +100,7 @@ export class Uploader {
   /** Ids of the open logs to upload again. */
   readonly #outdatedLogs = new Set<number>();
   readonly #copiedInEpoch = new Map<number, number>();
-  /** Whether the logs have not changed since the latest restore point. */
+  /** True if no log has changed since the latest restore point. */
   #isAtPoint = false;
   /** Whether any broker has accepted records since this cluster last released the prefix. */
   #hasServed = false;
@@ -108,8 +108,8 @@ export class Uploader {
   #callers: PromiseWithResolvers<void> | undefined;
   #wakeUp: PromiseWithResolvers<void> | undefined;
   /**
-   * True if a new catalog must be stored. This is the case if a stored catalog or a later entry is missing, so that readers cannot rebuild
-   * the catalog.
+   * True if a new catalog must be stored, because readers cannot rebuild the current one. This happens if a stored catalog or a later entry
+   * is missing.
    */
   #needsCatalog = false;
   /** The catalog for which the last sweep found all packs. Undefined if a pack was missing. */
@@ -211,7 +211,7 @@ export class Uploader {
     return head?.isReleased === true && head.writer.clusterId === this.#options.source.clusterId && !this.#hasServed;
   }
 
-  /** Uploads all records up to a new cut. @returns why the cut is not a restore point */
+  /** Uploads all records up to a new cut. @returns the problems that keep the cut from being a restore point, if any */
   async #upload(): Promise<string[]> {
     const { bucket, source, limits, settings, isTiered } = this.#options;
     const catalog = await this.#open();
@@ -293,7 +293,7 @@ export class Uploader {
     this.#catalog = catalog;
     this.#isAtPoint = false;
     await this.#tenure.check(catalog, settings().takeOver, this.#currentAsOfMs).catch(async (error: unknown) => {
-      // Tell the brokers that nothing is uploaded. They then stop deleting local records on the basis of earlier uploads.
+      // Tell the brokers to treat all records as not uploaded. They must no longer rely on earlier uploads when they delete local records.
       if (error instanceof BucketError) await source.announce([]);
       throw error;
     });
@@ -307,7 +307,9 @@ export class Uploader {
     return catalog;
   }
 
-  /** Tells the brokers what is uploaded. Omits logs with a hole, so that their replicas keep all records. */
+  /**
+   * Tells the brokers which offsets are uploaded. Omits logs that have a gap in the bucket, so that their replicas keep all local records.
+   */
   #announce(): Promise<void> {
     const { source } = this.#options;
     const catalog = this.#catalog!;
@@ -351,8 +353,7 @@ export class Uploader {
     this.#storedBytes += entry.packs.bytes;
     if (isReleased) this.#hasServed = false;
     else await this.#tenure.confirm(catalog.head!);
-    // Save the first catalog at once. Every restore point needs the content of the first entry, and the first catalog is a second copy of
-    // that content.
+    // Save the first catalog at once, as a second copy of the first entry's content. Every restore point needs that content.
     const isDue = catalog.savedSequence === 0 || catalog.sequence >= catalog.savedSequence + limits.entriesPerCatalog;
     if (!isDue && !this.#needsCatalog) return;
     await bucket.writeEntry(catalog.toEntry(), 'catalogs');
@@ -383,9 +384,8 @@ export class Uploader {
   }
 
   /**
-   * Forgets unreadable objects once all restore points up to their sequence numbers have expired, and a later point is complete. A sweep
-   * must have confirmed that this point is complete. The catalog alone cannot, because it may still refer to deleted packs that an
-   * unreadable entry had merged.
+   * Forgets unreadable objects once the restore points that they affect have expired. A sweep must first confirm that a later restore point
+   * is complete. The catalog is no proof of that, because it may still refer to deleted packs.
    */
   #forgetExpiredDamage(catalog: Catalog): void {
     const end = Math.min(catalog.head!.oldestSequence, catalog.savedSequence);
@@ -417,7 +417,7 @@ export class Uploader {
     const mayDelete = catalog.unreadable.size === 0 && !this.#needsCatalog && this.#damage.holes.length === 0 && !lacksRecords;
     const swept = sweep(bucket, needed, { mayDelete, nowMs: retentionNow() })
       .then((missing) => {
-        // Start the next merge at once, because it finds the logs to upload again. Until those logs are uploaded, new restore points also
+        // Start the next merge at once, because the merge finds the logs that must be uploaded again. Until then, new restore points also
         // depend on the missing packs.
         if (this.#damage.setMissing(missing)) this.#mergeAt = 0;
         this.#completeCatalog = missing.some((name) => name.startsWith(folders.packs)) ? undefined : catalog;
@@ -471,7 +471,8 @@ export class Uploader {
   }
 
   /**
-   * Finds the compacted logs to upload again. The bucket keeps every value of a compacted log, and a new upload lets the old values expire.
+   * Finds the compacted logs that must be uploaded again. The bucket also keeps the values that compaction has removed. These old values
+   * can expire only after a new upload.
    */
   #findCompactedLogs(catalog: Catalog): void {
     for (const partition of this.#cut!.partitions) {

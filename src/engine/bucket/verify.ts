@@ -25,7 +25,10 @@ export interface VerifyPosition {
 
 export interface VerifyOptions {
   readonly from?: VerifyPosition | undefined;
-  /** Called at the start of each phase. @param total bytes of packs, or number of entries */
+  /**
+   * Called at the start of each phase.
+   * @param total the size of all packs in bytes, or the number of entries, depending on the phase
+   */
   observe?(phase: 'packs' | 'entries', total: number): Promise<{ at(done: number): void; end(): void }>;
 }
 
@@ -46,8 +49,8 @@ export interface VerifyReport {
   readonly lostPoints: readonly { readonly first: PointReference; readonly last: PointReference; readonly count: number }[];
   readonly lastGoodPoint: PointReference | undefined;
   /**
-   * The damaged packs that future restore points will need too. If such a pack is missing, the uploader uploads its logs again. That is
-   * impossible for tiered topics, because the pack may hold the only copy of their records.
+   * The damaged packs that future restore points also need. If such a pack is missing, the uploader uploads the affected logs again. It
+   * cannot do so for tiered topics, because the pack may hold the only copy of their records.
    */
   readonly neededPacks: readonly { readonly object: string; readonly mayBeTiered: boolean }[];
   /**
@@ -65,7 +68,7 @@ export class Verification {
   readonly #intactPacks = new Set<string>();
   readonly #damagedPacks = new Map<string, { readonly message: string; readonly positions: ReadonlySet<number> }>();
   readonly #damagedEntries = new Map<number, string>();
-  /** Maps the message of any other damage to the name of the damaged object. */
+  /** Damage that is neither in a pack nor in an entry. Maps each error message to the name of the damaged object. */
   readonly #otherDamage = new Map<string, string | undefined>();
   readonly #lostPoints: { first: PointReference; last: PointReference; count: number }[] = [];
   readonly #checked = { packs: 0, bytes: 0, entries: 0, points: 0 };
@@ -73,7 +76,7 @@ export class Verification {
   #signal: AbortSignal | undefined;
   #nextEntry: number;
 
-  /** @param source should have a lease. Without one, a running cluster can make the verification repeat some work */
+  /** @param source should hold a lease. Otherwise, the verification may have to repeat some work if the cluster is running */
   constructor(source: RestoreSource, options: VerifyOptions = {}) {
     this.#source = source;
     this.#options = options;
@@ -101,7 +104,10 @@ export class Verification {
     ];
   }
 
-  /** @throws ObjectStoreError, BucketError for a wrong key, the reason of the signal */
+  /**
+   * Verifies the backup.
+   * @throws ObjectStoreError; BucketError if the key is wrong; `signal.reason` if the run is aborted
+   */
   async run(signal?: AbortSignal): Promise<VerifyReport> {
     this.#signal = signal;
     await this.#checkAllPacks();
@@ -174,8 +180,8 @@ export class Verification {
   }
 
   /**
-   * Checks the two newest stored catalogs. @returns the sequence number of the oldest entry that is needed, either for a restore point or
-   * to rebuild a damaged catalog
+   * Checks the two newest stored catalogs.
+   * @returns the sequence number of the oldest entry that a restore point or the rebuild of a damaged catalog needs
    */
   async #checkCatalogs(): Promise<number> {
     const { bucket, catalog } = this.#source;
@@ -215,12 +221,13 @@ export class Verification {
       progress?.end();
     }
     if (this.#damagedEntries.size === 0) return;
-    // Ignore damaged entries that have expired since the catalog was read. Entries from the second newest catalog onwards still count,
-    // because sweeps keep them.
+    // Ignore damaged entries that have expired since the catalog was read. Sweeps keep the second newest catalog and all later entries, so
+    // damage in those entries is still reported.
     const [, spare = 0] = await Array.fromAsync(bucket.listSequences('catalogs'));
     const kept = Math.min(spare, (await bucket.loadCatalog()).head?.oldestSequence ?? 0);
     for (const sequence of this.#damagedEntries.keys()) if (sequence < kept) this.#damagedEntries.delete(sequence);
-    // A resumed verification has skipped the intact restore points before the damage, so it does not know the last intact point yet.
+    // Check again from the start if a resumed verification has found no intact restore point. The last intact point may be among those that
+    // it skipped.
     if (this.#lastGoodPoint === undefined && first > firstNeeded) {
       this.#nextEntry = 0;
       this.#lostPoints.length = 0;
@@ -265,7 +272,7 @@ export class Verification {
     else Object.assign(run, { last: point, count: run.count + 1 });
   }
 
-  /** Decodes the metadata and the committed offsets of the last good point, as a restored cluster would. */
+  /** Decodes the metadata and the committed offsets of the last good restore point, as a restored cluster would. */
   async #checkContent(): Promise<{ image?: MetadataImage; offsetsBeyondEnd: OffsetBeyondEnd[] }> {
     if (this.#lastGoodPoint === undefined) return { offsetsBeyondEnd: [] };
     await this.#keepGoing();

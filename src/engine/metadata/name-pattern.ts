@@ -4,8 +4,8 @@ import { compileClientRe2, expandedSizeOf, lastAlternationOf } from '#util';
 /** Maximum length of a regular expression that is compiled in one step. */
 const maxPatternLength = 1024;
 /**
- * Maximum length of a regular expression that may be split into parts. The limit exists because V8 hashes a string of more than 16,383
- * characters by its length alone, which causes collisions.
+ * Maximum total length of a regular expression that is split into parts. V8 hashes strings of more than 16,383 characters only by their
+ * length, so longer expressions would cause hash collisions.
  */
 const maxSplitLength = 16_000;
 /**

@@ -36,8 +36,8 @@ export class Candidate implements RaftState {
   }
 
   /**
-   * Whether an election that has timed out can continue with these voters in the same epoch. Continuing helps a voter with a slow disk,
-   * which has persisted its vote by now. In a new epoch, that voter would have to persist a new vote, and would be too late again.
+   * Whether a timed-out election can continue in the same epoch with these voters. This helps if a voter has a slow disk. In a new epoch,
+   * the voter would have to persist another vote, and would respond too late again.
    */
   canResumeWith(voters: readonly Voter[]): boolean {
     const { epoch, leaderId } = this.#context.election;

@@ -133,9 +133,9 @@ export class RaftContext {
   }
 
   /**
-   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs, to avoid reusing an epoch
-   * that this node has missed. A voter that was restored from a backup has forgotten its votes, so it could help elect a second leader in
-   * such an epoch. Two logs could then have different records at the same offset and epoch. No follower could detect that divergence (R5).
+   * Chooses the epoch for a new candidacy. The first candidacy after a restart skips a random number of epochs, so that it does not reuse
+   * an epoch. A voter restored from a backup has forgotten its votes, so a reused epoch could get a second leader. Two logs could then
+   * differ at the same offset and epoch, and no follower could detect it (R5).
    */
   nextEpoch(): number {
     const { skippedEpochs } = this.config;

@@ -19,8 +19,7 @@ export function deliverLog(
       failed: reject,
     });
     feed.add(listener);
-    // Use a leader change to detect the end of the delivery. Listeners receive records and leader changes in order, so this leader change
-    // arrives after all records.
+    // Detect the end of the delivery with a dummy leader change. It is queued last, so listeners receive it after all records.
     feed.add({ handleCommit() {}, handleSnapshot() {}, handleLeaderChange: () => resolve() });
     if (loaded !== undefined) feed.push({ type: 'snapshot', snapshot: loaded });
     feed.push({ type: 'commit', upTo: log.logEndOffset });

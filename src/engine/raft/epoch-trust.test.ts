@@ -85,7 +85,7 @@ test('a non-voter can raise the epoch of a leaderless voter by at most 10,000 at
   expect(node.core.epoch).toBeLessThanOrEqual(11_001);
 });
 
-test('a node that has just accepted election requests of non-voters then rejects such requests for 4 s (R15)', () => {
+test('after a node has accepted election requests from non-voters, it rejects further ones for 4 s (R15)', () => {
   const node = runAlone(new TestNode(), 4000);
   node.request(vote(2));
 
@@ -141,7 +141,7 @@ test('an observer whose epoch is later than the leader’s copies the leader’s
 test.each([
   { lastEpoch: 3, highWatermark: 0n, because: 'a later leader has written' },
   { lastEpoch: 1, highWatermark: 2n, because: 'a later leader has committed' },
-])('a stale leader cannot make an observer in a later epoch truncate records that $because (R10)', ({ highWatermark, lastEpoch }) => {
+])('an observer in a later epoch does not truncate records for a stale leader if $because them (R10)', ({ highWatermark, lastEpoch }) => {
   const node = new TestNode({ id: 4, batches: [batch(0n, 1, [1, 2, 3]), batch(1n, lastEpoch)], election: { epoch: 900 } });
   respond(runAlone(node, 100), 3, 2);
   respond(node, 3, 2, { highWatermark });

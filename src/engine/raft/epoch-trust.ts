@@ -10,8 +10,7 @@ import { findVoter, isSameReplica } from './voters.ts';
 /** Long-term limit for the growth of the epoch. At this rate, the int32 epochs last for more than six years. */
 const epochsPerSecond = 10;
 /**
- * The largest epoch increase that voters can cause at once. The limit is higher than the number of epochs that a cluster uses while a node
- * is down.
+ * The largest epoch increase that this node accepts from voters at once. A cluster's epoch grows by less than this while a node is down.
  */
 const voterBurstEpochs = 1_000_000;
 /**
@@ -75,8 +74,8 @@ export class EpochTrust {
     const epochs = isKnown ? this.#voterEpochs : this.#unknownVoterEpochs;
     const step = request.epoch - election.epoch;
     if (step > epochs.available(epochsPerSecond, now)) return 'INVALID_REQUEST';
-    // Do not change any state for a pre-vote from an unknown voter. Only the real vote request starts the period in which unknown voters
-    // are accepted, because it reaches all lagging nodes at the same time.
+    // Do not change any state for a pre-vote from an unknown voter. Unknown voters are accepted for a limited period, which only a real
+    // vote request may start. That request reaches all lagging nodes at the same time.
     if (!isKnown && request.type === 'vote' && request.preVote) return 'NONE';
     epochs.take(step, epochsPerSecond, now);
     if (!isKnown && now >= this.#unknownTurnEndsAt) this.#unknownTurnEndsAt = now + unknownTurnTimeouts * config.electionTimeoutMs;
@@ -84,9 +83,10 @@ export class EpochTrust {
   }
 
   /**
-   * Decides whether this node accepts the epoch and the leader in a response. The response must be from the current epoch or a later one.
-   * @returns the epoch that this node may enter, which is capped if the response is too far ahead. Undefined if this node must ignore the
-   * epoch and the leader
+   * Decides whether this node accepts the epoch and the leader in a response. Call this only for a response from the current epoch or a
+   * later one.
+   * @returns the epoch that this node may enter, or undefined if it must ignore the epoch and the leader. The result is capped if the
+   * response's epoch is too far ahead
    */
   admitResponse(response: RaftResponse & ResponseBase, from: Address): number | undefined {
     const { election, now, voters } = this.#context;
@@ -145,13 +145,13 @@ export class EpochTrust {
   }
 
   /**
-   * Whether this node accepts messages from unknown voters now. They are accepted only in short periods. True if such a period is running
-   * or may start.
+   * Whether this node accepts messages from unknown voters now. It accepts them only during short periods. True if such a period is in
+   * progress or may start now.
    */
   get #isUnknownVotersTurn(): boolean {
     const { config, isElectionDeferred, now, self, voters } = this.#context;
-    // Reject unknown voters if this node is the only voter. It elects itself, and no voter change can be committed without it. This rule
-    // does not apply while its election is deferred, because its log may be stale and lack a voter change.
+    // Reject unknown voters if this node is the only voter, because no voter change can be committed without this node. Make an exception
+    // while its election is deferred. Its log may then be stale, and lack a voter change.
     if (voters.latest.length === 1 && isSameReplica(voters.latest[0]!, self) && !isElectionDeferred) return false;
     if (now < this.#unknownTurnEndsAt) return true;
     return now >= Math.max(this.#lastProgressAt, this.#unknownTurnEndsAt) + votersTurnTimeouts * config.electionTimeoutMs;

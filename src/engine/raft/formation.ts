@@ -108,7 +108,9 @@ export class ClusterFormation implements RequestSender {
     return this.#persisted?.founded === true;
   }
 
-  /** The peer addresses that have not responded to discovery recently. Only responses from brokers without a cluster count. */
+  /**
+   * The addresses of peers that have not responded to discovery recently. A response is ignored if the peer already belongs to a cluster.
+   */
   get silentAddresses(): readonly Address[] {
     return this.#peers.filter(({ lastResponseAt }) => this.#context.now - lastResponseAt > peerTimeoutMs).map(({ address }) => address);
   }
@@ -148,8 +150,8 @@ export class ClusterFormation implements RequestSender {
     const initialVoters = this.initialVoters();
     if (initialVoters.length < majorityOf(this.brokerCount)) return Number.POSITIVE_INFINITY;
     const { config, now, self } = this.#context;
-    // Delay the election until stale DNS entries have expired. This broker has found only itself, perhaps because it now has the former IP
-    // address of its peer. It should then join that peer instead of forming a cluster.
+    // Delay the election until stale DNS entries have expired. This broker has found only itself, but that may be because it has taken over
+    // its peer's old IP address. In that case it must join the peer instead of forming a new cluster.
     if (this.brokerCount === 1 && this.#peers.some(({ address }) => isOtherName(address, self.address)))
       return this.#startedAt + staleDnsMs;
     // Brokers with a higher id wait longer, so that brokers that find each other at the same moment do not split the vote.
@@ -180,7 +182,7 @@ export class ClusterFormation implements RequestSender {
     if (context.highWatermark === 0n) return;
     if (!context.initialVotersCommitted) this.#handleInitialVotersCommitted();
     const voters = context.voters.asOf(context.highWatermark).length;
-    // After an operator has removed a voter, the leader no longer adds voters automatically.
+    // Stop adding voters automatically if an operator has removed a voter, or if no more voters can be added.
     if (this.addsLateBrokers && (voters < this.#maxVotersSeen || !this.#canAddVoters())) this.#persist(undefined);
     this.#maxVotersSeen = Math.max(this.#maxVotersSeen, voters);
   }
@@ -288,7 +290,7 @@ export class ClusterFormation implements RequestSender {
   }
 }
 
-/** Whether two addresses differ only in their DNS names, like those of two brokers in one deployment. */
+/** Whether two addresses have the same port but different DNS names. This is typical of two brokers in one deployment. */
 function isOtherName(one: Address, other: Address): boolean {
   return one.port === other.port && isDnsName(one.host) && isDnsName(other.host) && !isSameAddress(one, other);
 }

@@ -49,15 +49,15 @@ export class Leader implements RaftState {
   readonly #nextBeginQuorumEpochAt = new Map<string, number>();
   readonly #beginQuorumEpochPending = new Set<string>();
   /**
-   * Extra time that the leader waits for fetches from a majority before it resigns. A fast commit resets this time to 0, because it shows
-   * that the fast voters alone form a majority.
+   * Extra time that the leader waits for fetches from a majority before it resigns. A fast commit resets this time to 0, because the commit
+   * shows that a majority of the voters is fast.
    */
   #graceMs: number;
   #appendedAt: number;
 
   /**
-   * @param voteDelayMs how late the votes for this leader arrived. A voter that persisted its vote slowly may also be slow in later writes.
-   * It sends no fetches during a write
+   * @param voteDelayMs how late the votes for this leader arrived. The leader allows extra time for fetches, because a voter with a slow
+   * disk sends no fetches while it writes
    */
   constructor(context: RaftContext, voteDelayMs: number) {
     this.#context = context;
@@ -240,8 +240,8 @@ export class Leader implements RaftState {
     for (const voter of voters.latest) {
       const progress = this.progress.of(voter);
       if (isSameReplica(voter, self)) offsets.push(log.flushedOffset);
-      // Ignore a fetch from a later epoch than the leader's, because it acknowledges no records. A new voter may have sent this fetch while
-      // it was still an observer.
+      // Count only fetches in the leader's epoch, because a fetch in a later epoch acknowledges no records. A new voter may have sent such
+      // a fetch while it was still an observer.
       else if (progress?.endOffset !== undefined && progress.epoch === context.election.epoch) offsets.push(progress.endOffset);
     }
     offsets.sort((a, b) => (a > b ? -1 : a < b ? 1 : 0));

@@ -19,9 +19,8 @@ export function explainLostMetadata(leaderId: number, offset: bigint): string {
 }
 
 /**
- * Checks whether the log may be truncated below the high watermark that an earlier run of this broker saved. Records that were written
- * during a cluster shutdown may be truncated, because losing them is harmless. This can be necessary if the last broker to stop is restored
- * from a backup.
+ * Checks a truncation below the high watermark that an earlier run of this broker saved. Only records written during a cluster shutdown may
+ * be removed, because losing them is harmless. Such a truncation can happen if the broker that stopped last is restored from a backup.
  * @throws ClusterMismatchError if the truncation would remove any other committed record
  */
 export async function checkTruncationOfCommitted(log: Log, offset: bigint, leaderId: number): Promise<void> {

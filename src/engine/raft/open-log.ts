@@ -112,8 +112,8 @@ class MetadataLogOpener {
   }
 
   /**
-   * Creates the error for a broker whose votes are unknown. Such a broker must not start with its old directory id, because it could vote
-   * twice in an epoch (R2).
+   * Creates the startup error for a broker that has lost the record of its votes. This broker must not start with its old directory id,
+   * because it could vote twice in an epoch (R2).
    */
   #unknownVotesError(problem: string): Error {
     return new Error(
@@ -136,7 +136,7 @@ class MetadataLogOpener {
   async #inspect(): Promise<IntactLog | { readonly failure: KafkaError; readonly flushedOffset: bigint }> {
     const failed = this.#failedLog;
     if (failed !== undefined) {
-      // The log may be intact, for example if too many files are open.
+      // Rethrow any failure other than corruption. After such a failure, for example too many open files, the log may still be intact.
       if (!(failed.failure instanceof CorruptLogError)) throw failed.failure;
       return { failure: failed.failure, flushedOffset: failed.recoveryPoint };
     }

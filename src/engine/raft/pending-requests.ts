@@ -70,7 +70,7 @@ export class PendingRequests {
         resolve({ ...response, bytes: read.records });
         return;
       }
-      // While the log was read, this node may have lost leadership and truncated the log.
+      // Check the leadership again after the read. In the meantime, this node may have lost leadership and truncated the log.
       read.then(
         ({ records: bytes }) =>
           resolve(isLeader(response.epoch) ? { ...response, bytes } : { ...response, error: 'NOT_LEADER_OR_FOLLOWER' }),

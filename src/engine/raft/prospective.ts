@@ -50,8 +50,8 @@ export class Prospective implements RaftState {
     // pre-vote.
     if (this.leader === undefined || request.type !== 'vote' || !refused) return;
     this.#votes.countRefusedConnection(request.voter);
-    // End the pre-vote if it can no longer succeed. A voter may have denied it because that voter has not noticed the leader's failure yet.
-    // This node retries the pre-vote when the leader refuses the next connection.
+    // End the pre-vote if it can no longer succeed. Some voters may not have noticed the leader's failure yet. So this node retries the
+    // pre-vote the next time that the leader refuses a connection.
     if (this.#votes.isLost) this.#endPreVote(this.#context.electionDeadline());
   }
 

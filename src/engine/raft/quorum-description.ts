@@ -11,8 +11,8 @@ type ReplicaDescription = PartitionDescription['currentVoters'][number];
 
 /**
  * Builds the DescribeQuorum response. The leader describes all voters and observers; other brokers respond with NOT_LEADER_OR_FOLLOWER.
- * Before the cluster is formed, brokers use DescribeQuorum for peer discovery. In this phase, the response lists all brokers as observers.
- * The private field `discovery` then shows which entry is this broker and which entries are its peers.
+ * Before the cluster is formed, the response serves peer discovery and lists all brokers as observers. The non-standard field `discovery`
+ * then identifies this broker and its peers in that list.
  */
 export function describeQuorum(
   request: DescribeQuorumRequest,

@@ -276,7 +276,7 @@ function winNextPreVote(node: TestNode): void {
 test.each([
   { answer: 'late', newEpochs: 0 },
   { answer: 'denied', newEpochs: 1 },
-])('if a vote was $answer, the candidate’s next election attempt raises the epoch by $newEpochs', ({ answer, newEpochs }) => {
+])('if a vote request was $answer, the candidate’s next election attempt raises the epoch by $newEpochs', ({ answer, newEpochs }) => {
   const node = new TestNode();
   winNextPreVote(node);
   const { epoch } = node.core;
@@ -290,7 +290,7 @@ test.each([
 test.each([
   { commitMs: 10, waitsLonger: false },
   { commitMs: 2000, waitsLonger: true },
-])('after late votes and a commit in $commitMs ms, the leader extends its timeout for fetches: $waitsLonger', ({
+])('a leader that is elected late extends its fetch timeout only after a slow commit ($commitMs ms: $waitsLonger)', ({
   commitMs,
   waitsLonger,
 }) => {

@@ -59,13 +59,14 @@ export class RaftNode {
   constructor(options: RaftNodeOptions) {
     const { clusterId, election, formation, log, now } = options;
     const isEmpty = log.endOffset === 0n && log.startOffset === 0n && options.voters.latest.length === 0;
-    // Without `formation.json`, the cluster counts as formed if this node has a cluster id, and its log has data or is being repaired.
+    // If `formation.json` is missing, infer whether the cluster is formed. It is formed if this node has a cluster id, and the log is
+    // either non-empty or under repair.
     const founded = formation?.founded ?? (clusterId !== undefined && (!isEmpty || options.repairTarget !== undefined));
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
     context.now = now;
-    // Detect a broker that was forming a cluster alone, because it must finish forming that cluster. Such a broker is the only voter, and
-    // has neither a cluster id nor `formation.json`. A broker with peers writes that file before it votes.
+    // A broker that began to form a cluster alone must finish forming it. Such a broker is the only voter, and has no cluster id and no
+    // `formation.json`. A broker with peers would have written that file before voting.
     const isBootstrappingAlone =
       formation === undefined && clusterId === undefined && options.voters.latest.map(({ id }) => id).join() === String(context.self.id);
     context.formation = new ClusterFormation(context, isBootstrappingAlone ? { named: [], founded: false } : formation, now);
@@ -264,8 +265,8 @@ export class RaftNode {
     const leader =
       leaderId >= 0 && leaderId !== context.self.id && leaderAddress !== undefined ? { id: leaderId, address: leaderAddress } : undefined;
     if (epoch < own) {
-      // Follow the leader of an earlier epoch if it has served this fetch. This node must then be an observer, because a leader rejects
-      // fetches from voters in a later epoch.
+      // Follow a leader with a lower epoch if it has served this fetch. This happens only on an observer, because a leader rejects the
+      // fetches of voters with a higher epoch.
       const isServed = response.type === 'fetch' && error === 'NONE' && epoch >= context.log.lastEpoch;
       if (isServed && leader !== undefined && this.#state.name === 'unattached') this.#becomeFollower(epoch, leader);
       return;
@@ -326,7 +327,8 @@ export class RaftNode {
       this.#becomeUnattached(epoch);
       return;
     }
-    // Keep the current epoch and vote if this node follows the leader of an earlier epoch as an observer (R3).
+    // Persist the new election state, unless the leader's epoch is older than this node's. In that case, this node follows as an observer,
+    // and keeps its epoch and vote (R3).
     if (epoch >= this.epoch) this.#context.persistElection({ epoch, leaderId: leader.id, votedFor: this.#votedForIn(epoch) });
     this.#context.electionEnded();
     const follower = new Follower(this.#context, leader, this.#context.election.votedFor);

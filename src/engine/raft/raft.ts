@@ -338,8 +338,8 @@ export class Raft {
     if (end.endOffset <= logStartOffset || this.#log.epochs.epochOf(end.endOffset - 1n) !== end.epoch || end.endOffset >= upTo)
       return Buffer.alloc(0);
     const { records } = await this.#log.read({ fetchOffset: end.endOffset, upTo, maxBytes: 1 << 20 });
-    // Check that the first batch starts exactly at the end of the other node's log. That log can end in the middle of a local batch, if a
-    // voter has reused an epoch after a restore from a backup.
+    // Return the batches only if the first one starts exactly at the end of the other node's log. That log can end in the middle of a local
+    // batch, if a voter has reused an epoch after a restore from a backup.
     const [first] = batchesIn(records);
     return first?.baseOffset === end.endOffset ? records : Buffer.alloc(0);
   }

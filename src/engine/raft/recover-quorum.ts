@@ -29,7 +29,7 @@ export interface QuorumRecoveryOptions {
   readonly execute: boolean;
   /** Receives the whole metadata log before {@link recordsToAdd} is called. */
   readonly listener: RaftListener;
-  /** Returns the metadata records to append, so that the metadata is valid for a cluster with only this broker. */
+  /** Returns the metadata records that turn the cluster into a valid cluster with only this broker. */
   recordsToAdd(survivor: number): readonly Buffer[];
 }
 

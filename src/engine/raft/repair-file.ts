@@ -11,8 +11,8 @@ export interface RepairState {
   /** Whether the broker must still move the corrupt log to the quarantine. */
   readonly settingAside: boolean;
   /**
-   * A copy of `formation.json`, which holds the original `--peers` of a new cluster. The file moves to the quarantine with the corrupt log.
-   * The broker then restores the file from this copy.
+   * A copy of `formation.json`, which holds the original `--peers` of a new cluster. The file itself is quarantined together with the
+   * corrupt log, and is then restored from this copy.
    */
   readonly formation: FormationState | undefined;
 }

@@ -4,7 +4,7 @@ import type { Voter } from './types.ts';
 
 const voter: Voter = { id: 1, directoryId: 'voter', address: { host: 'a', port: 1 } };
 
-test('a node that invents directory ids cannot evict voters or other observers from the progress table', () => {
+test('fetches with many fake directory ids do not evict voters or other observers from the progress table', () => {
   const progress = new ReplicaProgress();
   const observer = { id: 4, directoryId: 'observer' };
   const flood = (now: number) => {

@@ -286,7 +286,7 @@ test('a voter that restarts with an empty disk becomes a voter again automatical
   expect(hosts.brokers.get('b1')!.committed).toEqual(['a', 'b', 'c']);
 });
 
-test('a broker with an empty disk becomes a voter again even if the leader fails before it has added the new directory id', async () => {
+test('after losing its disk, a broker becomes a voter again, even if the leader fails before adding the new directory id', async () => {
   const hosts = await startThreeBrokers(172);
   await hosts.commit('a');
   const name = hosts.leader!.raft.nodeId === 2 ? 'b3' : 'b2';

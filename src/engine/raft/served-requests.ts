@@ -45,7 +45,7 @@ function onlyPartition<P>(topics: readonly { readonly topicName: string; readonl
 /**
  * Returns the address of the sender or of a voter; undefined if the request contains no listeners. Brokers connect to this address, and
  * voter changes store it in the metadata log.
- * @throws KafkaError INVALID_REQUEST if no broker can have this address
+ * @throws KafkaError INVALID_REQUEST if the address is invalid
  */
 function endpointOf(listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[]): Address | undefined {
   const listener = listeners.find(({ name }) => name === listenerName) ?? listeners[0];

@@ -50,7 +50,10 @@ export class StoppedQuorum {
     this.#voters = voters;
   }
 
-  /** @throws KafkaError, LogDirectoryError if a broker is running, or if a voter is missing, corrupt or belongs to another cluster */
+  /**
+   * Opens the metadata logs of a stopped quorum, and makes them identical. @throws KafkaError or LogDirectoryError if a broker is running,
+   * or if a voter is missing, corrupt or belongs to another cluster
+   */
   static open(options: StoppedQuorumOptions): Promise<StoppedQuorum> {
     return StoppedQuorum.#open(options, (quorum) => quorum.#makeLogsIdentical());
   }

@@ -217,7 +217,7 @@ export interface DiscoveryResponse {
   readonly type: 'discover';
   /** Cluster id of the responding broker; undefined if it does not belong to a cluster yet. */
   readonly clusterId: string | undefined;
-  /** The responding broker; undefined if it belongs to a cluster. */
+  /** The responding broker. Set only while that broker does not belong to a cluster. */
   readonly self: Voter | undefined;
   /** The live peers that the responding broker has found; empty if it belongs to a cluster. */
   readonly knownPeers: readonly ReplicaKey[];
@@ -293,7 +293,7 @@ export type RaftEffect =
    * listeners.
    */
   | { readonly type: 'installSnapshot'; readonly snapshot: SnapshotId }
-  /** A configuration error: this node must leave the quorum. `message` is for the operator. */
+  /** This node must leave the quorum because of a configuration error. `message` is for the operator. */
   | { readonly type: 'fatal'; readonly message: string };
 
 /** Content of `formation.json`, which keeps the original `--peers` while the cluster is being formed. See formation.ts. */
@@ -327,7 +327,7 @@ export interface RaftConfig {
    */
   readonly formationGraceMs: number;
   /**
-   * The leader adds voters automatically only up to this number. It adds the brokers that were down when the cluster was formed. Operators
+   * The leader automatically adds the brokers that were down when the cluster was formed, until the quorum has this many voters. Operators
    * can add more voters.
    */
   readonly maxVoters: number;
@@ -339,13 +339,13 @@ export interface RaftConfig {
   /** Whether this node can form a new cluster. Otherwise it waits until a peer belongs to a cluster, and joins as an observer. */
   readonly formsCluster: boolean;
   /**
-   * Whether a node that restarts as the only voter defers its election until `allowElection`. The reason is that its log may be a backup
-   * from before other voters joined.
+   * Whether a node that restarts as the only voter defers its election until `allowElection`. Its log may have been restored from a backup
+   * that was taken before other voters joined.
    */
   readonly defersAsOnlyVoter: boolean;
   /**
-   * Whether a restarted node also defers its election if it is one of several voters. The reason is that all logs may have been restored
-   * from backups, and the node with the most recent log must be elected.
+   * Whether a restarted node defers its election even if there are other voters. All their logs may have been restored from backups, and
+   * the node with the most recent log must be elected.
    */
   readonly defersAmongVoters: boolean;
 }

@@ -49,7 +49,8 @@ export class Unattached implements RaftState {
   }
 
   handleResponse(_request: RaftRequest, response: RaftResponse): void {
-    // Handle only a leader of an earlier epoch here. Any other leader in the response has already made this node a follower.
+    // Handle only responses that name the leader of an earlier epoch. If the response names any other leader, this node has already become
+    // a follower.
     const namesEarlierLeader = response.type === 'fetch' && response.epoch < this.#context.election.epoch;
     this.#earlierLeader =
       namesEarlierLeader && this.#earlierLeader === undefined && response.leaderAddress !== undefined

@@ -33,7 +33,7 @@ test('vote requests go to all --peers addresses if an address in the VotersRecor
   expect(three.addressesToTry(three.voters[2]!)).toEqual(addresses(8082, 8083));
 });
 
-test('INVALID_VOTER_KEY counts as a denied vote only when every address of the voter has returned it', () => {
+test('INVALID_VOTER_KEY counts as a denied vote only after all addresses of the voter have returned this error', () => {
   const three = createVoteCounter([8080, 8081, 8082], [8082, 8083]);
   three.countVote(three.voters[1]!, response('NONE'));
   three.countVote(three.voters[2]!, response('INVALID_VOTER_KEY'));

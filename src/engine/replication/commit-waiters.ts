@@ -9,7 +9,7 @@ interface Waiter {
 
 /**
  * Produce requests with acks=all that wait until their last record is committed. DeleteRecords requests also wait here, until all in-sync
- * replicas have deleted the records. The requests are not always sorted by offset, because a duplicate batch waits for the offset of the
+ * replicas have deleted the records. The requests may be out of offset order, because a duplicate batch waits for the offset of the
  * original batch.
  */
 export class CommitWaiters {

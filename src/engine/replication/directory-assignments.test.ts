@@ -6,7 +6,7 @@ test.each([
   { leader: 1, allowsUncleanLeaders: false, expected: true },
   { leader: -1, allowsUncleanLeaders: false, expected: false },
   { leader: -1, allowsUncleanLeaders: true, expected: true },
-])('a corrupt log (leader: $leader, unclean elections allowed: $allowsUncleanLeaders) may be replaced: $expected', (given) => {
+])('with leader $leader and unclean elections allowed=$allowsUncleanLeaders, mayReplaceCorruptLog returns $expected', (given) => {
   const replicas = { replicas: [1, 2], directories: ['disk', lostDirectory], isr: [1], elr: [] };
   const image = { ...replicas, leader: given.leader } as unknown as PartitionImage;
 

@@ -41,11 +41,11 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Reports the data directory of a replica if the metadata lacks it. The controller does not elect a replica whose directory is unknown.
-   * Reports nothing if the metadata lists another directory for an electable replica. That replica's disk was replaced, so it lacks records
-   * and must not be elected.
-   * @param mayReturn whether a replica that was reported as lost may lead again. This is allowed if its log has records, or if the topic
-   * allows unclean leader elections
+   * Reports the data directory of a replica if the metadata lacks it. The controller cannot elect the replica until then. Reports nothing
+   * if the metadata lists another directory for an electable replica. In that case the disk was replaced, so the replica lacks records and
+   * must not be elected.
+   * @param mayReturn whether a replica that was reported as lost may lead again. True if its log has records, or if the topic allows
+   * unclean leader elections
    */
   reportDirectory(topicId: string, image: PartitionImage, mayReturn: () => boolean): void {
     const { nodeId, directoryId } = this.#options;

@@ -37,8 +37,8 @@ export class FollowerProgress {
     now: number,
   ): void {
     if (fetch.fetchOffset >= leaderLogEndOffset) this.#caughtUpAt = now;
-    // The follower now has all records that the leader had at the follower's previous fetch. So the follower counts as caught up at the
-    // time of that previous fetch.
+    // The follower has now reached the log end offset that the leader had at the previous fetch. So the follower was caught up as of that
+    // fetch.
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAt > this.#caughtUpAt) this.#caughtUpAt = this.#fetchedAt;
     this.keepsPace = this.#leaderEndAtFetch >= 0n && fetch.fetchOffset >= this.#leaderEndAtFetch;
     this.#fetchedAt = now;

@@ -25,8 +25,8 @@ export interface FollowedLeader {
 
 export interface FollowerOptions extends FollowedLeader {
   /**
-   * Truncated records at or above this offset are known to be uncommitted. If undefined, any truncated record may have been committed, and
-   * is therefore quarantined.
+   * Records at or above this offset are known to be uncommitted, so a truncation may discard them. If undefined, all truncated records are
+   * quarantined, because they may have been committed.
    */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
@@ -59,8 +59,8 @@ export class Follower {
    */
   contact: Contact = 'none';
   /**
-   * The leader's log end offset, if the leader's log is a prefix of this log. Set from the first fetch response that reports the divergence
-   * until the truncation. Otherwise -1.
+   * The leader's log end offset, if the leader's log is a prefix of this log; otherwise -1. Set when a fetch response first reports the
+   * divergence, and reset by the truncation.
    */
   commonEndOffset = -1n;
   #hasKeptStart = false;
@@ -72,8 +72,8 @@ export class Follower {
   #hasEnded = false;
   #isBehind: boolean;
   /**
-   * The leader numbers each compaction that removes tombstones. This is the leader's latest number at the time when this replica started to
-   * copy the log. A compaction with a higher number may have removed tombstones that this replica has not fetched.
+   * Number of the leader's latest compaction when this replica started to copy the log. The leader numbers only compactions that remove
+   * tombstones. A later compaction may have removed tombstones that this replica has not fetched.
    */
   #copiedAfterCompaction = 0;
 
@@ -141,8 +141,8 @@ export class Follower {
   async truncate(epochEnd: EpochEnd, { isInGap, logStartOffset }: { isInGap: boolean; logStartOffset: bigint }): Promise<void> {
     this.#assertIsFollowing();
     const log = this.#log;
-    // If the local log is empty, truncate to the leader's log start offset. The divergence must then be in the tiered records in the
-    // bucket, and an empty log has no leader epochs to locate it.
+    // If the local log is empty, truncate to the leader's log start offset. In this case, the logs diverge in the tiered records. An empty
+    // log has no leader epochs with which to find the exact offset.
     const offset = log.logStartOffset === log.logEndOffset ? logStartOffset : truncationOffset(log, epochEnd);
     // Throw, so that the fetcher backs off and warns. Otherwise the next fetch would get the same response.
     if (offset >= log.logEndOffset)
@@ -221,9 +221,9 @@ export class Follower {
   }
 
   /**
-   * Prepares this log for a log start offset that the leader has only guessed. The leader cannot tell whether its earlier records were
-   * deleted by retention or lost. So this method quarantines the local records below that offset. It also stores that the offset is a
-   * guess, so that future followers of this replica keep their records too (C3).
+   * Called when the leader has only guessed its log start offset, and cannot tell whether earlier records were deleted by retention or
+   * lost. Quarantines the local records below that offset. Also marks the offset as guessed, so that future followers of this replica keep
+   * their records too (C3).
    */
   async adoptGuessedStart(leaderLogStartOffset: bigint): Promise<void> {
     const { logStartOffset: from, logEndOffset } = this.#log;

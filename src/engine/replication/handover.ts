@@ -1,19 +1,19 @@
 /**
- * A handover is a planned change of a partition's leader. This file has the state machine of the old leader, and does no I/O.
- * Invariant: the leader proposes a successor to the controller only if the successor has all of the leader's records. After the proposal,
- * the leader acknowledges no uncommitted record (P17).
+ * State machine of the old leader during a handover, which is a planned change of a partition's leader. It does no I/O. Invariant: the
+ * leader proposes a successor to the controller only if the successor has all of the leader's records. After the proposal, the leader
+ * acknowledges only committed records (P17).
  */
 
 /**
- * How long a leader rejects writes during a handover. After this time, the leader either abandons the attempt, or waits only for its
- * successor and no longer for the other followers.
+ * How long a leader rejects writes during a handover. After this time, the leader either abandons the attempt or stops waiting for
+ * followers other than the successor.
  */
 const maxPauseMs = 500;
 /** How long the leader waits for its successor to nearly catch up, if the handover has the urgency `optional`. */
 const maxWaitMs = 3000;
 /**
- * Limits the pause in writes during a required handover, as a fraction of the time that the leader has already waited. The allowed pause
- * grows over time, so the handover completes even if the successor always lags.
+ * Maximum write pause during a required handover, as a fraction of the time that the leader has already waited. The maximum therefore
+ * grows, so the handover completes even if the successor always lags.
  */
 const pauseShareOfWait = 0.2;
 
@@ -86,8 +86,8 @@ export class Handover {
     if (this.#state === 'waiting' && urgency === 'optional' && waitedMs > maxWaitMs) this.#state = 'cancelled';
     if (this.#state !== 'draining') return;
     const isLate = !this.isPausing(now);
-    // Once writes have been paused for the maximum time, the handover may proceed even if an in-sync replica lacks records. That replica or
-    // the leader's own disk may be slow. The successor has the records, but the waiting producers must retry.
+    // After writes have been paused for the maximum time, the handover may proceed even if an in-sync replica lacks records. The cause may
+    // be a slow replica or a slow disk on the leader. The next leader has the records, but waiting producers must retry.
     const isDue = isDrained ? urgency !== 'stop' : isLate && !(urgency === 'optional' && hasWaitingProducers);
     if (canPropose && isDue) this.#state = 'proposed';
     else if (isLate && urgency !== 'stop') this.#state = urgency === 'optional' ? 'cancelled' : 'waiting';

@@ -13,9 +13,9 @@ import type { Partition } from './partition.ts';
 const rejectionErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['INELIGIBLE_REPLICA', 'INVALID_REQUEST', 'OPERATION_NOT_ATTEMPTED']);
 
 /**
- * Error codes that mean that the partition has changed since the leader proposed its ISR change. The change may still have been applied, by
- * an earlier attempt whose response was lost. So both the old and the proposed ISR limit the high watermark until the metadata log shows
- * the current ISR.
+ * Errors that mean that the partition has changed since the leader proposed its ISR change. An earlier attempt with a lost response may
+ * still have applied the change. So the high watermark waits for both the old and the proposed ISR, until the metadata shows the current
+ * ISR.
  */
 const staleProposalErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'INVALID_UPDATE_VERSION',

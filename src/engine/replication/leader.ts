@@ -48,10 +48,7 @@ export interface LeaderContext {
   hasBrokerSession(): boolean;
   /** See `ReplicaManager.handOverAll`. */
   isStopping?(): boolean;
-  /**
-   * For a follower with a slow disk, returns whether a partition with this ISR needs that follower. Returns undefined if the follower's
-   * disk is not slow.
-   */
+  /** Returns whether a follower with a slow disk is needed in this ISR. Returns undefined if the follower's disk is not slow. */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
   minInsyncReplicas(partition: number): number;
@@ -205,10 +202,10 @@ export class Leader {
   }
 
   /**
-   * Decides whether to step down for a follower whose log is more recent. This leader may lack records if its disk was restored from a
-   * snapshot. The follower qualifies if it is in the ISR or ELR, or has all records of this leader. It also qualifies if its high watermark
-   * is above this leader's log end offset.
-   * @param own the end of this leader's log at its election. Call this method only while no later record is committed
+   * Decides whether this leader steps down for a follower with a more recent log. A leader may lack records if its disk was restored from a
+   * snapshot. The follower must also meet one of three conditions. It is in the ISR or ELR, it has all of this leader's records, or its
+   * high watermark exceeds this leader's log end offset. Call this method only until the first record is committed after the election.
+   * @param own the end of this leader's log at its election
    */
   considerReplacement(fetch: FollowerFetch, own: LogPosition, now: number): void {
     const { replicaId: brokerId, brokerEpoch, lastFetchedEpoch: lastEpoch, fetchOffset: logEndOffset, highWatermark = 0n } = fetch;
@@ -287,7 +284,10 @@ export class Leader {
     return isSlow || removingReplicas.includes(nodeId) || damagedReplicas.includes(nodeId) ? 'required' : 'optional';
   }
 
-  /** @param id a member of the maximal ISR */
+  /**
+   * Whether a replica has all records of the leader's log.
+   * @param id a member of the maximal ISR
+   */
   #hasAllRecords(id: number, { highWatermark, logEndOffset }: LogOffsets): boolean {
     return highWatermark === logEndOffset || (this.#followers.get(id)?.logEndOffset ?? logEndOffset) >= logEndOffset;
   }
@@ -312,10 +312,9 @@ export class Leader {
 
   /**
    * Proposes to remove followers from the ISR if they have not caught up for replica.lag.time.max.ms. Also removes followers that fetch
-   * below the high watermark, because they have lost committed records and must not be elected.
-   * Sometimes the followers reach the controller but do not fetch, probably because they cannot connect to this broker. If too few replicas
-   * would remain without them, the leader proposes to remove itself instead. This is safe, because these followers are still in the ISR and
-   * have all committed records.
+   * below the high watermark, because they have lost committed records. Followers that reach the controller but do not fetch probably
+   * cannot connect to this leader. If removing them would leave too few replicas, the leader proposes to remove itself instead. This is
+   * safe, because they are still in the ISR and have all committed records.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     const isUnreachable = this.#watchReachability(now);
@@ -381,9 +380,9 @@ export class Leader {
   }
 
   /**
-   * Checks whether this leader is unreachable. True if no follower has connected for replica.lag.time.max.ms, and the followers could
-   * accept writes without this leader. This check is needed for idle partitions, whose followers never lag. For example, a transaction
-   * coordinator's partition may be idle only because other brokers cannot connect to its leader.
+   * Checks whether this leader is unreachable: no follower has connected for replica.lag.time.max.ms, and the followers could accept writes
+   * without this leader. Follower lag cannot reveal this in an idle partition. A transaction coordinator's partition, for example, may be
+   * idle only because other brokers cannot reach its leader.
    */
   #watchReachability(now: number): boolean {
     const context = this.#context;
@@ -395,8 +394,8 @@ export class Leader {
       this.#unreachableSince = undefined;
       return false;
     }
-    // Wait longer than a broker session before this leader counts as unreachable. If this process was only paused, the followers fetch
-    // again in that time. If the followers are dead, the controller fences them in that time.
+    // Wait longer than the broker session timeout before this leader counts as unreachable. That gives live followers time to fetch again
+    // after a pause of this process. It also gives the controller time to fence dead followers.
     this.#unreachableSince ??= now;
     const isConfirmed = now - this.#unreachableSince > 1.5 * context.maxSilenceMs;
     return isConfirmed && others.every((id) => this.#isSilent(id, now, context.replicaLagTimeMaxMs));

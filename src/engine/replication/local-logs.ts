@@ -27,15 +27,15 @@ export interface LocalLogsOptions {
 }
 
 /**
- * Creates, opens and deletes the logs of this broker's replicas. Uses the topic id to recognize the log of a deleted topic with the same
- * name. A log that is missing from the current metadata is deleted only if earlier metadata listed it. Otherwise the log is quarantined,
- * because the metadata may be older than the log, for example after a restore or `quorum recover`.
+ * Creates, opens and deletes the logs of this broker's replicas. Topic ids distinguish topics with the same name. A log is deleted only if
+ * the metadata listed it earlier and no longer does. Other unknown logs are quarantined, because the metadata may be older than the log.
+ * That can happen after a restore or `quorum recover`.
  */
 export class LocalLogs {
   readonly #options: LocalLogsOptions;
   /**
-   * Topic names of all replicas that were ever assigned to this broker in a metadata image. Undefined once the broker has compared the logs
-   * from its earlier runs with the metadata.
+   * Topic name of each replica that the metadata has ever assigned to this broker, by replica key. Becomes undefined after {@link
+   * deleteStrays} has checked the logs from earlier runs.
    */
   #assigned: Map<string, string> | undefined = new Map();
   /** The replicas whose topic id was found in the directory of another topic. Such a directory may have files of both topics. */
@@ -76,8 +76,8 @@ export class LocalLogs {
     }
     this.#assertNotMisplaced(topic.name, image.partition, metadata);
     await this.#removeUnassignedCollision(topic.name, image.partition, metadata);
-    // Keep a corrupt log for manual repair if it belongs to this topic or if its topic is unknown. Any other log in this directory belongs
-    // to another topic.
+    // If the existing log is corrupt, keep it for manual repair, provided that it belongs to this topic or its topic is unknown. Otherwise,
+    // an existing log belongs to another topic, and must be removed.
     const corruption = this.findCorruption(topic, image.partition);
     if (corruption !== undefined && !mayReplaceCorrupt()) throw corruption;
     if (corruption !== undefined) await logDirectory.renameToStray(topic.name, image.partition);
@@ -123,9 +123,9 @@ export class LocalLogs {
   }
 
   /**
-   * Repairs a log with missing offsets: marks it as corrupt, so that this replica copies the leader's log. Does nothing unless another
-   * broker leads the partition, because this log may have the only copy of its remaining records. Gaps that are known as damaged ranges are
-   * repaired by `RangeRepairs` instead.
+   * Marks a log with missing offsets as corrupt, so that this replica copies the leader's log. Does so only if another broker is the
+   * leader. Otherwise, this log may have the only copy of its records. Skips gaps that are known as damaged ranges, because `RangeRepairs`
+   * repairs them.
    */
   repairMissingOffsets(topic: TopicImage, { partition, leader }: PartitionImage): void {
     const { logDirectory, nodeId } = this.#options;

@@ -50,8 +50,8 @@ export class LocalPartitions {
   }
 
   /**
-   * Finds a partition that this broker leads or follows, because consumers can also fetch from followers (KIP-392).
-   * @throws KafkaError as {@link leader}
+   * Finds a partition that consumers can read on this broker. The broker may be its leader or a follower (KIP-392).
+   * @throws KafkaError with the same codes as {@link leader}
    */
   readable(topic: string, index: number, currentLeaderEpoch = -1, topicId?: string): Partition {
     const partition = this.#find(topic, index, topicId);

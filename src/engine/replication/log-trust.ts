@@ -8,20 +8,20 @@ import assert from 'node:assert/strict';
 import type { LogPosition } from '#metadata';
 
 /**
- * `followsSinceEpoch` is the first leader epoch in which this replica got a response from a leader. Missing records from that epoch on mean
- * only that the replica was lagging, not that it has lost them.
+ * `followsSinceEpoch` is the first leader epoch in which a leader responded to this replica. The replica may lack records of that epoch or
+ * later epochs. This means only that it was lagging, not that it has lost records.
  */
 type State =
   /**
-   * The log contains records from an earlier run, which the other replicas may lack. Since the restart, this replica has not been the
-   * leader and has not reached a leader.
+   * The log contains records from an earlier run, which the other replicas may lack. Since the restart, this replica has neither been the
+   * leader nor had contact with a leader.
    */
   | { readonly name: 'uncompared' }
   /** The log may lack committed records. */
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
   /**
-   * This replica was elected while its log was unverified. Until the leader commits a new record, it steps down for any follower with a
-   * more recent log.
+   * This replica was elected leader while its log was unverified. It steps down if a follower has a more recent log. This rule ends when
+   * the leader commits a new record.
    */
   | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
   /** The log has matched the log of another replica, and has stayed in sync since. */
@@ -39,8 +39,8 @@ export class LogTrust {
   #state: State;
   #isLeader = false;
   /**
-   * The last leader epoch in which this replica was the leader or a follower. In that epoch, its records from `uncommittedFrom` on were
-   * neither committed nor acknowledged.
+   * The last leader epoch in which this replica was the leader or a follower. Its records at or above `uncommittedFrom` were neither
+   * committed nor acknowledged in that epoch.
    */
   #lastRole: { readonly leaderEpoch: number; readonly uncommittedFrom: bigint | 'if in sync' } | undefined;
 
@@ -53,8 +53,8 @@ export class LogTrust {
   }
 
   /**
-   * Returns the log position that a follower must exceed to replace this leader. Returns undefined if a follower with `lastFetchedEpoch`
-   * cannot prove that this leader has lost records.
+   * Returns the log position that a follower must exceed to replace this unverified leader. Returns undefined if the leader is verified, or
+   * if `lastFetchedEpoch` is too recent to prove that the leader lost records.
    */
   positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
     const state = this.#state;
@@ -79,8 +79,10 @@ export class LogTrust {
   }
 
   /**
-   * @returns the offset from which records can be truncated safely: if the new leader lacks them, they were never committed. Undefined
-   * unless this process was the leader in the previous leader epoch, or was a follower then and is still in sync.
+   * Call this when the replica becomes a follower.
+   * @returns the offset from which truncation is safe: if the new leader lacks those records, they were never committed. The offset is
+   * known only if this process was the leader of the previous epoch, or was a follower in that epoch and is still in sync. Otherwise, the
+   * result is undefined.
    */
   startFollowing(leaderEpoch: number, isInSync: boolean, highWatermark: bigint): bigint | undefined {
     assert(!this.#isLeader, 'a leader must resign before it follows');
@@ -135,8 +137,8 @@ export interface Divergence {
 }
 
 /**
- * What a follower does about a divergence. If `quarantines` is true, the removed records are quarantined, because they may still be needed
- * (C3).
+ * The action that a follower takes when its log diverges from the leader's log. If `quarantines` is true, the removed records are
+ * quarantined, because they may still be needed (C3).
  */
 export type Resolution =
   | { readonly action: 'refuse' | 'ask again' }
@@ -152,8 +154,8 @@ export function resolveDivergence(divergence: Divergence): Resolution {
   if (isCommitted && isInGap) return { action: 'copy again', quarantines: !divergence.isCompacted };
   if (isCommitted && !divergence.isLossAccepted) return { action: 'refuse' };
   if (uncommittedFrom !== undefined && offset >= uncommittedFrom) return { action: 'truncate', quarantines: false };
-  // Fetch once more before truncating, to tell the leader about the records that only this follower has. The leader may have lost these
-  // records, and can then step down. No extra fetch is needed if the logs diverge below the high watermark, because every fetch reports the
-  // high watermark.
+  // Fetch once more before truncating, so that the leader learns that this follower has extra records. If the leader has lost those
+  // records, it can step down. Skip this fetch if the logs diverge below the high watermark, because every fetch already reports the high
+  // watermark.
   return divergence.mayTakeOver && !isInGap && !isCommitted ? { action: 'ask again' } : { action: 'truncate', quarantines: true };
 }

@@ -98,7 +98,7 @@ export class Partition {
   #leader: Leader | undefined;
   #following: Follower | undefined;
   #tier: TieredLog | undefined;
-  /** Set while the error responses to rejected produce requests are delayed until the end of a handover. */
+  /** Resolves when a leadership handover ends. Set while the handover delays the error responses to rejected produce requests. */
   #pauseEnded: PromiseWithResolvers<void> | undefined;
   /** Number of DeleteRecords requests that have not raised the log start offset yet. */
   #runningDeletions = 0;
@@ -211,8 +211,8 @@ export class Partition {
   }
 
   /**
-   * The partition epoch in which {@link logStartOffset} is valid; -1 if there is none. The controller may use that offset as the start of
-   * the tiered log only in this epoch. A later DeleteRecords request increments the partition epoch before it changes the offset.
+   * The partition epoch in which {@link logStartOffset} is valid; -1 if there is none. Only in this epoch may the controller use that
+   * offset as the start of the tiered log. DeleteRecords increments the epoch before it changes the offset.
    */
   get tieringEpoch(): number {
     return this.#tier === undefined || this.#runningDeletions > 0 ? -1 : this.#tier.partitionEpoch;
@@ -259,7 +259,8 @@ export class Partition {
     if (this.#leader === undefined) {
       await (this.#tier?.prepareToLead() ?? this.log.flush());
       if (roleChange !== this.#roleChanges || this.#closed) return;
-      // The log start offset of a tiered partition can be ahead of the high watermark that this replica knows.
+      // Raise the high watermark to the log start offset if necessary. In a tiered partition, the log start offset can be ahead of this
+      // replica's high watermark.
       if (this.highWatermark < this.logStartOffset) this.log.highWatermark = this.logStartOffset;
       this.#tier?.deleteBelowStart();
       this.#trust.startLeading({ lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset });
@@ -367,11 +368,11 @@ export class Partition {
   }
 
   /**
-   * Verifies that this partition was added to a transaction, then calls `append`. Used by the group coordinator for transactional offset
+   * Verifies that this partition was added to a transaction, then calls `append`. The group coordinator uses this for transactional offset
    * commits.
-   * @param append receives a check function, which it must call right before it writes if other appends may have run in the meantime. The
-   * check throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended since the verification. Without the check, the records could
-   * belong to a transaction that never ends
+   * @param append writes the records. If other appends may have run since the verification, it must call `checkAgain` right before writing.
+   * `checkAgain` throws COORDINATOR_LOAD_IN_PROGRESS if a transaction has ended in the meantime. Otherwise, the records could belong to a
+   * transaction that never ends
    * @throws KafkaError as {@link appendTransactional}
    */
   async appendWhenVerified<T>(
@@ -539,8 +540,8 @@ export class Partition {
 
   /**
    * Checks whether a batch may be appended during a handover.
-   * @returns the acks value to use for the batch. Once the controller may have elected the next leader, acks=1 becomes acks=all, because
-   * only committed records are then safe
+   * @returns the acks value to use for the batch. acks=1 becomes acks=all if the controller may already have elected the next leader,
+   * because uncommitted records could then be lost
    * @throws HandoverError
    */
   #admitDuring(handover: Handover, acks: number): number {
@@ -600,7 +601,7 @@ export class Partition {
     return this.#createdWrites?.hasWaitingRequests === true || this.highWatermark < this.log.logEndOffset;
   }
 
-  /** Called when this broker unfreezes its high watermarks, so that the high watermark can advance again. */
+  /** Advances the high watermark if possible. Called when this broker unfreezes its high watermarks. */
   handleRelease(): void {
     this.#raiseHighWatermark();
   }
@@ -610,7 +611,7 @@ export class Partition {
     this.#createdWrites?.expire(this.#now());
     if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
     this.#stepDown();
-    // A follower that is about to join the ISR limits the high watermark only for some time, so check again periodically.
+    // Recompute the high watermark periodically. A follower that is about to join the ISR can hold it back, but only for a limited time.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
     this.#shrinkIsr();
     this.advanceHandover();
@@ -671,8 +672,8 @@ export class Partition {
   }
 
   /**
-   * Raises the tiered log start offset on the controller. This must happen before any local records are deleted. Otherwise, after a
-   * failure, some offsets would count as available although their records are neither on the local disk nor in the bucket.
+   * Asks the controller to raise the tiered log start offset. Call this before deleting local records. Otherwise, a failure could leave
+   * offsets that appear available, but whose records are neither on disk nor in the bucket.
    */
   async #raiseTieredStart(offset: bigint, timeoutMs: number): Promise<void> {
     const { topicId, index: partition, tier, leaderEpoch = -1 } = this;

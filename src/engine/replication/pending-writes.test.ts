@@ -3,7 +3,7 @@ import { KafkaError } from '#protocol';
 import { PendingWrites } from './pending-writes.ts';
 import { Host, ObservedPromise } from './testing.ts';
 
-test('all waiting requests fail with the same error, which is not created if no request is waiting', async () => {
+test('all waiting requests fail with the same error object, and no error is created if no request is waiting', async () => {
   const writes = await createPendingWrites();
   let created = 0;
   const createError = () => {

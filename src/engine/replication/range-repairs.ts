@@ -253,8 +253,8 @@ export class RangeRepairs {
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
-    // The only remedy left is to discard this log, and copy it again from the intact replica (`replacement`). But a leader would lose its
-    // latest acks=1 records that way (P17). So a leader first waits for that replica to take over, if the replica is in the ISR.
+    // The last resort is to discard this log and copy it again from the intact replica (`replacement`). On a leader, that would lose the
+    // latest acks=1 records (P17). So if `replacement` is in the ISR, the leader first waits for it to take over.
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
@@ -296,8 +296,8 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // Whole segments may be missing (`from === to`). A repair would put all their batches into one segment, which could exceed 2 GiB.
-    // It would also rewrite that segment many times. So if a follower lacks that much data, it replicates the whole log again instead.
+    // If whole segments are missing (`from === to`) and the repair gets too large, a follower replicates the whole log again instead. A
+    // repair would put all missing batches into one segment, and rewrite that segment many times. The segment could also exceed 2 GiB.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {

@@ -186,7 +186,7 @@ export class ReplicaFetcher {
   async #fetch(): Promise<boolean> {
     const { maxWaitMs, maxBytes } = this.#options.settings;
     const session = this.#session;
-    // A fetch that opens a fetch session must not wait for records, because a waiting fetch can be interrupted only within an open session.
+    // Do not wait for records in the fetch that opens a session. Without an open session, the wait could not be interrupted.
     const mayWait = session.isOpen || session.hasLeaderDeclinedSession;
     const request = session.buildNextRequest(maxBytes);
     const responses = [this.#send({ maxWaitMs: mayWait && !session.hasUnsentPartitions ? maxWaitMs : 0, minBytes: 1, ...request })];
@@ -349,7 +349,8 @@ async function applyFetchResponse(
   { replica: partition, follower, fetchOffset }: RequestedPosition,
   response: PartitionResponse,
 ): Promise<void> {
-  // A leader that is about to step down for this replica responds with OFFSET_NOT_AVAILABLE.
+  // OFFSET_NOT_AVAILABLE also counts as contact with the leader. A leader returns this error when it is about to step down in favor of this
+  // replica.
   if (follower.contact === 'none' && ['NONE', 'OFFSET_NOT_AVAILABLE'].includes(response.errorCode)) follower.contact = 'reached';
   if (response.isLogStartGuessed) {
     await follower.adoptGuessedStart(response.logStartOffset);
@@ -387,7 +388,7 @@ async function appendFetched(partition: Partition, follower: Follower, fetched: 
     follower.append(fetched);
     partition.traffic.replicationBytesIn += fetched.records.length;
   } catch (error) {
-    // The leader has compacted its log, possibly under an earlier cleanup.policy.
+    // Allow offset gaps, because the leader has compacted its log. It may have done so under an earlier cleanup.policy.
     if (error instanceof OffsetGapError) await partition.log.compaction.allowOffsetGaps();
     // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
     else if (error instanceof LogStartWithinBatchError) await follower.restartLogAt(error.baseOffset);

@@ -228,7 +228,10 @@ describe('topic deletion', () => {
   test.each([
     { topic: 'bills', topicId: billsId },
     { topic: 'orders', topicId: recreatedOrdersId },
-  ])('a log on disk is quarantined if the metadata never had its topic, and now has a new topic $topic', async ({ topic, topicId }) => {
+  ])('a log on disk is quarantined if its topic was never in the metadata, and a new topic $topic is created', async ({
+    topic,
+    topicId,
+  }) => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
 
@@ -241,7 +244,7 @@ describe('topic deletion', () => {
     expect(host.disk.readFile(`${item!.path}/00000000000000000000.log`).includes('kept')).toBe(true);
   });
 
-  test('a log is quarantined if rolled-back metadata assigns its partition only to another broker (C3)', async () => {
+  test('a log is quarantined if the metadata was rolled back and no longer assigns the partition to this broker (C3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
 

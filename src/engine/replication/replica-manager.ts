@@ -217,8 +217,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Describes this broker's logs of the partitions that need an unclean recovery. No replica of such a partition is known to have all
-   * committed records, so the controller must choose among the logs.
+   * Describes this broker's logs for the partitions that need an unclean recovery. The controller must choose among the replicas' logs,
+   * because none is known to have all committed records.
    */
   describeLogsForRecovery(): ReportedLog[] {
     return [...this.#awaitingRecovery].flatMap(({ topic, topicId, index: partition, log }) => {
@@ -578,11 +578,11 @@ export class ReplicaManager {
     this.partitions.offline.delete(key);
     const partition = this.partitions.replica(topic.name, image.partition);
     const open = partition?.topicId === topic.id ? partition : undefined;
-    // Skip a log that this process has not opened, and let `removeDeletedTopics` handle it. The metadata may have been rolled back, and may
-    // never have contained this replica.
+    // Do not delete a log that this process has not opened. If the metadata was rolled back, the replica may be missing from it without any
+    // reassignment. `removeDeletedTopics` handles such logs.
     if (open === undefined && failure === undefined) return;
-    // Quarantine the log if it was never compared with the leader's log. The leader may lack some of its records, and so may the new
-    // replicas, which copy the leader.
+    // Quarantine the log if it was never compared with the leader's log. The log may contain records that neither the leader nor the new
+    // replicas have.
     if (open?.hasUncomparedRecords) {
       const reason = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'the replica was moved before this broker could compare it with the leader');
       this.#assignments.stopReporting(open.topicId, open.index);
@@ -626,8 +626,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Retries opening the partitions that failed because the disk was full (S6), or because their directory name was in use. Also retries
-   * replicas that went offline because the leader lacks committed records, if the topic now allows unclean leader elections.
+   * Retries opening the partitions that failed because the disk was full (S6), or because their directory name was in use. If a topic now
+   * allows unclean leader elections, also reopens its replicas that went offline because the leader lacks committed records.
    */
   #reopenPartitions(): void {
     const image = this.#image;

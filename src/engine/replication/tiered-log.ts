@@ -102,8 +102,8 @@ export class TieredLog {
   }
 
   /**
-   * Flushes the log of a new leader, and makes sure that it ends at or after the log start offset. After an unclean election, the log can
-   * end earlier, and its next records would then count as deleted.
+   * Prepares and flushes the log of a new leader. After an unclean election, the log may end below the log start offset. The log is then
+   * restarted at that offset, because new records below it would count as deleted.
    */
   async prepareToLead(): Promise<void> {
     const { log } = this.#options;
@@ -157,8 +157,8 @@ export class TieredLog {
   }
 
   /**
-   * Finds the offset for a timestamp in the bucket or in the local log. Searches the local log first. If local retention deletes records
-   * during that search, the later search in the bucket still finds them.
+   * Finds the offset for a timestamp. Searches the local log first and the bucket second. In this order, no record is missed if local
+   * retention deletes it during the search.
    */
   async offsetForTimestamp(timestamp: bigint): Promise<TimestampedOffset | undefined> {
     const { log, storage } = this.#options;

@@ -16,7 +16,10 @@ export interface TransactionVerification {
 /** Producer id, epoch and sequence of a batch. The sequence is -1 for transactional offset commits. */
 export type TransactionalProducer = Pick<RecordBatch, 'producerId' | 'producerEpoch' | 'baseSequence'>;
 
-/** A producer whose first batch in a transaction is being verified, or was rejected. */
+/**
+ * The verification state of a producer. It exists while the first batch of a transaction is being verified, and after that batch was
+ * rejected.
+ */
 interface ProducerVerification {
   readonly producerId: bigint;
   readonly producerEpoch: number;

@@ -67,7 +67,7 @@ test.each([
   { epoch: 2, offset: 9n, expected: { epoch: 2, endOffset: 8n }, because: 'the log has fewer records of the epoch' },
   { epoch: 1, offset: 5n, expected: { epoch: 1, endOffset: 4n }, because: 'the log has records of another epoch at this offset' },
   { epoch: 3, offset: 8n, expected: { epoch: 2, endOffset: 8n }, because: 'the log has no records of the epoch' },
-])('for last epoch $epoch and fetch offset $offset, the leader finds the divergence $expected: $because', ({ epoch, offset, expected }) => {
+])('a fetch with last epoch $epoch at offset $offset gets the diverging epoch $expected: $because', ({ epoch, offset, expected }) => {
   expect(findDivergingEpoch(createReplica({ leaderEpoch: 4 }), epoch, offset)).toEqual(expected);
 });
 

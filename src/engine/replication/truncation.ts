@@ -21,9 +21,9 @@ export interface ComparedReplica {
 }
 
 /**
- * Returns the end offset of a leader epoch in the log of a replica. If the log has no records of that epoch, returns the largest earlier
- * epoch and its end offset. Exception: the leader returns its current epoch even if that epoch has no records yet. Returns undefined for
- * epochs that are later than all epochs known to the replica.
+ * Returns the end offset of a leader epoch in a replica's log. If the log has no records of that epoch, returns the largest earlier epoch
+ * and its end offset. The leader's current epoch counts even if it has no records yet. Returns undefined if the epoch is later than all
+ * epochs that the replica knows.
  */
 export function endOffsetForEpoch(
   { log, leaderEpoch = -1 }: ComparedReplica,
@@ -42,7 +42,7 @@ export function endOffsetForEpoch(
  * the epoch yet
  */
 export function findDivergingEpoch(replica: ComparedReplica, lastFetchedEpoch: number, fetchOffset: bigint): EpochEnd | undefined {
-  // Below the log start offset, the read itself fails with OFFSET_OUT_OF_RANGE.
+  // Report no divergence below the log start offset, because the read then fails with OFFSET_OUT_OF_RANGE.
   if (lastFetchedEpoch < 0 || fetchOffset < replica.log.logStartOffset) return undefined;
   const found = endOffsetForEpoch(replica, lastFetchedEpoch);
   if (found === undefined) {
@@ -64,7 +64,7 @@ export function truncationOffset(log: Pick<ReplicaLog, 'endOffsetForEpoch' | 'lo
   const candidates = [log.logEndOffset, endOffset];
   if (own !== undefined) {
     candidates.push(own.endOffset);
-    // If the follower has no records of the epoch in the leader's response, it must not truncate to the end offset in the response.
+    // Ignore the end offset in the leader's response if the follower has no records of that response's epoch.
     if (own.leaderEpoch !== epoch) candidates.splice(1, 1);
   }
   return candidates.reduce((lowest, offset) => (offset < lowest ? offset : lowest));

@@ -147,7 +147,7 @@ test('a flood of denials from one client is only counted, and other clients and 
   expect(lines().slice(-3)).toMatchObject([{ host: '10.0.0.9' }, { event: 'change' }, { event: 'denial', omitted: 2_000 }]);
 });
 
-test('an unauthenticated client gets 100 audit lines, then two per second, and other clients’ failed logins are still logged', async () => {
+test('the audit log limits an unauthenticated client to 100 lines, then two per second, but still logs other clients', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let i = 0; i < 6_000; i++) {
@@ -163,7 +163,7 @@ test('an unauthenticated client gets 100 audit lines, then two per second, and o
   expect(lines()).toContainEqual(expect.objectContaining({ user: 'bob' }));
 });
 
-test('the rate of audit lines does not grow if an unauthenticated client keeps repeating all its earlier failed logins', async () => {
+test('the audit log rate stays bounded if an unauthenticated client repeats a growing list of failed logins', async () => {
   const { world, audit, lines } = openAuditLog();
 
   for (let second = 0; second < 600; second++) {

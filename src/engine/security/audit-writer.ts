@@ -9,7 +9,7 @@ export interface AuditWriterOptions {
   readonly isOpen: boolean;
 }
 
-/** Returns the output of the process for audit lines. In an embedded cluster, that is the logger of the program. */
+/** Returns the destination of this process's audit lines. An embedded cluster uses the program's logger. */
 export function auditOutputOf({ log, auditOutput }: Pick<Platform, 'log' | 'auditOutput'>): AuditOutput {
   return auditOutput ?? (({ level, time: _, message, ...fields }) => log[level](fields, message));
 }

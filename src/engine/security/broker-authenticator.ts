@@ -29,7 +29,9 @@ import { IdentityQuestions, type IdentityQuestionsOptions } from './identity-que
  */
 const maxPendingAddresses = 64;
 const maxConfirmedIdentities = 1_000;
-/** A warning is logged only if a broker is unreachable for this time. A broker that starts on a busy machine may not respond at first. */
+/**
+ * Log a warning only after a broker has been unreachable for this long. A broker that starts on a busy machine may not respond at first.
+ */
 const unreachableWarningDelayMs = 10_000;
 const maxUnreachableBrokers = 1_000;
 /** The extended key usages serverAuth and anyExtendedKeyUsage. */
@@ -114,7 +116,7 @@ export class BrokerAuthenticator {
   /** Confirmed identities, by broker id and hash of the secret. */
   readonly #confirmed = new BoundedMap<string, AssertedIdentity>(maxConfirmedIdentities);
   readonly #pending = new InFlight<void>();
-  /** Monotonic time of the first failed attempt to reach a broker that has asserted an id, by broker id. */
+  /** For each asserted broker id, the monotonic time at which a call-back to that broker first failed. */
   readonly #unreachableSince = new BoundedMap<number, number>(maxUnreachableBrokers);
   readonly #refusals: LogLimiter;
 
@@ -282,7 +284,8 @@ export class BrokerAuthenticator {
     const known = this.#options.addressesOf(brokerId);
     if (![...known, ...peers].some((other) => isSameAddress(other, address))) {
       if (this.#options.requiresKnownAddress) {
-        // `peers` may contain the controller listener of the broker, whereas the asserted identity names its inter-broker listener.
+        // Accept the broker if it is found at an address in `peers`. That address may be its controller listener, while the asserted
+        // identity names its inter-broker listener.
         if ((await this.#findSender(identity)) !== undefined) return;
         throw refusal(
           'this broker has ACLs, so it accepts brokers without a login only from known addresses: add the address to controller.quorum.voters or --peers',
@@ -309,13 +312,13 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Verifies an asserted identity by a call-back to the broker's IP address instead of its host name. Kubernetes may publish the host name
-   * only once the broker is ready, and the broker needs its peers to become ready. This fallback grants no extra access. Without
-   * `requiresKnownAddress`, the broker could also assert the IP address directly.
+   * Verifies an asserted identity with a call-back to the broker's IP address instead of its host name. This avoids a deadlock in
+   * Kubernetes, which may publish the host name only once the broker is ready. It grants no extra access: without `requiresKnownAddress`,
+   * the broker could assert the IP address directly.
    */
   async #confirmsWithoutName({ listensOn, secret }: AssertedIdentity, peer: Peer, remote: Address): Promise<boolean> {
-    // Use the IP address only for a broker that is already a member of the cluster. A new broker with a mistyped host name must not join,
-    // because nobody could reach it.
+    // Fall back to the IP address only for brokers that are already cluster members. Otherwise, a new broker could join with a mistyped
+    // host name that nobody can reach.
     if (peer.id === 'anyone' || this.#options.requiresKnownAddress || this.#questions.pendingAddresses >= maxPendingAddresses) return false;
     const isSpecific = isIpAddress(listensOn.host) && !['0.0.0.0', '::'].includes(listensOn.host);
     const via = { host: isSpecific ? listensOn.host : remote.host, port: listensOn.port };
@@ -324,8 +327,8 @@ export class BrokerAuthenticator {
   }
 
   /**
-   * Returns the peer to connect to at an address. The peer must have `brokerId` only if the metadata or the voter set lists this address
-   * for that broker. Otherwise, any broker id is accepted.
+   * Returns the peer to connect to at an address. If the metadata or the voter set lists this address for `brokerId`, the peer must have
+   * that id. Otherwise, any broker id is accepted.
    */
   #peerAt(address: Address, brokerId: number): Peer {
     return { id: this.#options.addressesOf(brokerId).some((known) => isSameAddress(known, address)) ? brokerId : 'anyone', address };

@@ -12,7 +12,8 @@ export interface BrokerCredentialsOptions {
   /** The logins of this broker, by listener name. Default: none. */
   readonly logins?: ReadonlyMap<string, BrokerLogin>;
   /**
-   * Whether every listener of the brokers requires a login. If true, a peer that does not ask for a login is an impostor. Default: false.
+   * Whether all listeners of all brokers require a login. If true, a peer that does not ask for a login is treated as an impostor. Default:
+   * false.
    */
   readonly expectsLogin?: boolean;
 }
@@ -72,7 +73,9 @@ export class BrokerCredentials implements SaslClient {
     return this.#receivers.get(secretHash);
   }
 
-  /** Whether this broker uses the secret with this hash for connections to its own address. No other program receives that secret. */
+  /**
+   * Whether this hash matches the secret that this broker sends when it connects to its own address. No other program receives that secret.
+   */
   isOwnConnectionSecret(secretHash: string): boolean {
     const secret = this.#advertised && this.#secrets.get(keyOf(this.#advertised));
     return secret !== undefined && hashSecret(secret) === secretHash;
@@ -91,7 +94,8 @@ export class BrokerCredentials implements SaslClient {
   }
 
   /**
-   * Returns the login that the other broker asks for; undefined if it has accepted the asserted identity.
+   * Returns the credentials with which the other broker asks this broker to log in. Undefined if the other broker has accepted the asserted
+   * identity without a login.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED
    */
   #requestedLogin(response: Buffer, broker: Address, usesTls: boolean): BrokerLogin | undefined {

@@ -20,7 +20,7 @@ export interface AssertedIdentity extends BrokerName {
   readonly logins: Readonly<Record<string, string>>;
 }
 
-/** Response to an asserted identity that needs a login as its proof. The messages of the login follow. */
+/** Response to an asserted identity: asks the connecting broker to prove its identity with a login. The login messages follow. */
 export interface LoginRequest {
   /** Name of the listener that has accepted the connection. */
   readonly listener: string;
@@ -130,7 +130,7 @@ function isTextRecord(value: unknown): value is Record<string, string> {
   return typeof value === 'object' && value !== null && isTextArray(Object.values(value));
 }
 
-/** Whether the value is an address to which a broker can connect. Node throws for a host name with a NUL. */
+/** Whether the value is an address to which a broker can connect. Node would throw an error if a host name contained a NUL character. */
 function isAddress(value: unknown): value is Address {
   if (typeof value !== 'object' || value === null) return false;
   const { host, port } = value as Partial<Record<keyof Address, unknown>>;

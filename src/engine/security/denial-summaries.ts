@@ -51,7 +51,7 @@ export class DenialSummaries {
     this.#options = options;
   }
 
-  /** Writes or counts a denial. */
+  /** Logs a denied request. If the denial is a repetition, or the client has exceeded its log rate, only counts the denial. */
   add(client: string, denial: SummarizedDenial): void {
     this.#timer ??= this.#options.clock.every(tickMs, () => this.#tick());
     const known = this.#repetitions.get(denial.key);
@@ -92,8 +92,8 @@ export class DenialSummaries {
         continue;
       }
       repetitions.denial.write(repetitions.count);
-      // Count summary lines against the client's limit too. Otherwise, a client could cause unlimited lines by repeating thousands of
-      // different denials. Cap the line count, so that the client gets back below its limit soon after a flood.
+      // Count summary lines against the client's limit too. Otherwise, a client could flood the log by repeating thousands of different
+      // denials. Cap the counter, so that the client is below its limit again soon after a flood.
       const usage = this.#usageOf(repetitions.client);
       usage.lines = Math.min(usage.lines + 1, 2 * this.#options.burst);
       repetitions.count = 0;

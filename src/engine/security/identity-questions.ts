@@ -55,10 +55,11 @@ export class IdentityQuestions {
   }
 
   /**
-   * @param peer set its broker id only if the address is known to belong to that broker. Each id gets its own queue, so a client could
-   * otherwise create many queues by asserting different ids.
-   * @param secretHash omit it to ask only for the id of the broker
-   * @param via an IP address to connect to instead of the address of `peer`. A certificate must still have the name of `peer`.
+   * Asks a peer for its broker id, and optionally to confirm a secret.
+   * @param peer set its broker id only if the address is known to belong to that broker. Each id gets its own queue, so unverified ids
+   * would let a client create many queues.
+   * @param secretHash omit it to ask only for the broker id
+   * @param via an IP address to connect to instead of the address of `peer`. The certificate must still have the name of `peer`.
    */
   ask(peer: Peer, secretHash?: string, via?: Address): Promise<QuestionResult> {
     const to = { id: peer.id, address: via ?? peer.address };

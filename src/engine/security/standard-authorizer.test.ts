@@ -65,7 +65,7 @@ describe('a decision of StandardAuthorizer', () => {
       isAllowed: true,
       because: 'it matches',
     },
-  ])('with $acls, $operation is allowed: $isAllowed, because $because', ({ acls, operation, resource = orders, isAllowed }) => {
+  ])('with $acls, authorizing $operation returns $isAllowed, because $because', ({ acls, operation, resource = orders, isAllowed }) => {
     expect(authorizer(acls).may(alice, host, operation, resource)).toBe(isAllowed);
   });
 
@@ -137,7 +137,7 @@ describe('a client may write to at least one topic (KIP-679)', () => {
   });
 });
 
-test('long names of groups do not fill the memory of the broker', () => {
+test('authorizing groups with long names does not fill the memory of the broker', () => {
   const acls = aclsOf(['allow User:alice read group team*']);
   const matching = vi.fn(acls.matching.bind(acls));
   const counted = { matching, ofType: acls.ofType.bind(acls) };

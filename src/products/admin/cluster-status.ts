@@ -50,7 +50,7 @@ export interface ClusterStatus {
   /** Sorted by id. */
   readonly brokers: readonly NodeStatus[];
   readonly retired: readonly number[];
-  /** Null if there is no controller, and in Apache Kafka. */
+  /** Progress of the controller's goals. Null if there is no controller, or if the cluster runs Apache Kafka. */
   readonly goals: Omit<GoalProgress, 'retired' | 'runningMoves'> | null;
   readonly runningMoves: readonly RunningMove[];
   /** One warning for each part of the status that is unknown, with the reason. Also warns about brokers that run without --peers. */
@@ -70,7 +70,7 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
   const cluster = new ClusterWithTimeouts(anyCluster, 0, requestTimeoutMs);
   const [{ clusterId, brokers }, { topics }] = await Promise.all([describeBrokers(anyCluster), readMetadata(anyCluster, null)]);
   const running = brokers.filter(({ isFenced }) => !isFenced).map(({ brokerId }) => brokerId);
-  // Ask the brokers before the controller, because a request that waits for a controller blocks its connection.
+  // Query the brokers first and the controller afterwards. A request that waits for a controller blocks later requests on its connection.
   const disks = await Promise.all(running.map((id) => orFailure(readDisks(cluster, id))));
   const [quorum, work] = await Promise.all([orFailure(readQuorum(cluster)), orFailure(readWork(cluster))]);
   const known = isError(quorum) ? undefined : quorum;
@@ -82,7 +82,7 @@ export async function readClusterStatus(anyCluster: Cluster): Promise<ClusterSta
     const broker = registered.get(id);
     const address = broker ?? known?.nodes.find(({ nodeId }) => nodeId === id)?.listeners[0];
     const directories = disks[running.indexOf(id)];
-    // Treat a broker that does not respond as down if there is no controller to fence it.
+    // If no controller is available to fence brokers, treat a broker that does not respond as down.
     const isSilent = known === undefined && directories instanceof NetworkError;
     const isRunning = broker === undefined ? !loads.has(id) && isFetching(known, id) : !broker.isFenced && !isSilent;
     return {
@@ -133,7 +133,9 @@ function explainUnknownQuorum(error: Error): string {
   return 'The cluster has no controller, so the leaders may be stale, and the voters and goals are unknown. A majority of the voters must run.';
 }
 
-/** Reads the goals and the running moves. Apache Kafka has only moves. */
+/**
+ * Reads the cluster's goals and its running partition reassignments. For Apache Kafka, which has no goals, reads only the reassignments.
+ */
 async function readWork(cluster: Cluster): Promise<Pick<ClusterStatus, 'goals' | 'retired' | 'runningMoves'>> {
   try {
     const { retired, runningMoves, ...goals } = await readGoalProgress(cluster);

@@ -11,8 +11,8 @@ export async function describeSettings(cluster: Cluster, owner: SettingsOwner): 
 }
 
 /**
- * Returns the defaults of the schema settings that a topic has not set. The brokers of this program omit these settings from their
- * response. Returns nothing for Apache Kafka, which is recognized by its lack of the topic setting `flush.mode`.
+ * Returns the defaults of the schema settings that a topic has not set, because kafka-lite brokers omit them from their response. Returns
+ * nothing if the cluster is Apache Kafka, whose topics have no `flush.mode` setting.
  */
 function unsetSchemaSettings(settings: readonly Setting[]): Setting[] {
   const names = new Set(settings.map(({ name }) => name));

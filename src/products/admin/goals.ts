@@ -5,7 +5,7 @@ import { alterClusterGoals, describeClusterGoals } from '#protocol/extensions/cl
 /** Goals to store or to cancel. */
 export type GoalRequest = Partial<RequestInput<typeof alterClusterGoals>>;
 
-/** The moves that all goals need together, and the load of each broker before and after them. */
+/** The plan for all goals: the replica moves, and each broker's load before and after these moves. */
 export type GoalPlan = Omit<ResponseOf<typeof alterClusterGoals>, 'errorCode' | 'errorMessage'>;
 
 /** The unfinished goals, the obstacles that block them, and the running partition moves. */

@@ -2,7 +2,7 @@ import { type Cluster, ifAvailable, type KnownPartition, nameOf } from '#client'
 import { isUnderReplicated } from '#metadata';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 
-/** Timeout for the controller's response. Without a controller, a listing is delayed by this time. */
+/** Timeout for the controller's response. If there is no controller, a listing waits this long. */
 const controllerTimeoutMs = 1_000;
 
 type Replicas = Pick<KnownPartition, 'partition' | 'replicas' | 'isr'>;

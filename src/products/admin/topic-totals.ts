@@ -6,7 +6,7 @@ const brokerTimeoutMs = 5_000;
 
 /** The offsets and the size of a partition. */
 export interface PartitionTotals extends OffsetBounds {
-  /** Size on disk of the largest replica. Null without DESCRIBE on the cluster, or if no replica is online. */
+  /** Size on disk of the largest replica. Null if the client lacks the DESCRIBE permission on the cluster, or if no replica is online. */
   readonly bytes: bigint | null;
 }
 

@@ -14,7 +14,7 @@ const existingAdmin =
 const peerCheckDelayMs = 5_000;
 const renewalWarningIntervalMs = 86_400_000;
 
-/** What the first client of a new cluster needs. */
+/** The address, credentials and files with which the first admin connects to a new cluster. */
 export interface FirstAdmin {
   readonly broker: Address;
   readonly credentials: Credentials;
@@ -32,7 +32,7 @@ export interface CertifiedBroker {
   readonly peers: readonly Address[];
   readonly listenerName: string;
   readonly advertisedHost: string;
-  /** Undefined if the broker advertises the port that it listens on. */
+  /** The advertised port. Undefined if it equals the port that the broker listens on. */
   readonly advertisedPort: number | undefined;
   readonly properties: ReadonlyMap<string, string>;
   /**
@@ -44,7 +44,7 @@ export interface CertifiedBroker {
 
 /** Keeps the certificate of a running broker valid, and prepares a new cluster for its first clients. */
 export class BrokerCertificateFiles {
-  /** Undefined if the user has replaced the certificates with which brokers authenticate each other. */
+  /** Manages the certificates with which brokers authenticate each other. Undefined if the user has replaced these certificates. */
   readonly cluster: ClusterCertificates | undefined;
   readonly #certificates: ClusterCertificates;
   readonly #files: SecurityFiles;

@@ -22,7 +22,7 @@ export function credentialsIn(text: string | undefined): Credentials | undefined
   return user === undefined || password === undefined ? undefined : { user, password };
 }
 
-/** Copies the trusted CAs to the client settings of the first user, if the directory has them. */
+/** Updates the trusted CAs in the client settings file of the first user. Does nothing if that file is missing or lists no CAs. */
 export async function updateClientSettings(files: SecurityFiles): Promise<void> {
   const settings = parseProperties(files.find('clientSettings') ?? '');
   const [name, authorities] = ['ssl.truststore.certificates', files.find('authority')!.trim()];

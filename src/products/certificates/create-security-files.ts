@@ -14,8 +14,8 @@ export interface NewAdmin extends Credentials {
    */
   readonly onlyIfNoUsers?: boolean;
   /**
-   * If true, only the voter with the lowest id creates the admin. Set if several brokers start at the same time, each with a different
-   * admin password.
+   * If true, only the voter with the lowest id creates the admin user. Needed if several brokers start at the same time, each with a
+   * different admin password.
    */
   readonly onlyOnFirstVoter?: boolean;
 }
@@ -112,7 +112,10 @@ export function readAdmin(environment: Environment, disk: Disk): Credentials | u
   return { user, password };
 }
 
-/** @throws UserError that names the setting from which the path comes */
+/**
+ * Reads a text file. @param setting name of the setting that contains the path, for the error message @throws UserError if the file cannot
+ * be read
+ */
 export function readFile(disk: Disk, path: string, setting: string): string {
   try {
     return decodeText(disk.readFile(path));

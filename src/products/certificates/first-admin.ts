@@ -8,7 +8,7 @@ import type { NewAdmin } from './create-security-files.ts';
 /**
  * Creates the admin user of a new secure cluster, as soon as the cluster has a controller. Does not overwrite an existing user, because
  * another broker with the same CA may have created it.
- * @returns the user; undefined if the user is older than this broker, has been removed, or now has another password
+ * @returns the admin's credentials; undefined if the user existed before this broker, was removed, or now has another password
  */
 export async function createFirstAdmin(
   files: SecurityFiles,

@@ -5,9 +5,9 @@ import { openSharedFiles } from './create-security-files.ts';
 import type { Invitation } from './join-cluster.ts';
 
 /**
- * Whether a broker must use the given join token although it has joined before. This is true if the token names a newer CA. It is also true
- * if the broker's certificate is not currently valid, and the broker lacks the CA key to renew it. Otherwise the token is ignored, so that
- * the same command can restart the broker.
+ * Whether a broker that has already joined must use the join token again. True if the token names a newer CA. Also true if the broker's
+ * certificate is not valid now, and the broker has no CA key to renew it. Otherwise the token is ignored, so that the same command can
+ * restart the broker.
  */
 export function needsToken(files: SecurityFiles, { authorityId }: Invitation, { clock }: Platform): boolean {
   return files.isBehind(authorityId) || (isOutsideValidity(files, clock) && files.tokenIssuer() === undefined);
@@ -48,15 +48,15 @@ export async function prepareCertificate(
 }
 
 /**
- * If this broker has missed a CA rotation, copies the new files from the directory in `KAFKA_LITE_CA`. A join token is no alternative,
- * because a cluster that uses this directory cannot create one.
+ * If this broker has missed a CA rotation, copies the new files from the directory in `KAFKA_LITE_CA`. The broker cannot use a join token
+ * instead, because a cluster with this directory cannot create join tokens.
  */
 async function catchUpWithSharedFiles(files: SecurityFiles, platform: Platform, environment: Environment): Promise<void> {
   try {
     const shared = openSharedFiles(platform, environment);
     if (shared !== undefined) await files.catchUpWith(shared);
   } catch (error) {
-    // Ignore the error, because a broker with a valid certificate does not need the directory.
+    // Ignore the error, because a broker with a valid certificate does not need the shared CA directory.
     if (!(error instanceof UserError)) throw error;
   }
 }

@@ -178,7 +178,7 @@ test('if two CA rotations run at the same time, the second rotation fails', asyn
   await expect(second.trustNewAuthority()).rejects.toThrow('another command has changed the CAs');
 });
 
-test('a broker rejects a rotation step if it would then be cut off from the cluster, or trust a retired CA again', async () => {
+test('a broker rejects a rotation step that would cut it off from the cluster, or make it trust a retired CA again', async () => {
   const cluster = await TestCluster.create('broker 2');
   const broker = cluster.brokers.get(1)!;
   const alter = (step: string, certificates = '') =>

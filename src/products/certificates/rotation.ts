@@ -20,7 +20,7 @@ export interface RotationOptions {
   readonly cluster: Cluster;
   /** The brokers that get new certificates, lowest id first. All other brokers lose access to the cluster. */
   readonly brokerIds: readonly number[];
-  /** The directory with the key of the CA. Default: a broker has the key. */
+  /** The directory with the CA's key. If undefined, one of the brokers has the key. */
   readonly directory: SecurityFiles | undefined;
   /** Called after each step, with a message for the user. */
   report(text: string): void;
@@ -162,8 +162,8 @@ export class Rotation {
       throw new UserError(
         `--ca=${directory.dataDirectory}: the cluster does not use the CA in this directory. Run the command without --ca.`,
       );
-    // Create a CA only if the brokers already trust the newest CA in the directory. Otherwise, reuse that CA: an interrupted run has saved
-    // it.
+    // Create a new CA only if the brokers already trust the newest CA in the directory. If they do not, that CA is left over from an
+    // interrupted run, so reuse it.
     if (trusted.includes(authorities.at(-1)!.id)) await directory.createAuthority();
     return directory.authorities().at(-1)!;
   }

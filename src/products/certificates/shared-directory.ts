@@ -86,7 +86,7 @@ async function writeBrokerFiles({ id, hosts: names }: PlannedBroker, root: Secur
   const authorities = root.authorities();
   const hosts = [...new Set([...names, ...localNames])];
   await files.trust(authorities.map(({ certificate }) => ({ certificate, key: undefined })));
-  // Copy the list of former CAs, because a broker that has missed a rotation looks for its own CA in this list.
+  // Copy the list of former CAs. A broker that has missed a CA rotation looks for its own CA in this list.
   const former = root.find('formerAuthorities');
   if (former !== undefined) await files.write('formerAuthorities', former);
   await files.write('settings', `super.users=User:${credentialsIn(root.find('clientSettings'))?.user ?? 'admin'}\n`);

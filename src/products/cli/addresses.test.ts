@@ -38,7 +38,7 @@ test('parsePort accepts port 0 only if the minimum is 0', () => {
   expect(() => parsePort('--port', '0')).toThrow('from 1 to 65535');
 });
 
-test('--peers may have spaces instead of commas, as PowerShell passes it', () => {
+test('--peers accepts spaces as separators, because PowerShell turns commas into spaces', () => {
   expect(parsePeers('a:1 b:2', own)).toEqual(parsePeers('a:1,b:2', own));
 });
 

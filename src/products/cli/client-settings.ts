@@ -122,7 +122,7 @@ export function loginHint(disk: Disk): string {
 }
 
 /**
- * If a secure broker has its data in the default directory, returns a hint with the path of the admin's client settings. Otherwise, returns
+ * Returns a hint with the path of the admin's client settings, if the default data directory belongs to a secure broker. Otherwise, returns
  * ''.
  */
 export function secureBrokerHint(disk: Disk): string {

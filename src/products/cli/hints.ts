@@ -79,7 +79,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'acl --list': use(commandLine`acl list`),
   'acl --remove': 'Use: kafka-lite-cluster acl remove --user=USER --topic=TOPIC',
   '-L': 'To list topics with their leaders use: kafka-lite-cluster topic describe',
-  // Flags of one command
+  // Hints for the flags of a specific command
   'up --brokers|--nodes|-n': (_, valuesOf) =>
     `To choose the number of brokers use --count=${valuesOf('COUNT', '--brokers', '--nodes', '-n')}`,
   'up|broker --replication-factor|--replicas|-r': (_, valuesOf) =>
@@ -114,8 +114,8 @@ export const hints: Readonly<Record<string, Advice>> = {
 };
 
 /**
- * Finds the hints for a rejected command line.
- * @returns two hints: one for the command, and one for a flag whose meaning does not depend on the command
+ * Finds hints for a rejected command line.
+ * @returns `command`: a hint that is specific to the command. `flag`: a hint about a flag, which applies to any command
  */
 export function findHints(args: readonly string[]): { readonly command: string | undefined; readonly flag: string | undefined } {
   const valuesOf: ValuesOf = (placeholder, ...flags) => {

@@ -68,7 +68,8 @@ export function translateKafkaOptions(args: readonly string[]): string[] {
 
 /** Adds the equivalent command to a parser error if the arguments look like those of Kafka's tools or kcat. */
 export function suggestCorrection(error: string, args: readonly string[], commands: readonly string[] = []): string {
-  // In `config set topic retention.ms=1000` the topic name is missing, but the parser would report a missing setting.
+  // Check for a missing name first. For `config set topic retention.ms=1000`, the parser would report a missing setting instead of the
+  // missing topic name.
   const missing = missingNameMessage(args);
   if (missing !== undefined) return `error: ${missing}\n`;
   const { command, flag } = findHints([ownCommandName(args[0] ?? ''), ...args.slice(1)]);
@@ -93,13 +94,13 @@ function suggestFlagOrder(args: readonly string[], commands: readonly string[]):
   return `Write ${splitOption(args[0]!)[0]} and other flags after the command: ${commandLine`${words}`}`;
 }
 
-/** Suggests a pipe for `produce orders paid`, where the user has passed the record as an argument. */
+/** Suggests piping the record to stdin if the user has passed it as an argument, as in `produce orders paid`. */
 function suggestPipe(error: string, [command, topic = '']: readonly string[]): string | undefined {
   if (command !== 'produce' || !error.includes('too many arguments')) return undefined;
   return `Write records to stdin, as in: echo VALUE | ${commandLine`produce ${topic.startsWith('-') ? 'TOPIC' : topic}`}`;
 }
 
-/** Corrects `acl add alice`. */
+/** Suggests `--user` if the user name was passed as an argument, as in `acl add alice`. */
 function suggestUserFlag([command, action = '', name = '-']: readonly string[]): string | undefined {
   if (command !== 'acl' || !['add', 'list', 'remove'].includes(action) || name.startsWith('-')) return undefined;
   return `Write the user as --user=${quoteForShell(name)}`;

@@ -57,8 +57,8 @@ export function forgetInvocation(): void {
 }
 
 /**
- * Returns the user's command line with a new value for one flag. Advice shows the whole command, because a user might otherwise type `npm
- * start --flag`, which passes the flag to npm.
+ * Returns the user's command line with a new value for one flag. Messages suggest the whole command, not just the flag. Otherwise a user
+ * might type `npm start --flag`, which passes the flag to npm.
  */
 export function repeatCommandWith(flag: string, value: number): string {
   const args = invocation?.args ?? [];
@@ -92,8 +92,8 @@ const neutralFlags = [
 ];
 
 /**
- * Guards against dangerous suggestions. A command that deletes or grants something is dangerous if it lacks a flag that the user has typed,
- * such as `--dry-run`. That flag may have limited the effect. In this case, suggests the command's --help instead.
+ * Replaces a dangerous command suggestion with the command's --help. A suggestion is dangerous if it deletes or grants something, but omits
+ * a flag that the user typed. That flag, such as `--dry-run`, may have limited the effect.
  */
 export function guardTranslation(message: string, args: readonly string[]): string {
   return message.replace(suggestedCommand, (command, rest: string) => {

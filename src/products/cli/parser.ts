@@ -38,8 +38,8 @@ export class Command extends BaseCommand {
   }
 
   /**
-   * Reports an unknown option without its value, so that commander suggests `--port` for `--prot=8080`. By default, commander would compare
-   * the option names with the whole text, including `=8080`.
+   * Reports an unknown option, after removing its value. For `--prot=8080`, commander can then suggest `--port`. By default, commander
+   * looks for an option name that resembles the whole text `--prot=8080`.
    */
   unknownOption(flag: string): void {
     const { unknownOption } = BaseCommand.prototype as unknown as WithUnknownOption;

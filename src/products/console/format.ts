@@ -38,7 +38,7 @@ export function formatTime(timestampMs: number | string): string {
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, '0')}`;
 }
 
-/** `1 topic`, `2,000 topics`. */
+/** Formats a count with its noun: `1 topic`, `2,000 topics`. */
 export function formatCountOf(count: number, noun: string): string {
   return pluralize(count, noun, formatCount);
 }

@@ -47,7 +47,10 @@ export function orIfMissing<T, Fallback>(request: Promise<T>, fallback: Fallback
   return request.catch((error: unknown) => (hasStatus(error, 404) ? fallback : Promise.reject(error)));
 }
 
-/** @param signal marks the request as a read. A failed read is retried once, because the page may have switched to another broker */
+/**
+ * Sends a request to the schema registry. A failed read is retried once, because the page may have switched to another broker.
+ * @param signal given only for reads
+ */
 async function send<T>(method: string, path: string, { body, signal }: { body?: unknown; signal?: AbortSignal } = {}): Promise<T> {
   const content = body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
   const request = () => fetchAsUser(baseUrl + path, { method, signal: signal ?? null, ...content });
@@ -92,7 +95,10 @@ export const registry = {
   lookUp: (subject: string, body: SchemaContent, signal: AbortSignal) =>
     orIfMissing(send<VersionName>('POST', pathOf('subjects', subject), { body, signal }), undefined),
   register: (subject: string, body: SchemaContent) => send<{ id: number; version?: number }>('POST', versionsPath(subject), { body }),
-  /** @param version undefined for all versions */
+  /**
+   * Deletes a version of a subject.
+   * @param version the version to delete; undefined to delete all versions
+   */
   delete: (subject: string, version: number | undefined, permanent: boolean) =>
     send('DELETE', `${version === undefined ? pathOf('subjects', subject) : `${versionsPath(subject)}/${version}`}?permanent=${permanent}`),
   /** Undefined if the subject has no level of its own, unless `defaultToGlobal` is true. */

@@ -1,7 +1,7 @@
 import type { SetUp } from './set-up.ts';
 
 const secretsDirectory = '/etc/kafka/secrets';
-/** Bitnami's image copies the second directory to the first one when it starts. */
+/** Bitnami's config directories. At startup, Bitnami's image copies the second directory into the first. */
 export const bitnamiDirectories = ['/opt/bitnami/kafka/config', '/bitnami/kafka/config'] as const;
 
 /** If a listener uses TLS, fills in the `ssl.*` settings from the variables and file paths that other Kafka images use. */
@@ -25,8 +25,8 @@ export function fillCertificates(setUp: SetUp): void {
 }
 
 /**
- * Fills in `ssl.client.auth` from Bitnami's variables. Copies the value `required` even if no listener uses TLS. The broker then warns that
- * the setting has no effect.
+ * Fills in `ssl.client.auth` from Bitnami's variables. If no listener uses TLS, copies only the value `required`, so that the broker warns
+ * that the setting has no effect.
  */
 function fillClientAuth(setUp: SetUp, usesTls: boolean): void {
   const pattern = /^KAFKA_TLS_(?:(.+)_)?CLIENT_AUTH$/;

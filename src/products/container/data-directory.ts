@@ -5,7 +5,7 @@ import { readMountedSettings } from './mounted-settings.ts';
 import type { SetUp } from './set-up.ts';
 
 const ownDirectory = '/data';
-/** The data directories of the images of Confluent and Apache Kafka, Bitnami and wurstmeister, and the defaults of Kafka itself. */
+/** The default data directories of Apache Kafka, and of the container images from Apache, Confluent, Bitnami and wurstmeister. */
 const otherDirectories = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/tmp/kraft-combined-logs', '/tmp/kafka-logs', '/kafka/kafka-logs'];
 
 /** Returns the data directory that all commands use in our image. A configured directory takes precedence over mounted volumes. */

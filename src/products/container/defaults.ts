@@ -80,7 +80,7 @@ export function warnAboutLocalAddress(setUp: SetUp): void {
   );
 }
 
-/** The listener at this node's address in `controller.quorum.voters`. */
+/** Builds the controller listener from this node's port in `controller.quorum.voters`. */
 function controllerListener(setUp: SetUp): string | undefined {
   const id = setUp.get('node.id') ?? setUp.get('broker.id');
   const voters = splitList(setUp.get('controller.quorum.voters'));

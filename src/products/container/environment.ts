@@ -12,8 +12,8 @@ export interface EnvironmentSettings {
   readonly variables: ReadonlyMap<string, string>;
   readonly notes: readonly string[];
   /**
-   * Whether the user of our image has configured the listeners explicitly. If so, listeners without TLS and logins count as intentionally
-   * open.
+   * Whether the user has configured the container's listeners explicitly. If so, a listener without TLS and logins is assumed to be open on
+   * purpose.
    */
   readonly choosesOpenListeners?: boolean;
   /** Passwords by user name, for SCRAM users that the cluster must have. */
@@ -100,7 +100,7 @@ function normalizeName(text: string): string {
   return text.toLowerCase().replace(/[^a-z0-9]+/g, '.');
 }
 
-/** The names of all listeners that the variables mention, in lower case. */
+/** The lower-case names of all listeners that the environment variables mention. */
 function listenerNamesIn(environment: Environment): string[] {
   const lists = Object.entries(environment).filter(([variable]) =>
     /^KAFKA_(CFG_)?((ADVERTISED_)?LISTENERS|LISTENER_SECURITY_PROTOCOL_MAP)$/.test(variable),

@@ -9,8 +9,8 @@ import type { ZooKeeperBroker } from './zookeeper.ts';
 import { ZooKeeperPresence } from './zookeeper-presence.ts';
 
 /**
- * How long a broker tries to register in ZooKeeper before it exits with a startup error. The other brokers of its Compose file then see the
- * registration, and stop too.
+ * How long a broker with a startup error tries to register in ZooKeeper before it exits. The registration makes the other brokers of the
+ * same Compose file stop too.
  */
 const zooKeeperTimeoutMs = 10_000;
 /** How long a new broker waits for ZooKeeper, and then for the other brokers. */

@@ -21,7 +21,7 @@ interface SaslListener {
 }
 
 export interface LoginOptions {
-  /** Whether users come from elsewhere, such as `--init` or `--secure`. */
+  /** Whether another source, such as `--init` or `--secure`, provides users. */
   readonly hasOtherUsers: boolean;
   /** Whether `--secure` or `--join` will add a SCRAM listener. That listener is not in the settings yet. */
   readonly isSecured: boolean;
@@ -152,8 +152,8 @@ function fillBitnamiLogins(setUp: SetUp, listener: SaslListener, clients: Readon
   const password = isController || listener.name === interBroker ? setUp.secret(`${prefix}_PASSWORD`) : undefined;
   const username = setUp.secret(`${prefix}_USER`) ?? defaultUser;
   const login = password === undefined ? [] : Object.entries({ username, password });
-  // If this broker logs in as one of the client users, other brokers may do the same. So keep the super users in the JAAS settings: brokers
-  // must be able to log in before any user is stored.
+  // Keep the super users in the JAAS settings if this broker logs in as a client user. Other brokers may also log in as client users, and
+  // must be able to do so before any user is stored.
   const brokers = password !== undefined && clients.get(username) === password ? splitList(setUp.get('super.users'), ';') : [];
   const inSettings = isController ? [] : [...clients].filter(([name]) => !storesUsers || brokers.includes(`User:${name}`));
   const users = inSettings.map(([name, secret]) => [`user_${name}`, secret] as const);
@@ -175,9 +175,9 @@ function readJaasOptions(setUp: SetUp, listener: SaslListener, mechanism: string
 }
 
 /**
- * Whether the brokers' own login would be stored in ZooKeeper. This is the case if a set-up for ZooKeeper uses this listener and SCRAM
- * mechanism between brokers. Such a set-up relies on a script that writes the brokers' user to ZooKeeper. Without that user, nobody could
- * log in to create the other users.
+ * Whether the inter-broker login would be stored in ZooKeeper. True if a ZooKeeper-based set-up uses this listener and SCRAM mechanism
+ * between brokers. Such a set-up relies on a script that writes the inter-broker user to ZooKeeper. Without that user, nobody could log in
+ * to create other users.
  */
 function isStoredInZooKeeper(setUp: SetUp, listener: SaslListener, mechanism: string): boolean {
   return (

@@ -37,8 +37,8 @@ export class SetUp {
   }
 
   /**
-   * Whether the set-up was written for Bitnami's image. Checks for the prefix `KAFKA_CFG_` only on essential settings, such as the
-   * listeners. A set-up for another image may use the prefix on minor settings, which that image ignores.
+   * Whether the container's settings were written for Bitnami's image. Only essential settings, such as the listeners, are checked for the
+   * prefix `KAFKA_CFG_`. Settings for other images sometimes include minor `KAFKA_CFG_` variables, which have no effect there.
    */
   get isForBitnami(): boolean {
     const names = ['listeners', 'advertised.listeners', 'zookeeper.connect', 'process.roles'];
@@ -123,7 +123,7 @@ export class SetUp {
     }
   }
 
-  /** Reads a file that `source` names, and refuses the set-up if that fails. */
+  /** Reads a required file. If the file cannot be read, records a set-up error that names `source`, and returns undefined. */
   readRequired(path: string, source: string): string | undefined {
     const text = this.read(path);
     if (text === undefined) this.refuse(`${source}: cannot read ${path}. Mount the file, and let this user read it.`);

@@ -34,7 +34,7 @@ export interface BrokerStart {
   readonly joins: boolean;
   readonly secure: boolean;
   readonly insecure: boolean;
-  /** Adds the user's other settings, which override those of the variables. */
+  /** Merges the settings from environment variables with the user's other settings. The other settings take precedence. */
   merge(variables: EnvironmentSettings): MergedSettings;
 }
 
@@ -46,9 +46,9 @@ export interface ContainerSettings {
 }
 
 /**
- * Reads the environment of the `broker` command in the same way as the images of Apache Kafka, Confluent and Bitnami. Variables that name
- * files or users also work outside a container. The default values and paths of those images apply only in our image, which sets
- * KAFKA_LITE_CONTAINER. Changes nothing on the disk.
+ * Reads the environment of the `broker` command like the images of Apache Kafka, Confluent and Bitnami. Their default values and paths
+ * apply only in our image, which sets KAFKA_LITE_CONTAINER. Variables that name files or users also work outside a container. Changes
+ * nothing on the disk.
  */
 export function readContainerSettings(start: BrokerStart, disk: Disk): ContainerSettings {
   const { environment, hostName, secure, insecure } = start;
@@ -90,7 +90,7 @@ export function readContainerSettings(start: BrokerStart, disk: Disk): Container
   return { variables, refusal: setUp.refusal(), zooKeeper };
 }
 
-/** Reads the settings in variables, and those in a mounted server.properties. Variables override the file. */
+/** Reads the settings from environment variables and from a mounted server.properties. A variable takes precedence over the file. */
 function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolean, isContainer: boolean): EnvironmentSettings {
   const isSetting = ([variable, value = '']: [string, string | undefined]) =>
     !imageVariables.test(variable) &&

@@ -31,7 +31,7 @@ export async function expectBrokers(disk: Disk, ids: readonly number[]): Promise
   return true;
 }
 
-/** Whether {@link expectBrokers} has accepted the brokers 1 to `count` of `up`. */
+/** Whether the container's health check waits for exactly the brokers 1 to `count`. See {@link expectBrokers}. */
 export function expectsCluster(disk: Disk, count: number): boolean {
   return readTextIfExists(disk, brokersFile) === Array.from({ length: count }, (_, index) => index + 1).join();
 }

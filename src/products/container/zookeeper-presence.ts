@@ -2,8 +2,8 @@ import { unescape as unescapeName } from 'node:querystring';
 import { type Address, isLoopback, type Platform, sleep, waitUpTo } from '#platform';
 
 /**
- * The ZooKeeper session timeout. After a broker has refused to start and has exited, ZooKeeper keeps its znode for this long. Brokers that
- * start a little later then still see that znode.
+ * The ZooKeeper session timeout. If a broker refuses to start and exits, ZooKeeper keeps its znode for this long. So brokers that start a
+ * little later still see the znode.
  */
 const sessionTimeoutMs = 20_000;
 /**
@@ -67,8 +67,8 @@ export class ZooKeeperPresence {
   }
 
   /**
-   * Waits until ZooKeeper lists `count` brokers. Each broker registers itself before it reads the list. So of any two brokers, the later
-   * one sees the earlier one, and they cannot form two clusters.
+   * Waits until ZooKeeper lists `count` brokers. Two brokers cannot miss each other and form two clusters, because each registers itself
+   * before it reads the list.
    * @returns the addresses of the other brokers. After a timeout, the list is incomplete. If this broker is not registered, returns an
    * empty list immediately
    */

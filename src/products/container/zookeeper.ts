@@ -28,15 +28,15 @@ export interface ZooKeeperBroker {
 
 /**
  * Checks a broker that has no configured peers. If its settings suggest that other brokers exist, records a startup error, because the
- * broker would form a separate cluster. load.ts ignores this error if it finds the other brokers in ZooKeeper. A container sees only its
- * own settings, so a broker whose settings show no other brokers passes the check.
+ * broker would form a separate cluster. load.ts ignores this error if it finds the other brokers in ZooKeeper. The check can miss other
+ * brokers, because a container sees only its own settings.
  * @returns undefined if the broker has no ZooKeeper address
  */
 export function checkZooKeeperBroker(setUp: SetUp, hostName: string, isContainer: boolean): ZooKeeperBroker | undefined {
   const connect = setUp.zooKeeper;
   const hasOldId = setUp.own.has('broker.id') && !setUp.own.has('node.id');
-  // Also check a container that has `broker.id` but no `node.id`. It probably comes from a ZooKeeper set-up in which the user has removed
-  // ZooKeeper and changed nothing else.
+  // Also check a container that has `broker.id` but no `node.id`. The user has probably removed ZooKeeper from an old set-up and changed
+  // nothing else.
   if (connect === undefined && !(isContainer && hasOldId)) return undefined;
   const evidence = findEvidenceOfOthers(setUp, hostName);
   if (evidence === undefined) warnIfNotFirst(setUp, hostName);

@@ -8,8 +8,7 @@ import { BoundedMap, getOrInsert } from '#util';
 /** How long a client may take to connect again after a fault. It is the longest default backoff of librdkafka. */
 const reconnectMs = 10_000;
 /**
- * How long to wait for a consumer that may still be starting. The value is several times as long as an empty fetch can wait in a test
- * cluster.
+ * How long to wait for a consumer that may still be starting. This is several times the maximum wait of an empty fetch in a test cluster.
  */
 export const maxDoubtMs = 2_000;
 /** Maximum size of each map, so that memory stays bounded in a cluster that is never reset. */
@@ -172,9 +171,9 @@ export class ClientActivity {
   }
 
   /**
-   * Guesses whether a member has paused a partition that it does not fetch. True if the member knows its start offset in that partition,
-   * and keeps fetching other partitions. One fetch is not enough: the offset lookup may have come from the application, while the client
-   * library has yet to do its own lookup.
+   * Guesses whether a member has paused a partition that it does not fetch. True if the member knows its start offset there, and keeps
+   * fetching other partitions. A single fetch proves nothing, because the client library may still have to look up the start offset. An
+   * earlier lookup may have come from the application.
    * @param assigned all partitions of the member
    */
   hasPaused(memberId: string, partition: string, assigned: readonly string[], isCommitted: boolean): boolean {
@@ -182,14 +181,15 @@ export class ClientActivity {
     const own = this.#connected().filter(({ clientId }) => clientId === member.client.clientId);
     const lastFetch = Math.max(0, ...own.flatMap(({ fetchedAt }) => assigned.map((name) => fetchedAt.get(name) ?? 0)));
     if ((member.fetchingSince ?? 0) <= member.assignedAt) member.fetchingSince = lastFetch;
-    // Also accept a ListOffsets request from an earlier assignment, because a member keeps its positions in a cooperative rebalance.
+    // A ListOffsets request from an earlier assignment also counts, because a member keeps its fetch positions during a cooperative
+    // rebalance.
     const lookup = this.#lookups.get(`${member.client.clientId} ${partition}`) ?? 0;
     return lookup !== 'pending' && (isCommitted || lookup > member.firstAssignedAt) && lastFetch - member.fetchingSince! >= maxDoubtMs;
   }
 
   /**
-   * Returns the topics that clients have written or read. Also includes topics that a client created before one of these members began to
-   * consume.
+   * Returns the topics that clients have written or read. Also includes topics that were created before the last of the given members got
+   * its first assignment.
    */
   topicsInUse(memberIds: readonly string[]): Set<string> {
     const startedAt = Math.max(0, ...memberIds.map((id) => this.#members.get(id)?.firstAssignedAt ?? 0));
@@ -239,7 +239,8 @@ export class ClientActivity {
     this.#clients.set(connection, client);
     connection.onClose(() => {
       if (!connection.isClosedByClient) client.lostAt ??= this.#clock.monotonic();
-      // A client that has closed its last connection has stopped. It will not replace its lost connections, so forget them too.
+      // If the client itself has closed its last connection, it has stopped. Then also forget the connections that it lost earlier, because
+      // it will not reconnect.
       const own = [...this.#clients.values()].filter((other) => other.clientId === client.clientId);
       const hasStopped = connection.isClosedByClient && own.every((other) => this.#presenceOf(other) !== 'connected');
       for (const other of own) if (hasStopped || this.#presenceOf(other) === 'gone') this.#clients.delete(other.connection);

@@ -10,12 +10,15 @@ import { retryUntil } from './wait-until.ts';
 const deletionTimeoutMs = 5_000;
 
 /**
- * The topics that the last reset has emptied instead of deleted, because clients use them. A lagging consumer may fetch an offset that the
- * reset has deleted. OFFSET_OUT_OF_RANGE would make it stop, or jump to the end and miss the next test's first records. So the brokers skip
- * the deleted range without an error, as if compaction had removed it.
+ * The topics that the last reset has only emptied, because clients still use them. A lagging consumer may fetch an offset that the reset
+ * has deleted. The brokers then skip the deleted range without an error, as after a compaction. With OFFSET_OUT_OF_RANGE, the consumer
+ * would stop, or jump to the end and miss the next test's first records.
  */
 export class EmptiedTopics {
-  /** Names of the emptied topics that are not listed in the cluster's options. A test may create these topics as if they did not exist. */
+  /**
+   * Names of the emptied topics that are not listed in the cluster's options. A test may create these topics again, even though they still
+   * exist.
+   */
   undeclared = new Set<string>();
   /** The offsets at which the current test's records start, by topic id and partition. */
   readonly #firstOffsets = new Map<string, bigint[]>();
@@ -23,7 +26,11 @@ export class EmptiedTopics {
   /** The offset at which the current test's records start. */
   readonly firstOffsetOf = (topicId: string, partition: number): bigint => this.#firstOffsets.get(topicId)?.[partition] ?? 0n;
 
-  /** Deletes all records of these topics, even if they are compacted. Forgets all other emptied topics. @throws TimeoutError */
+  /**
+   * Deletes all records of these topics, even if the topics are compacted. Also stops tracking previously emptied topics that are not in
+   * `topics`.
+   * @throws TimeoutError
+   */
   async empty(cluster: DirectCluster, topics: readonly TopicImage[]): Promise<void> {
     for (const id of this.#firstOffsets.keys()) if (!topics.some((topic) => topic.id === id)) this.#firstOffsets.delete(id);
     await Promise.all(topics.flatMap((topic) => topic.partitions.map((_, index) => this.#emptyPartition(cluster, topic, index))));
@@ -34,8 +41,8 @@ export class EmptiedTopics {
     let endOffset: bigint | undefined;
     return retryUntil(cluster.clock, `emptying ${name}-${index}`, async () => {
       const partition = leaderOf(cluster, name, index);
-      // Also delete the records above the high watermark, because the last test wrote them too. The deletion fails until those records are
-      // committed.
+      // Delete up to the log end offset, because the last test may have written records above the high watermark. The deletion is retried
+      // until those records are committed.
       if (endOffset === undefined || endOffset > partition.log.logEndOffset) endOffset = partition.log.logEndOffset;
       if (endOffset > partition.highWatermark) return `only ${partition.highWatermark} of ${endOffset} records are committed`;
       firstOffsets[index] = endOffset;

@@ -135,7 +135,7 @@ test('a delayed request also delays later requests on the same connection, witho
   expect((await cluster.records('audit')).map(({ value }) => value)).toEqual(['1', '2', '3', '4']);
 });
 
-test('drop: true discards a produce request, and drop: "response" writes its record but sends no response', async () => {
+test('an injected drop: true discards a produce request; drop: "response" writes the record but sends no response', async () => {
   const dropped = cluster.inject({ api: 'Produce', drop: true, times: 1 });
   const producer = createKafkajs().producer({ retry: { retries: 0 } });
   await producer.connect();

@@ -21,7 +21,10 @@ export class FaultInjector {
   /** The last delayed request of each connection. Later requests on the same connection wait for it, so that their order is preserved. */
   readonly #delayed = new WeakMap<ClientConnection, Promise<unknown>>();
 
-  /** @param options.isBroker returns true for the client id of a broker; options.nameOf returns the name of the topic with this id */
+  /**
+   * @param options.isBroker returns true for the client id of a broker
+   * @param options.nameOf returns the topic name for a topic id
+   */
   constructor(options: {
     clock: Clock;
     clients: ClientActivity;
@@ -82,7 +85,8 @@ export class FaultInjector {
     const earlierRequest = this.#delayed.get(received.connection);
     if (!isFromBroker) this.#recorded.record(this.#clock.now(), broker, received, topics, activeFaults);
     if (activeFaults.length === 0 && earlierRequest === undefined) return received.serve();
-    // The client repeats a rejected incremental fetch as a full fetch. Count only the full fetch as affected by the fault.
+    // Do not count an error fault for an incremental fetch. The client repeats the rejected fetch as a full fetch, which is counted
+    // instead.
     for (const fault of activeFaults) if (fault.kind !== 'error' || !isInSession) fault.hit();
     const delayMs = activeFaults.reduce((sum, { fault }) => sum + (fault.delayMs ?? 0), 0);
     if (delayMs === 0 && earlierRequest === undefined) return this.#applyFault(received, activeFaults);

@@ -5,8 +5,8 @@ import type { DirectCluster } from './direct-cluster.ts';
 import { describeAllGroups } from './groups.ts';
 
 /**
- * A reason why a new record might not reach a group. If the obstacle is marked as uncertain, the application may have caused it on purpose,
- * and it may never go away.
+ * A reason why a new record might not reach a group. If `isCertain` is false, the application may have caused the obstacle on purpose, so
+ * it may never go away.
  */
 interface Obstacle {
   readonly reason: string;
@@ -19,7 +19,7 @@ interface Obstacle {
  * exception: clients look up their offsets, but never fetch them.
  */
 export async function findObstacle(cluster: DirectCluster, clients: ClientActivity, group: DescribedGroup): Promise<Obstacle | undefined> {
-  // Other protocols, such as that of Kafka Connect, assign no partitions.
+  // Skip groups with another protocol, such as Kafka Connect groups, because they assign no partitions.
   if (group.members.some(({ partitions }) => partitions === null)) return undefined;
   const assigned = group.members.flatMap(({ partitions }) => partitions!);
   if (assigned.length === 0) return { reason: 'its members have no partitions. Create their topics before they start', isCertain: true };
@@ -44,8 +44,8 @@ async function findUnfetched(cluster: DirectCluster, clients: ClientActivity, gr
     );
   const unfetched = owned.find(({ fetchers }) => fetchers === 0);
   if (unfetched !== undefined) return { reason: `client ${unfetched.clientId} has not fetched ${unfetched.name} yet`, isCertain: true };
-  // Require one fetch per member that has this client id, unless one of these members has paused the partition. A Fetch request identifies
-  // its sender only by the client id, which members of different groups often share.
+  // Require as many fetchers as there are members with this client id, unless one of those members has paused the partition. A Fetch
+  // request identifies its sender only by the client id, which members of different groups often share.
   const all = (await describeAllGroups(cluster)).filter(({ type }) => type !== 'share').flatMap(ownersIn);
   const connected = Map.groupBy(
     all.filter(({ groupId, memberId }) => clients.presenceOf(groupId, memberId) !== 'gone'),
@@ -98,7 +98,7 @@ export async function explainLag(
   );
 }
 
-/** Returns the partitions that are not in `given`, but belong to the same topics as the given partitions. */
+/** Returns the remaining partitions of the topics in `given`, that is, those that `given` does not list. */
 function otherPartitions({ image }: DirectCluster, given: readonly TopicPartition[]): TopicPartition[] {
   const names = new Set(given.map(nameOf));
   return [...new Set(given.map(({ topic }) => topic))]

@@ -33,8 +33,8 @@ async function resetGroup(cluster: DirectCluster, clients: ClientActivity, group
   const { connected = [], lost = [], gone = [] } = Object.groupBy(group.members, presenceOf);
   await removeMembers(cluster, group, gone);
   if (connected.length + lost.length === 0) await deleteGroup(cluster, groupId);
-  // Keep the members that a fault has disconnected, because they may reconnect. Remove them as soon as a new consumer joins the group, so
-  // that it need not wait for their session timeout.
+  // Keep members that a fault has disconnected, because they may reconnect. Remove them when a new consumer joins, so that the rebalance
+  // does not wait for their session timeout.
   const removeLost = () =>
     removeMembers(
       cluster,

@@ -160,8 +160,8 @@ export class KafkaCluster implements AsyncDisposable {
   async createTopics(topics: Topics): Promise<void> {
     const described = readOptions({ topics }, { subjects: this.#description.schemas.map(({ name }) => name) }).topics;
     const { direct, emptied } = this.#parts;
-    // The last reset has emptied the topics that clients use, instead of deleting them. Let the test create these topics as if they did not
-    // exist.
+    // The last reset only emptied the topics that clients were using, and did not delete them. Let the test create these topics anyway, as
+    // if they did not exist.
     const leftOver = described.filter(({ name }) => emptied.undeclared.delete(name) && direct.image.topics.byName(name) !== undefined);
     const reused = leftOver.filter((topic) => hasShapeOf(direct.image.topics.byName(topic.name)!, topic));
     const replaced = leftOver.filter((topic) => !reused.includes(topic));
@@ -215,11 +215,11 @@ export class KafkaCluster implements AsyncDisposable {
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
    * @experimental
    * @returns the faults that the test has survived
-   * @throws ExploreError that describes each bug step by step
+   * @throws ExploreError if a bug is found. The error describes each bug step by step
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
     const declared = this.#description;
-    // Topics that the test has created before calling `explore` must also exist after the reset for each run.
+    // Add the topics that the test has already created to the description, so that they exist again after each run's reset.
     const { image } = this.#parts.direct;
     const others = image.topics.all().filter(({ name }) => !isSystemTopic(name) && declared.topics.every((topic) => topic.name !== name));
     const topics = others.map(({ name, partitions }) => [
@@ -228,7 +228,7 @@ export class KafkaCluster implements AsyncDisposable {
     ]);
     const description = await extendDescription(declared, { topics: Object.fromEntries(topics) }, this.#handles.length);
     const exploration = await this.createExplorer(options).explore(test, () => this.#resetTo(description));
-    // Warn if no fault has reached the test. Such a test passes, but proves nothing.
+    // Warn if no fault was injected. The test then passes, but proves nothing.
     if (options.onProgress === undefined && exploration.survived.length === 0) warn(undefined, exploration.summary);
     return exploration;
   }

@@ -42,8 +42,9 @@ const partitionBytes = 1024 * 1024;
 
 /**
  * Reads the records of a topic for {@link KafkaCluster.records}.
- * @param run in a test that runs under `explore`, decides which records the test sees, and when
- * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION; TimeoutError that lists the records found
+ * @param run only under `explore`: decides which records the test sees, and when
+ * @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION
+ * @throws TimeoutError with a list of the records that were found
  */
 export async function readRecords(cluster: DirectCluster, topic: string, options: RecordsOptions, run?: RunControl): Promise<ReadRecord[]> {
   const { n, until, isolation = 'read_committed', from = 'start' } = options;

@@ -97,7 +97,7 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
     (topic) => inUse.has(topic.name) && (!declared.has(topic.name) || hasShapeOf(topic, declared.get(topic.name)!)),
   );
   const keptNames = new Set(kept.map(({ name }) => name));
-  // Include the declared topics that do not exist yet. A client may auto-create them before the DeleteTopics request arrives.
+  // Also delete declared topics that do not exist yet, because a client may auto-create them before the DeleteTopics request arrives.
   const deleted = [...new Set([...existing.map(({ name }) => name), ...declared.keys()])].filter((name) => !keptNames.has(name));
   const { restored = [], created = [] } = Object.groupBy(description.topics, ({ name }) => (keptNames.has(name) ? 'restored' : 'created'));
   await Promise.all([

@@ -76,7 +76,7 @@ describe.each([1, 3])('with %i brokers', (brokers) => {
     await expect(cluster.waitFor.group('bill', 'stable', { timeout: 1 })).rejects.toThrow('group bill does not exist, only billing');
   });
 
-  test('a reset keeps a running consumer, and its topic keeps its id and offsets, while other topics restart at offset 0', async () => {
+  test('reset() keeps a running consumer and the id and offsets of its topic, but other topics restart at offset 0', async () => {
     const { seen } = await consume('billing', 'bills');
     const before = [await cluster.waitFor.group('billing', 'stable'), (await get('topics/bills'))['id']];
     for (const topic of ['bills', 'orders']) await cluster.produce(topic, { value: 'old', partition: 0 });

@@ -43,7 +43,7 @@ test('after a reset, every broker has only the initial schemas, and decodes a re
   expect(await readValues(cluster, 'a')).toEqual(['{"id":1152921504606846976}']);
 });
 
-test('a snapshot contains the schemas, so a cluster that starts from it with the same options writes nothing', {
+test('a cluster that starts from a snapshot with the same options already has its schemas, and writes nothing', {
   timeout: 60_000,
 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-schemas-'));
@@ -63,7 +63,7 @@ test('a snapshot contains the schemas, so a cluster that starts from it with the
   expect(await readValues(second, 'a')).toEqual(['{"id":1}']);
 });
 
-test('createTopics encodes seed records with the schemas of the last reset', { timeout: 60_000 }, async () => {
+test('createTopics encodes seed records with the schemas that were passed to the last reset()', { timeout: 60_000 }, async () => {
   await using cluster = await startCluster();
   await cluster.reset({ schemas: { 'a-value': recordOf('id') } });
 

@@ -24,9 +24,10 @@ export interface DataDirectory {
 }
 
 /**
- * Writes a consistent snapshot of all brokers. It contains the same files as the data directories after a `kill -9` of the whole cluster.
- * Replaces an existing snapshot.
- * @throws OptionError if the directory contains other files; DiskError
+ * Writes a consistent snapshot of all brokers, replacing any existing snapshot. The snapshot has the files that a `kill -9` of the whole
+ * cluster would leave.
+ * @throws OptionError if the directory contains other files
+ * @throws DiskError
  */
 export function writeSnapshot(directory: string, manifest: SnapshotManifest, brokers: readonly DataDirectory[]): void {
   const host = new NodeDisk();

@@ -277,7 +277,7 @@ function testClusterSettings(brokers: number): Map<string, string> {
     ['controller.quorum.election.timeout.ms', '150'],
     ['controller.quorum.election.backoff.max.ms', '100'],
     ['controller.quorum.fetch.timeout.ms', '800'],
-    // Kafka's default is 50 partitions for each internal topic.
+    // Use fewer partitions for each internal topic than Kafka's default of 50.
     ['offsets.topic.num.partitions', coordinatorPartitions],
     ['transaction.state.log.num.partitions', coordinatorPartitions],
     ['share.coordinator.state.topic.num.partitions', coordinatorPartitions],

@@ -3,7 +3,7 @@ import type { DirectCluster } from './direct-cluster.ts';
 import { readOptions } from './read-set-up.ts';
 import { replaceTopics } from './topics.ts';
 
-test('replaceTopics creates a topic again if DeleteTopics arrives after CreateTopics', async () => {
+test('replaceTopics retries CreateTopics for a topic whose deletion has not been processed yet', async () => {
   const requests: string[] = [];
   const send = async (_: unknown, { name: api }: { name: string }, { topics }: { topics: readonly { name: string }[] }) => {
     requests.push(`${api} ${topics.map(({ name }) => name)}`);
@@ -39,7 +39,7 @@ function controllerWithRaces(races: number) {
 
 const ordersTopics = readOptions({ topics: { orders: 3 } }).topics;
 
-test('a topic is replaced again if a client auto-creates it between its deletion and its creation', async () => {
+test('replacing a topic is retried if a client auto-creates the topic between the deletion and the creation', async () => {
   const { cluster, partitionCounts } = controllerWithRaces(2);
 
   await replaceTopics(cluster, ['orders'], ordersTopics);

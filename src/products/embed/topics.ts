@@ -27,10 +27,11 @@ export async function replaceTopics(cluster: DirectCluster, deleted: readonly st
   let creations: readonly TopicCreation[] = topics.map(toTopicCreation);
   for (let attempt = 1; attempt <= maxReplaceAttempts; attempt++) {
     const [, existed] = await Promise.all([deleteTopics(cluster, names), createMissing(cluster, creations)]);
-    // Try again to create the topics that still existed. If a request was retried, CreateTopics may have arrived before DeleteTopics.
+    // Retry the topics that could not be created because they still existed. If a request was retried, CreateTopics may have arrived before
+    // DeleteTopics.
     creations = await createMissing(cluster, existed);
     if (creations.length === 0) return;
-    // A client has auto-created these topics between the two requests, so replace them again.
+    // Replace these topics again. A client has auto-created them between DeleteTopics and CreateTopics.
     names = creations.map(({ name }) => name);
   }
   throw new KafkaError('TOPIC_ALREADY_EXISTS', `creating topic ${names[0]}: a client keeps creating it first`);

@@ -50,8 +50,8 @@ export class TimeoutError extends Error {
 
 /**
  * Polls until a condition is met.
- * @param run in a test that runs under `explore`, decides when the wait ends
- * @throws TimeoutError with `what` and the last state; the signal's reason
+ * @param run decides when the wait ends, if the test runs under `explore`
+ * @throws TimeoutError, whose message contains `what` and the last state. If the signal is aborted, throws its reason instead
  */
 export async function waitUntil<T>(
   clock: Clock,
@@ -93,8 +93,8 @@ export function retryUntil<T>(clock: Clock, what: string, check: Check<T>, optio
 }
 
 /**
- * Describes the pending waits of a cluster, each with its last observed state. This explains a failed test, because the test runner usually
- * times out before a wait throws its own error.
+ * Describes the pending waits of a cluster, each with its last observed state. The text helps to diagnose a failed test, because the test
+ * runner usually times out before a wait throws its own error.
  */
 export function describePendingWaits(clock: Clock): string[] {
   return Array.from(pendingWaits.get(clock) ?? [], ({ text }) => text);

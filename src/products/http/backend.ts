@@ -19,7 +19,7 @@ export interface HttpBackend {
   readiness(): { ready: boolean; why: string };
   /** Waits until requests can be served. Returns false after a timeout. */
   whenReady(timeoutMs: number): Promise<boolean>;
-  /** Absent in a gateway. */
+  /** The broker that runs this HTTP server. Undefined in a gateway. */
   readonly broker?: BrokerInfo | undefined;
 }
 
@@ -28,14 +28,14 @@ export interface ClusterAccess {
   /** Sends Kafka requests with the permissions of the HTTP client, as long as the client's login is valid. */
   readonly cluster: Cluster;
   /**
-   * Sends Kafka requests on behalf of several HTTP clients at once, such as a batch with records from several clients. These requests use
-   * the broker's permissions, so the caller must authorize each client for each batch. In a gateway, only clients with the same login share
-   * this object.
+   * Sends Kafka requests on behalf of several HTTP clients at once, such as one batch with all their records. The requests use the broker's
+   * permissions. The caller must therefore authorize each client for each batch. In a gateway, only clients with the same login share this
+   * object.
    */
   readonly sharedCluster: Cluster;
   /**
-   * Whether the session with the cluster is active. A broker checks its session with the controller. A gateway checks the session of the
-   * client's login. Without a session, the server may miss the latest records. It then ends its streams, and their clients reconnect.
+   * Whether this server has an active session with the cluster. For a broker, this is its session with the controller. For a gateway, it is
+   * the client's login session. Without a session, the server may miss new records, so it ends its streams and the clients reconnect.
    */
   hasSession(): boolean;
 }
@@ -82,14 +82,14 @@ export interface BrokerInfo {
   readHealth(waitMs: number): Promise<{ readonly problems: readonly Problem[]; readonly counts: object }>;
   /** Returns why /readyz fails, and the `status` field for its response. Returns undefined if /readyz passes. */
   findProbeFailure(): { status: string; why: string } | undefined;
-  /** The first catch-up of this broker after its start. */
+  /** Whether this broker has caught up since it started. */
   readonly catchUp: {
-    /** Why the catch-up is not complete; undefined if it is. */
+    /** Explains why the broker has not caught up yet. Returns undefined if it has caught up. */
     explain(): string | undefined;
   };
   /** Returns the reasons why stopping this broker would block writes. Topic names appear only in the field `partitions`. */
   findStopObstacles(): Promise<readonly { reason: string; partitions: readonly string[]; isPermanent: boolean }[]>;
-  /** The partition must exist. */
+  /** Returns the replica status of a partition, which must exist. */
   replicaStatus(topic: string, partition: number): ReplicaStatus;
   /**
    * Reads a report about a broker and its clients.
@@ -114,7 +114,10 @@ export interface ClientRights {
 export interface ClientQuotas {
   /** False if no client has a quota. */
   readonly isActive: boolean;
-  /** How long the client must wait. @param direction undefined to check only the quota of request time */
+  /**
+   * Returns how long the client is throttled.
+   * @param direction undefined to check only the request time quota
+   */
   throttleMs(direction: 'produced' | 'fetched' | undefined, client: QuotaClient): number;
   countBytes(direction: 'produced' | 'fetched', bytes: number, client: QuotaClient): void;
   countBusyTime(busyMs: number, client: QuotaClient): void;
@@ -126,7 +129,7 @@ export interface QuotaClient {
   readonly brokerId: undefined;
 }
 
-/** Why the running brokers of a partition may be unable to serve it. */
+/** Replica details that explain why a partition may be unavailable although its brokers are running. */
 export interface ReplicaStatus {
   /** Effective min.insync.replicas. */
   readonly minInsyncReplicas: number;

@@ -79,8 +79,8 @@ const firstSegmentOf = (url: string) => url.split(/[/?#]/, 2)[1];
 const apisBySegment = new Map(routes.filter(({ api }) => api !== registryApi).map(({ path, api }) => [firstSegmentOf(path), api]));
 
 /**
- * For a request that matches no route, finds the API conventions to use, such as the error format. They come from the routes whose path
- * starts with the same segment.
+ * Finds the API conventions, such as the error format, for a request that matches no route. Uses the conventions of the routes with the
+ * same first path segment.
  */
 export function apiOfUrl(url: string): Api {
   if (isRegistryUrl(url)) return registryApi;

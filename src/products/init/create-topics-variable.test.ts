@@ -21,7 +21,7 @@ test.each([
   expect(read(text, separator)).toEqual({ topics, notes: [] });
 });
 
-test('an invalid entry or too many replicas in KAFKA_CREATE_TOPICS cause only a warning', () => {
+test('KAFKA_CREATE_TOPICS causes only a warning if an entry is invalid or asks for too many replicas', () => {
   expect(read('a:x:1,b:1:3')).toEqual({
     topics: ['b 1'],
     notes: [

@@ -49,7 +49,7 @@ export type SeedRecord =
        * null is encoded with that schema.
        */
       readonly value: unknown;
-      /** A key that is neither text nor bytes needs a key schema for the topic. */
+      /** The record key. Values other than text or bytes require a key schema for the topic. */
       readonly key?: Bytes | object | number | bigint;
       readonly headers?: Readonly<Record<string, Bytes>> | readonly (readonly [string, Bytes])[];
       /** The partition. Default: chosen by the hash of the key, as in Kafka's producers, or round-robin without a key. */
@@ -106,7 +106,7 @@ export interface AclOptions {
 /** Validated {@link InitOptions}, with the content of the files and variables that they name. */
 export interface Description {
   readonly topics: readonly DescribedTopic[];
-  /** Each subject comes after those that it references. */
+  /** The subjects in dependency order: a referenced subject comes first. */
   readonly schemas: readonly DescribedSubject[];
   readonly config: ReadonlyMap<string, string>;
   readonly users: readonly DescribedUser[];

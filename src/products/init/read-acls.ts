@@ -22,8 +22,8 @@ const anonymousUser = 'ANONYMOUS';
 export interface KnownUsers {
   readonly names: readonly string[];
   /**
-   * Collects warnings about user names that look misspelled. Undefined if `names` lists all users of the cluster. An unknown user name is
-   * then an error instead of a warning.
+   * Collects warnings about user names that look misspelled. Undefined if `names` lists all users of the cluster, in which case an unknown
+   * user name is an error.
    */
   readonly notes: string[] | undefined;
 }

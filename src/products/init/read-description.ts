@@ -26,8 +26,8 @@ export interface ReadContext {
   /** All users that ACLs may refer to. Undefined if the cluster may also have users that the description does not declare. */
   readonly allUsers?: readonly string[] | undefined;
   /**
-   * The schema subjects of other descriptions that will be merged with this description. Their schemas also encode the seed records of this
-   * description.
+   * Schema subjects that are declared in other descriptions, which will be merged with this one. Seed records in this description may use
+   * their schemas too.
    */
   readonly subjects?: readonly string[] | undefined;
 }
@@ -41,7 +41,10 @@ export function readDescription(input: unknown, context: ReadContext, path: read
   return readFrom(input, new Place({ mistakes: [] }, path), context);
 }
 
-/** @throws InitError with all mistakes of the source, in the order of their lines */
+/**
+ * Reads and validates the description in one init source.
+ * @throws InitError that lists all mistakes, in line order
+ */
 export function readFrom(input: unknown, root: Place, context: ReadContext): Description {
   const options = (checkShape(initSchema, input, root) ?? {}) as InitOptions;
   const notes: string[] = [];
@@ -158,8 +161,8 @@ function readUser(
   if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
     return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
   const { passwordEnv } = given;
-  // Reject a password that looks like a reference to an environment variable. Variables are not expanded, so the literal text would become
-  // the password. Every reader of the file would then know the password, and later starts would not change it.
+  // Reject a password that looks like a reference to an environment variable, because variables are not expanded. The literal text would
+  // become the password, and anyone who can read the file would know it. Later starts would not change the password.
   const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
   if (variable !== undefined && place.source.file !== undefined)
     return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
@@ -170,8 +173,9 @@ function readUser(
 }
 
 /**
- * Returns warnings if the description declares users or ACLs, but the cluster does not check passwords or ACLs. @param fix advice on how to
- * turn on logins and ACLs
+ * Warns about declared users if the cluster checks no passwords, and about declared ACLs if it checks no ACLs.
+ * @param fix advice on how to turn on logins and ACLs
+ * @returns the warnings
  */
 export function explainUnusedAccess(
   { users, acls }: Description,

@@ -25,7 +25,7 @@ export function readRecords(records: TopicOptions['records'], place: Place, topi
   });
 }
 
-/** Converts the bytes and dates that JavaScript callers may pass. */
+/** Converts the bytes and dates in a record from a JavaScript caller to their JSON forms: base64 and milliseconds. */
 function toPlainRecord({ key, value, headers, timestamp, ...rest }: Readonly<Record<string, unknown>>): object {
   const plain = (each: unknown) => (isBytes(each) ? { base64: Buffer.from(each).toString('base64') } : each);
   const pairs: unknown[] = Array.isArray(headers) ? headers : Object.entries(headers ?? {});

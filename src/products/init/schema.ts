@@ -19,7 +19,7 @@ interface Schema {
   /** Error text for a value with a wrong type or size. Omitted from the published JSON Schema. */
   readonly rule?: string;
   /**
-   * The advice for an unknown key that is not similar to any known key. By default, the advice lists the valid keys. Omitted from the
+   * The advice for an unknown key, if no known key is similar. By default, the advice lists the valid keys. This field is omitted from the
    * published JSON Schema.
    */
   readonly unknownKeyFix?: string;
@@ -29,7 +29,9 @@ interface Schema {
   readonly minimum?: number;
   readonly maximum?: number;
   readonly minLength?: number;
-  /** The following keywords are only for editors. This program checks the same rules in a later step, with better error messages. */
+  /**
+   * The following keywords are used only by text editors. This program checks the same rules in a later step, with better error messages.
+   */
   readonly required?: readonly string[];
   readonly examples?: readonly string[];
 }

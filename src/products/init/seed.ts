@@ -21,10 +21,10 @@ import { InitError } from './source.ts';
 const maxSeedingMs = 300_000;
 
 /**
- * Writes the seed records of a topic exactly once. The log itself tracks the progress: seed record n of a partition belongs at offset n,
- * and each batch is a conditional append at that offset. So several brokers may seed at the same time, and any of them can continue after a
- * crash. Retention does not lower the log end offset, so deleted records do not return.
- * @param isEmptied true to append the seed records again at any offset, because the reset of a test cluster has deleted them
+ * Writes the seed records of a topic exactly once. Seed record n of a partition belongs at offset n, and each batch is a conditional append
+ * at that offset. So several brokers may seed concurrently, and any broker can continue after a crash. Records that retention has deleted
+ * are not written again.
+ * @param isEmptied true if the reset of a test cluster has deleted the seed records. They are then appended again, at any offset
  * @returns false if the topic has other records, so that the seed records cannot be written
  * @throws InitError, KafkaError, NetworkError
  */
@@ -36,8 +36,7 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
     const topic = await lookUpTopic(cluster, name);
     if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
     const ends = isEmptied ? topic.partitions.map(() => 0) : await readOffsets(cluster, topic, latestTimestamp);
-    // Compare the total record count of the topic, not the count of each partition. Adding partitions changes the partition to which a key
-    // maps.
+    // Compare record counts for the whole topic, not per partition, because adding partitions changes where each key goes.
     if (ends.reduce((sum, end) => sum + end) >= records.length) return true;
     const count = topic.partitions.length;
     const byPartition = Map.groupBy(
@@ -60,7 +59,7 @@ export async function seedTopic(cluster: Cluster, { name, records, place }: Desc
   });
 }
 
-/** True if a conditional append failed. */
+/** True if a conditional append has failed because the log did not end at the expected offset. */
 export function isBehindOtherWriter(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE';
 }

@@ -33,7 +33,7 @@ export class ExactNumber {
 
 /** The file or object that a description comes from. Collects its mistakes, so that the user sees all at once. */
 export interface Source {
-  /** Undefined for an object. */
+  /** The file that contains the description. Undefined if the description was given as an object. */
   readonly file?: string;
   /** Finds the line and column of a value, or of its key. */
   locate?(path: Path, part: 'key' | 'value'): { readonly line: number; readonly col: number };
@@ -78,7 +78,7 @@ export class Place {
   }
 }
 
-/** True if the value at this path may be a password, even if the description is malformed there. */
+/** True if the value at this path may be a password. The check also works for a malformed init description. */
 function isSecret(path: Path): boolean {
   const [section, name] = path[0] === 'init' || path[0] === 'security' ? path.slice(1) : path;
   if (section === 'config') return /password|secret|jaas|keystore\.key$/i.test(String(name));

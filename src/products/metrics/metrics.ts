@@ -8,7 +8,7 @@ import { defineGauge, type MetricDefinition } from './definition.ts';
 import { type Collector, type MetricFamily, MetricSamples } from './metric-samples.ts';
 import { contentTypes, formatMetrics, type MetricsFormat } from './render.ts';
 
-/** 'partition' requests series for each partition, even if the cluster has more than `maxSeries` partitions. */
+/** With the value 'partition', a scrape reports metrics for each partition, even if the cluster has more than `maxSeries` partitions. */
 export type MetricsDetail = 'partition';
 
 /** The broker whose metrics are collected. */

@@ -6,8 +6,8 @@ import { ownCommand } from './own-command.ts';
 /** Share of a broker's memory for V8's heap. Buffers with requests and records are outside the heap. */
 const heapShare = 0.5;
 /**
- * Exception to `heapShare` for brokers with little memory. Their heap may grow to `megabytes`, as long as `restMegabytes` remain outside
- * the heap. The reason is that compiled code alone can take 70 MB of the heap.
+ * Exception to `heapShare` for brokers with little memory, because compiled code alone can take 70 MB of the heap. The heap may grow to
+ * `megabytes`, as long as `restMegabytes` remain outside the heap.
  */
 const smallHeap = { megabytes: 112, restMegabytes: 80 };
 /** Share of a broker's memory for each of the two semi-spaces of V8's young generation. V8 soon uses all of this memory. */
@@ -24,8 +24,8 @@ const maxSemiSpaceMegabytes = 8;
 const maxDefaultHeapShare = 2 / 3;
 
 /**
- * Returns NODE_OPTIONS that fit V8's heap into the memory of a broker. Without them, V8 collects garbage too late, even in a container. V8
- * reads the options only when the process starts. Each size that the user has set in NODE_OPTIONS stays.
+ * Returns NODE_OPTIONS that fit V8's heap into the memory of a broker. Without these options, V8 collects garbage too late, even in a
+ * container. V8 reads them only when the process starts. Sizes that the user has set in NODE_OPTIONS are not overridden.
  * @param containerBytes the broker's part of the container's limit
  * @returns undefined if there is nothing to add
  */

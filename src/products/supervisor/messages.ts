@@ -23,7 +23,7 @@ export type MessageToSupervisor =
 export type MessageToBroker =
   /** Shut down cleanly. A signal would not work on Windows, where every signal from another process kills the receiver. */
   | { readonly type: 'stop' }
-  /** Tells a broker that it was restarted after the start-up of `up`. At that stage, `up` no longer prints why a broker is not ready. */
+  /** Tells a broker that it was restarted, and had been ready before. `up` prints why a broker is not ready only during the first start. */
   | { readonly type: 'restarted' }
   /** Faults that the broker applies to its own network. */
   | { readonly type: 'network'; readonly delayMs: number; readonly isIsolated: boolean }

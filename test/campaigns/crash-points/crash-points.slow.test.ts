@@ -27,7 +27,7 @@ describe('the crash-point checks detect a disk that loses fsynced data', () => {
       what: 'the names of partition directories',
       plantFault: (disk) => disk.loseSyncs({ path: /^\/data$/, times: Number.POSITIVE_INFINITY }),
     },
-  ])('the crash-point checks fail if a disk loses $what although they were fsynced', { timeout: 120_000 }, async ({ plantFault }) => {
+  ])('the crash-point checks fail if a disk loses $what despite an fsync', { timeout: 120_000 }, async ({ plantFault }) => {
     const result = await checkCrashPoints(1, { stride: 20_011, offset: 7 }, { plantFault });
 
     expect(result.wrong.length).toBeGreaterThan(0);

@@ -146,7 +146,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     }
   });
 
-  test('neither the shipped alerts nor those of other public projects fire for a healthy cluster', async () => {
+  test('a healthy cluster triggers no alerts, whether from our alert rules or from those of other public projects', async () => {
     const ours = (await prometheus.alerts()).filter(({ labels }) => labels['consumergroup'] !== 'slow').map(({ name }) => name);
     // This test is too short for the trend of the disk. The group `slow` is behind on purpose.
     expect(ours.filter((name) => name !== 'KafkaLiteDiskFillsUp')).toEqual([]);
@@ -234,7 +234,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
     });
   });
 
-  test('alerts fire while a broker is down, and metrics and kafka-topics show equally many under-replicated partitions', async () => {
+  test('while a broker is down, alerts fire, and the metrics agree with kafka-topics on the under-replicated partition count', async () => {
     const tools = thirdParty.kafkaTools === undefined ? undefined : new KafkaTools();
     const victim = 2;
 

@@ -58,7 +58,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined && wordCount !== undefined)('
     expect(await tool('--describe', '--group', application, '--offsets')).toMatch(new RegExp(`${source}\\s+0\\s+0\\s`));
   });
 
-  test('rejects changes while the application runs, then resets its offsets and deletes it with its internal topics', async () => {
+  test('rejects a reset while the application runs; afterwards resets its offsets, and deletes it with its internal topics', async () => {
     const reset = ['--reset-offsets', '--group', application, '--input-topic', source, '--to-earliest', '--execute'];
     expect((await tools.run('streamsGroups', ['--bootstrap-server', cluster.bootstrap, ...reset])).output).toContain('is inactive');
     program.stdin!.end();

@@ -68,7 +68,7 @@ test('`restore` does not delete the files of an interrupted restore that a newer
   expect(readFiles(directory)).toEqual(before);
 });
 
-test('an embedded cluster rejects a data directory that has a newer format before any broker starts', async () => {
+test('if a data directory has a newer format, an embedded cluster fails before it starts any broker', async () => {
   const directory = await unpack(programVersion(), 'killed');
   raiseFormat(directory);
   const before = readFiles(dirname(directory));

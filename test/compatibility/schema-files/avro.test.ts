@@ -63,7 +63,7 @@ test('each file gets the same canonical text as in Apache Avro, and its payloads
   expect(failures).toEqual({});
 }, 120_000);
 
-test('each file, except one oversized file, can be registered with its imports as references, and round-trips a record', async () => {
+test('each Avro file, except an oversized one, registers with its imports as references, and can encode and decode a record', async () => {
   const registry = createTestRegistry();
   const requestOf = (file: FileInJar): SchemaRequest => ({
     schemaType: 'AVRO',

@@ -64,7 +64,7 @@ test('a restored compacted log keeps its start offset, gaps and end offset on al
   expect(warnings).toEqual(['gaps has 3 replicas instead of 4.']);
 });
 
-test('a topic restore resumes after an interruption or lost responses, and blocks producers and other restores', async () => {
+test('a topic restore blocks producers and other restores, and resumes after an interruption or lost responses', async () => {
   const point = fakePoint([{ batches: [0n, 1n, 2n, 3n].map((offset) => batchAt(offset)) }]);
   const options = { topic: 'orders', as: 'resumed' };
   const stop = new AbortController();
@@ -108,7 +108,7 @@ test('a tiered topic is restored as an ordinary topic if the cluster has no buck
   expect(warnings[0]).toContain('remote.storage.enable');
 });
 
-test('a restore fails and changes nothing if a producer writes to the empty target topic just before it is reserved', async () => {
+test('a restore fails and changes nothing if a producer writes to the empty target topic just before the restore reserves it', async () => {
   await createTopic(cluster, { name: 'raced', partitions: 1 });
   await kafka.refresh();
   const racing = intercept(async (_, request, send) => {

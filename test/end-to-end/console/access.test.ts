@@ -83,16 +83,19 @@ test.skipIf(!hasChromium)('the console shows its own login form, and acts with t
   await expectNoProblems(page);
 });
 
-test.skipIf(!hasChromium)('without DESCRIBE on the cluster, the overview shows the topics of the user and no error', async () => {
-  const page = await open('/');
-  await logIn(page, 'alice', 'first');
+test.skipIf(!hasChromium)(
+  'if a user lacks DESCRIBE on the cluster, the overview shows no error, and lists the topics that the user may describe',
+  async () => {
+    const page = await open('/');
+    await logIn(page, 'alice', 'first');
 
-  await page.getByText('This page shows only the topics and groups that alice may describe.').waitFor();
-  await page.getByRole('region', { name: 'Busiest topics' }).getByRole('link', { name: 'orders' }).waitFor();
+    await page.getByText('This page shows only the topics and groups that alice may describe.').waitFor();
+    await page.getByRole('region', { name: 'Busiest topics' }).getByRole('link', { name: 'orders' }).waitFor();
 
-  expect(await page.getByRole('alert').count()).toBe(0);
-  await expectNoProblems(page);
-});
+    expect(await page.getByRole('alert').count()).toBe(0);
+    await expectNoProblems(page);
+  },
+);
 
 test.skipIf(!hasChromium)('after a password change, the console asks for a login again and stays on the current view', async () => {
   const page = await open('/groups?search=bill');

@@ -68,7 +68,7 @@ describe.skipIf(!hasChromium)('the page "Cluster" of `up`', { timeout: 120_000 }
     expect(browser.errors).toEqual([]);
   });
 
-  test('a page whose broker is paused continues with another broker', async () => {
+  test('the console switches to another broker if the broker that served the page is paused', async () => {
     const page = await browser.open(`${urls[1]}/console/cluster`);
     await page.getByRole('button', { name: 'Inject failure into broker 2' }).click({ timeout });
 

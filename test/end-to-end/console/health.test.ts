@@ -132,7 +132,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
 
   const oneDown = ['fail broker-down', 'warn no-spare-voter', 'warn under-replicated'];
 
-  test('a clean rolling restart leaves no problem', async () => {
+  test('no problem is reported after a clean rolling restart', async () => {
     for (const id of brokers.ids) {
       await brokers.kill(id, 'SIGTERM');
       brokers.startBroker(id);
@@ -142,7 +142,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await expectAgreement([], 'rolling-restart', { ...eventually, timeout: 20_000 });
   });
 
-  test('one broker is dead', async () => {
+  test('if one broker is dead, /readyz, the metrics, doctor and the console all report the same problems', async () => {
     await brokers.kill(3);
 
     await expectAgreement(oneDown, 'one-dead');
@@ -162,7 +162,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     await expectAgreement(['fail no-controller', 'fail broker-down', 'fail backup-stale'], 'two-dead');
   });
 
-  test('a disk is full', async ({ skip }) => {
+  test('all health reports agree that a disk is full and that partitions are under-replicated', async ({ skip }) => {
     if (smallDisk === undefined) return skip('mounting a small disk needs root');
     smallDisk.fill(20e6);
 
@@ -201,7 +201,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     });
   });
 
-  test('a group is stuck', async () => {
+  test('a stuck consumer group is reported with the warning group-behind', async () => {
     const consumer = new Kafka({ brokers: brokers.bootstrap.split(','), logLevel: logLevel.NOTHING }).consumer({ groupId: 'billing' });
     const { promise: hang, resolve: goOn } = Promise.withResolvers<void>();
     await api.commitGroupOffsets({ group: 'billing', offsets: [0, 1, 2].map((partition) => ({ topic: 'orders', partition, offset: 0 })) });
@@ -222,7 +222,7 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     });
   });
 
-  test('a disk is slow', async () => {
+  test('a slow disk causes the warnings disk-slow and under-replicated', async () => {
     await withFault(2, 'slow', () => whileWriting(() => expectAgreement(['warn disk-slow', 'warn under-replicated'], 'slow-disk')));
   });
 });

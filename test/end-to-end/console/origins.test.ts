@@ -62,7 +62,7 @@ describe.skipIf(!hasChromium)('the typed client in Chromium', { timeout: 60_000 
     expect(errors).toEqual([error, error, error]);
   });
 
-  test("a request survives lost connections, and a proxy's error pages without CORS headers", async () => {
+  test("a request succeeds after a lost connection, and after a proxy's error page without CORS headers", async () => {
     const failures = ['reset', 'proxy'];
     const url = await listen(
       createServer((request, response) => {

@@ -150,7 +150,7 @@ test.skipIf(!hasChromium)('a record with a schema is edited as JSON, and encoded
   await page.close();
 });
 
-test.skipIf(!hasChromium)('the editor points to a syntax error, and formats JSON with all digits', async () => {
+test.skipIf(!hasChromium)('the editor shows the position of a syntax error, and formats JSON without rounding large numbers', async () => {
   await client.createTopic({ name: 'typed', partitions: 1 });
   const page = await open('typed');
   await button(page, 'Send record').click();

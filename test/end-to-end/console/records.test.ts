@@ -103,23 +103,26 @@ test.skipIf(!hasChromium)('while a record is open, the record list still shows i
     expect((await page.getByRole('button', { name, exact: true }).boundingBox())!.width, name).toBeGreaterThan(45);
 });
 
-test.skipIf(!hasChromium)('a search finds records by text, JSON path, key and header, and its link contains the query', async () => {
-  await createTopic(
-    'searched',
-    Array.from({ length: 500 }, (_, number) => ({ number, country: number === 77 ? 'NZ' : 'AU' })),
-  );
-  const page = await openRecords('searched');
+test.skipIf(!hasChromium)(
+  'a search finds records by text, JSON path, key and header, and the link to the search contains the query',
+  async () => {
+    await createTopic(
+      'searched',
+      Array.from({ length: 500 }, (_, number) => ({ number, country: number === 77 ? 'NZ' : 'AU' })),
+    );
+    const page = await openRecords('searched');
 
-  await page.getByLabel('Text').fill('"nz"');
-  await page.keyboard.press('Enter');
-  await page.getByText('1 match in 500 of 500 records.').waitFor();
-  expect(await shownValues(page)).toEqual(['{"number":77,"country":"NZ"}']);
+    await page.getByLabel('Text').fill('"nz"');
+    await page.keyboard.press('Enter');
+    await page.getByText('1 match in 500 of 500 records.').waitFor();
+    expect(await shownValues(page)).toEqual(['{"number":77,"country":"NZ"}']);
 
-  await page.goto(`${cluster.url(1, '/console/topics/searched/records')}?from=oldest&where=${encodeURIComponent('$.number>=490')}`);
-  await page.getByText('10 matches in 500 of 500 records.').waitFor();
-  expect(await page.getByLabel('JSON path').inputValue()).toBe('$.number>=490');
-  expect(await findAccessibilityProblems(page)).toEqual([]);
-});
+    await page.goto(`${cluster.url(1, '/console/topics/searched/records')}?from=oldest&where=${encodeURIComponent('$.number>=490')}`);
+    await page.getByText('10 matches in 500 of 500 records.').waitFor();
+    expect(await page.getByLabel('JSON path').inputValue()).toBe('$.number>=490');
+    expect(await findAccessibilityProblems(page)).toEqual([]);
+  },
+);
 
 test.skipIf(!hasChromium)(
   'the live tail counts new records while it is paused, and then resumes at the position where it was paused',

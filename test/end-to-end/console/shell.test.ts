@@ -36,7 +36,7 @@ test.skipIf(!hasChromium)('/docs has the colors and the font of the console, and
 describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => {
   const timeout = 40_000;
 
-  test("the address of a new cluster opens the overview, with the cluster's name, its health and the first steps", async () => {
+  test("the console of a new cluster opens on the overview, which shows the cluster's name, its health and the first steps", async () => {
     const page = await browser.open(cluster.url(1, '/'));
 
     await page.getByRole('heading', { name: 'Staging' }).waitFor();

@@ -281,7 +281,7 @@ test.skipIf(!hasChromium)('an export that the user cancels in the dialog of the 
   expect(await page.getByRole('dialog').getByRole('alert').count()).toBe(0);
 });
 
-test.skipIf(!hasChromium)('an import names the first wrong line before anything is written', async () => {
+test.skipIf(!hasChromium)('an import reports the first invalid line before it writes any record', async () => {
   await createTopic('wrong');
   const page = await openRecords('wrong');
 

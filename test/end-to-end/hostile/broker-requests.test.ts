@@ -44,7 +44,7 @@ test.each([
   request(brokerHeartbeat, { brokerId: 2, brokerEpoch: 1n, currentMetadataOffset: 1n, wantFence: true, wantShutDown: true }),
   request(assignReplicasToDirs, { brokerId: 2, brokerEpoch: 1n, directories: [] }),
   request(fetchApi, { replicaState: { replicaId: 2, replicaEpoch: 1n }, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }),
-])('a client that sends $name in the name of a broker is rejected by every broker', async ({ api, body }) => {
+])('every broker rejects a client that impersonates a broker and sends $name', async ({ api, body }) => {
   const errors = cluster.brokers.map(async ({ port }) => {
     const response = await client.send({ host: 'localhost', port }, api, body as never);
     return (response as { errorCode: ErrorName }).errorCode;

@@ -29,7 +29,7 @@ test('a broker returns the metrics of all brokers', async () => {
   await expect(api.getBrokerMetrics({ broker: 9 })).rejects.toMatchObject({ code: 'BROKER_ID_NOT_REGISTERED' });
 });
 
-test('a broker returns the history of all brokers, and the busiest topics', async () => {
+test('any broker returns the metrics history of all brokers, and lists the busiest topics', async () => {
   await until(async () => (await api.getHistory()).topics.length > 0);
 
   const { timestamps, brokers, topics, unreachable } = await api.getHistory();

@@ -48,7 +48,7 @@ test('an uploaded .proto file decodes data as the chosen message type, unless me
   expect(response).toEqual({ messages: ['A', 'B'], results: [{ json: '{"b":7}' }, { json: '{"a":7}' }] });
 });
 
-test('an uploaded Avro schema decodes data with a schema id prefix, and also data that only seems to have this prefix', async () => {
+test('an uploaded Avro schema decodes data with a schema id prefix, and unprefixed data whose first bytes look like one', async () => {
   const schema = { type: 'AVRO', text: '{"type":"fixed","name":"Id","size":5}' } as const;
 
   const { results } = await client.decodeData({ topic: 'orders', schema, data: dataOf('00 00000005 0102030405', '00 00000005') });

@@ -61,7 +61,7 @@ describe('the routes in /v1/goals', { timeout: 60_000 }, () => {
     await expect.poll(replicasOfOrders).toEqual(before);
   });
 
-  test('a topic gets more replicas', async () => {
+  test('raising the replication factor of a topic over HTTP adds replicas to each partition', async () => {
     await api.changeReplicationFactor({ topic: 'orders', replicationFactor: 3 });
     await untilDone();
 

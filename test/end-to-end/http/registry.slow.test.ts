@@ -83,7 +83,7 @@ describe.each(['broker', 'gateway'])('the registry of a %s', (server) => {
     expect([await remove('/config/evolve'), await get('/config/evolve')]).toEqual([{ compatibilityLevel: 'NONE' }, 'error 40408']);
   });
 
-  test('deletes in two steps', async () => {
+  test('a version or subject must be soft-deleted before it can be deleted permanently', async () => {
     const { id } = await post('/subjects/gone/versions', { schema: '"float"' });
     await post('/subjects/gone/versions', { schema: '"double"' });
 

@@ -172,7 +172,7 @@ describe('expiry and forged state', () => {
     expect(await hasTopic(stream)).toBe(false);
   });
 
-  test('a fork does not inherit a forged expiry', async () => {
+  test("a fork of a stream does not inherit a TTL that a Kafka client has forged in the stream's topic", async () => {
     await send('PUT', 'lasting', { body: 'entry' });
     await forge('lasting', 1, { ttl: 60 });
 

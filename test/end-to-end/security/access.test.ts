@@ -101,10 +101,9 @@ describe('access to Kafka APIs', () => {
     expect(Object.keys(accessByApi).sort()).toEqual([...forClients].sort());
   });
 
-  test.each(Object.entries(accessByApi).map(([name, { needs }]) => ({ name, needs })))('$name needs exactly $needs', async ({
-    name,
-    needs,
-  }) => {
+  test.each(
+    Object.entries(accessByApi).map(([name, { needs }]) => ({ name, needs })),
+  )('a $name request requires exactly these permissions: $needs', async ({ name, needs }) => {
     const handler = handlers.find(({ api }) => api.name === name)!;
     const versions = supportedVersionsOf(handler);
     await grantOnly(needs);
@@ -191,10 +190,9 @@ describe("access to Confluent's routes", () => {
     expect(Object.keys(accessByRegistryRoute).sort()).toEqual(expected.sort());
   });
 
-  test.each(Object.entries(accessByRegistryRoute).map(([route, { needs }]) => ({ route, needs })))('$route needs exactly $needs', async ({
-    route,
-    needs,
-  }) => {
+  test.each(
+    Object.entries(accessByRegistryRoute).map(([route, { needs }]) => ({ route, needs })),
+  )('the route $route requires exactly the permissions $needs', async ({ route, needs }) => {
     const [method, path] = route.split(' ') as [string, string];
     const url = cluster.url(
       0,

@@ -105,7 +105,7 @@ test.each([
   ]);
 });
 
-test('the abort of a transaction is logged with the user, and the start of a producer is not', async () => {
+test('the audit log names the user who aborts a transaction, but does not record the start of a producer', async () => {
   await cluster.createTopics({ ledger: 1 });
   const kafka = new kafkajs.Kafka({ ...cluster.clientSettings('alice').kafkajs, logLevel: kafkajs.logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: 'billing', createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
@@ -151,7 +151,7 @@ test('an HTTP login is logged once per connection and credential', async () => {
   expect(JSON.stringify(lines)).not.toMatch(/hunter2|forged/);
 });
 
-test('a rejected ticket is logged as a failed ticket login, even as a percent-encoded parameter; a wrong password is not', async () => {
+test('the audit log tells a rejected ticket from a wrong password, even if the ticket parameter is percent-encoded', async () => {
   const lines = await linesDuring(async () => {
     await send(urlOf(2, '/v1/topics?ticket=1'), { auth: 'carol:wrong' });
     await send(urlOf(2, '/v1/records?topic=watched&%74icket=1'), {});
@@ -164,7 +164,7 @@ test('a rejected ticket is logged as a failed ticket login, even as a percent-en
   ]);
 });
 
-test('a gateway logs the logins of its clients, and the brokers log their changes', async () => {
+test('a gateway logs the logins of its clients, and the brokers log the changes that these clients make', async () => {
   const printed: AuditLine[] = [];
   const [host, port] = cluster.broker(1).address.split(':');
   const gateway = await Gateway.start({

@@ -114,7 +114,7 @@ test('an asserted identity that a call-back has proven on a PLAINTEXT listener i
   expect(await assertIdentityOn(broker!.BROKERS, identity)).toContain('requires a login');
 });
 
-test("an impostor at a peer's address cannot authenticate by sending a broker's asserted identity back to that broker", async () => {
+test("an impostor that receives a broker's asserted identity cannot use it to authenticate to the same broker", async () => {
   const impostor = await listenAsBroker();
   const [broker] = await startBrokers(1, { BROKERS: 'SASL_PLAINTEXT' }, () => login('BROKERS', 'PLAIN'), { peers: [impostor.address] });
   await expect.poll(() => impostor.received.length).toBeGreaterThan(0);

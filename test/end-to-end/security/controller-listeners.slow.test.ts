@@ -40,7 +40,7 @@ async function probeUnauthenticated(port: number) {
 test.each([
   { protocol: 'SASL_PLAINTEXT', expected: { health: 200, topics: 403, isServed: false } },
   { protocol: 'PLAINTEXT', expected: { health: 200, topics: 200, isServed: true } },
-])('with brokers that use $protocol, a node that is only a controller gives unauthenticated clients $expected', {
+])('if the brokers use $protocol, unauthenticated clients of a controller-only node get $expected', {
   timeout: 120_000,
 }, async (row) => {
   const [vote, inside] = (await freePorts(2)) as [number, number];

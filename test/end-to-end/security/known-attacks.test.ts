@@ -63,7 +63,7 @@ test('a client cannot act as another user or as a broker with an Envelope', asyn
   expect(response).toMatchObject({ errorCode: 'CLUSTER_AUTHORIZATION_FAILED', responseData: null });
 });
 
-test('the HTTP API has the access of the client, not that of the broker (CVE-2023-50976 of another product)', async () => {
+test("the HTTP API acts with the client's permissions, not the broker's (CVE-2023-50976 of another product)", async () => {
   const body = JSON.stringify({ topic: 'hidden', partition: 0, message: 'm' });
 
   const response = await fetch(denyAll.brokers.url(0, '/produce'), { method: 'POST', body });

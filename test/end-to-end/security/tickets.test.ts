@@ -31,7 +31,7 @@ async function requestTicket(user: string): Promise<string> {
   return (JSON.parse(output) as { ticket: string }).ticket;
 }
 
-test('a ticket reads its topic on another broker, and nothing else', async () => {
+test('a ticket grants read access to its topic on another broker too, but grants no other access', async () => {
   const ticket = await requestTicket('alice');
 
   const page = await read('orders', ticket);

@@ -25,7 +25,10 @@ test.for(setUps.filter(({ refusals }) => refusals === undefined))('the settings 
   }
 });
 
-test.for(setUps.filter(({ refusals }) => refusals !== undefined))('each service stops: $name', async ({ services, refusals }) => {
+test.for(setUps.filter(({ refusals }) => refusals !== undefined))('each service refuses to start with the expected error: $name', async ({
+  services,
+  refusals,
+}) => {
   const messages = await Promise.all(services.map((service) => read(service).catch((error: Error) => error.message)));
 
   expect(messages).toEqual(refusals!.map((text) => expect.stringContaining(text)));

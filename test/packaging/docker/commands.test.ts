@@ -78,7 +78,7 @@ test('the health check fails while /readyz does, and says why', async () => {
 test.each([
   'broker',
   'up',
-])('`%s` suggests a chown command if root owns the data directory, and starts after that command was run', async (command) => {
+])('`%s` suggests a chown command if root owns the data directory, and starts successfully after the chown', async (command) => {
   const volume = `--volume=${await createTemporary('volume')}:/data:nocopy`;
   const broker = await Container.run({ environment: insecure, flags: [volume, '--user=1001:1002'], command: [command] });
   expect(await broker.exitCode()).toBe(2);

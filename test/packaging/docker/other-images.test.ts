@@ -85,7 +85,7 @@ test("users that Kafka's tools add before `kafka-server-start` runs can log in w
   expect(await logIn('wrong')).toMatchObject({ code: 1, stderr: expect.stringContaining('rejected') });
 });
 
-test('the entry point runs programs and our own commands', async () => {
+test('the entry point runs both other programs and kafka-lite-cluster commands', async () => {
   expect(await enter('sh', '-c', 'exit 7')).toMatchObject({ code: 7 });
   expect(await enter('sh', '-c', 'read -ra words <<< "a b" && [[ $words == a ]]')).toMatchObject({ code: 0 });
   expect(await enter('--version')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\d+\.\d+/) });

@@ -78,7 +78,7 @@ test('the brokers get the URL, the credentials and the key of a bucket', async (
   expect(volumes).toContainEqual({ name: 'bucket-key', secret: { secretName: 'key' } });
 });
 
-test.each(['1st', 'my.app'])('the release name %s is rejected, because a Service cannot have it', async (release) => {
+test.each(['1st', 'my.app'])('the Helm release name %s is rejected, because it is not a valid Kubernetes Service name', async (release) => {
   expect(await run('helm', ['template', release, chart], { env })).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('Set fullnameOverride'),
@@ -95,7 +95,7 @@ test('long release names that differ only at the end get different volumes', asy
   expect(first.length).toBeLessThanOrEqual(40);
 });
 
-test('the memory request of a broker follows its limit', async () => {
+test('the chart sets only a memory limit for a broker, so the memory request defaults to that limit', async () => {
   const objects = await render('insecure=true,resources.limits.memory=512Mi');
 
   expect(objects('StatefulSet')[0].spec.template.spec.containers[0].resources).toEqual({

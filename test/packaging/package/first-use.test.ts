@@ -85,7 +85,7 @@ test('TypeScript finds the types of each entry point, in an ES module and in Com
   expect(ended).toMatchObject({ code: 0, stdout: '' });
 });
 
-test('the packed command serves a console that shows a record', { timeout: 130_000 }, async () => {
+test('the CLI installed from the package serves the web console, and the console shows a record', { timeout: 130_000 }, async () => {
   const [port] = await freePorts(1);
   const command = join(installed, manifest.bin['kafka-lite-cluster']!);
   const broker = new Program(process.execPath, [command, 'broker', '--id=1', `--port=${port}`, '--data=data'], options);

@@ -121,7 +121,7 @@ export const others = [KafkaError, createClient];
     expect(ended).toMatchObject({ code: 0, stdout: '' });
   });
 
-  test('a program for browsers can use the types of work() without those of Node.js', async () => {
+  test('a browser program can use the types of work() without the Node.js type definitions', async () => {
     const program = `import { createClient, type Job, type QueueWorker, RejectJobError } from 'kafka-lite-cluster/http';
 const pack = ({ value, deliveryCount }: Job<{ item: string }>) => Promise.reject(new RejectJobError(value.item + deliveryCount));
 export const worker: QueueWorker = createClient('/').work('orders', pack, { concurrency: 2 });

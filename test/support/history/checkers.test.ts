@@ -147,7 +147,7 @@ test.each([
   { log: 'A0 A0 B0 B0', failed: ['duplicate'] },
   { log: 'B0 A0', failed: ['reordered'] },
   { log: 'A0 B0', failed: ['inconsistent offset'] },
-])('only a producer without idempotence may write duplicates, and the acknowledged copy is still checked: $log', ({ log, failed }) => {
+])('the checkers allow duplicates only from a non-idempotent producer, and still check the acknowledged copy: $log', ({ log, failed }) => {
   const history = new History();
   send(history, 'A0', { mayBeDuplicated: true }).acknowledged(1);
   send(history, 'B0', { invokedAt: performance.now() + 1 });
@@ -186,7 +186,7 @@ test.each<[logs: [string, string], failedAt: number, failed: string[], because: 
   [['A0', 'A1'], 12_110, ['roll back'], 'the loss is too long'],
   [['A0', 'A1 A3'], 4000, ['roll back'], 'A2 is older than A3'],
   [['A0', 'A1 A1'], 4000, ['duplicate'], 'A1 was restored twice'],
-])('a restore of %j after a failure at %i ms fails the checkers %j: %s', (logs, failedAt, failed) => {
+])('if the logs %j are restored after a failure at %i ms, the checkers %j fail: %s', (logs, failedAt, failed) => {
   expect(failedCheckers(restore(logs, failedAt))).toEqual(failed);
 });
 
@@ -205,7 +205,10 @@ test.each([
 test.each([
   { completedAt: 500, failed: ['share group'] },
   { completedAt: 1500, failed: [] },
-])('a restore may undo only completions after its restore point: $completedAt ms', ({ completedAt, failed }) => {
+])("a restore may undo a record's completion only if it came after the restore point (completed at $completedAt ms)", ({
+  completedAt,
+  failed,
+}) => {
   const history = restore(['A0', 'A1'], 4000, completedAt);
 
   history.deliver(range);

@@ -20,13 +20,13 @@ const defaultSamples = 30;
 const groupsPerRequest = 100;
 
 export interface Diagnosis extends Verdict {
-  /** Undefined in Apache Kafka, and in the first seconds after a group is created. */
+  /** The history of the group. Undefined if the cluster is Apache Kafka, or if the group is only a few seconds old. */
   readonly history: GroupHistory | undefined;
 }
 
 /**
- * Determines whether groups are behind, and why. The console, `group describe`, `doctor` and the HTTP API all use this function. Apache
- * Kafka keeps no history of a group's offsets, and without a history the diagnosis says nothing about the behavior of the consumers.
+ * Determines whether groups are behind, and why. The console, `group describe`, `doctor` and the HTTP API all use this function. With
+ * Apache Kafka, the diagnosis omits the behavior of the consumers, because Kafka keeps no history of a group's offsets.
  * @param maxSamples length of the returned history
  * @returns the diagnoses in the order of `givenGroups`
  */

@@ -90,7 +90,7 @@ export interface GroupFacts extends GroupToDiagnose {
    * offset.
    */
   hasTransactions(position: GroupPosition): boolean;
-  /** The oldest open transaction. */
+  /** Returns the oldest open transaction in the partition of `position`. */
   transactionOf(position: GroupPosition): BlockingTransaction | undefined;
 }
 

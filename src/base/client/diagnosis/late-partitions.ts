@@ -5,8 +5,8 @@ import { nameOf, type TopicPartition } from '../metadata.ts';
 import type { GroupFacts, GroupPosition } from './facts.ts';
 
 /**
- * A group is behind when a record has waited this long for the group to commit its offset. For consumers that commit rarely, the limit is
- * {@link slowestUsualCommitMs} instead.
+ * A group is behind if a record is still not committed by the group after this time. For consumers that commit rarely, the limit is {@link
+ * slowestUsualCommitMs} instead.
  */
 export const behindAfterMs = 30_000;
 
@@ -18,7 +18,7 @@ export interface LatePartition extends TopicPartition {
   readonly facts: PartitionFacts | undefined;
 }
 
-/** Returns the partitions that make a group behind, the longest wait first. */
+/** Returns the partitions in which a group is lagging. The partition whose records have waited longest comes first. */
 export function findLatePartitions({ offsets, history, members }: GroupFacts): LatePartition[] {
   const { partitions = [], sampleAgeMs = 0 } = history ?? {};
   const known = new Map(partitions.map((facts) => [nameOf(facts), facts]));
@@ -35,7 +35,7 @@ export function findLatePartitions({ offsets, history, members }: GroupFacts): L
   });
   const withoutCommit = partitions.flatMap((facts) => {
     const { topic, partition, offset, endOffset, emptyUpTo } = facts;
-    // In a partition without a committed offset, records count as waiting only while a consumer is present or keeps restarting.
+    // If a partition has no committed offset, count its records as waiting only if a consumer is present or keeps restarting.
     const isExpected = members !== 0 || facts.owner?.isPresent || facts.restarts > 1;
     if (facts.isCommitted || committed.has(nameOf(facts)) || offset < 0n || endOffset < 0n || !isExpected) return [];
     return [{ topic, partition, offset, unread: endOffset - offset, waitedMs: waitOf(emptyUpTo, null, facts, sampleAgeMs), facts }];
@@ -69,8 +69,8 @@ function waitOf(offset: bigint, timestampAgeMs: number | null, facts: PartitionF
 }
 
 /**
- * Whether the consumer may be a healthy one that commits rarely. True if it recently caught up with a single commit after a long interval.
- * If no commit is known yet, true if the consumer is fetching beyond the group's offset.
+ * Whether the lag may just mean that a healthy consumer commits rarely. True if the consumer recently caught up with a single commit after
+ * a long interval. If no commit is known yet, true if the consumer is fetching beyond the group's offset.
  */
 function mayCommitRarely({ commits, fetch, offset }: PartitionFacts): boolean {
   if (commits.length === 0) return fetch !== null && fetch.ageMs < awayAfterMs && fetch.offset > offset;

@@ -18,8 +18,8 @@ import { behindAfterMs, findLatePartitions, type LatePartition } from './late-pa
 const retentionShare = 0.8;
 const minRebalances = 4;
 /**
- * Rebalances are reported once there are this many, even if the group is not behind. The threshold is high, because a rolling restart
- * causes two rebalances per member.
+ * Number of rebalances at which a group is reported even if it is not behind. The threshold is high, because a rolling restart causes two
+ * rebalances per member.
  */
 const minHarmlessRebalances = 10;
 /**
@@ -72,7 +72,7 @@ const rules: Record<LagCause['cause'], Rule> = {
 };
 
 const causesOfConsumers = causeNames.slice(causeNames.indexOf('never-committed'), causeNames.indexOf('unknown'));
-/** Maps each cause of lag to the other causes that are merely its consequences. */
+/** Maps each cause of lag to the secondary causes that it explains. */
 const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][]>> = {
   'blocked-rebalance': causesOfConsumers,
   stuck: ['rebalancing', 'no-members'],
@@ -86,7 +86,7 @@ const explainedBy: Partial<Record<LagCause['cause'], readonly LagCause['cause'][
 export function judgeGroup(facts: GroupFacts): Verdict {
   const late = findLatePartitions(facts);
   const causes = findCauses(facts, late);
-  // Unreadable or deleted records also make a group behind, although their wait cannot be measured.
+  // A group also counts as behind if its records are unreadable or deleted, although their waiting time cannot be measured.
   const hasUnreachableRecords = causes.some(
     ({ cause, level }) => level === 'problem' && (cause === 'offline-partition' || cause === 'retention'),
   );
@@ -131,8 +131,7 @@ function findCauses(facts: GroupFacts, allLate: readonly LatePartition[]): LagCa
 
 function explains(found: LagCause, cause: LagCause['cause']): boolean {
   if (cause !== 'unknown') return explainedBy[found.cause]?.includes(cause) ?? false;
-  // These two causes do not explain a lag. The `retention` cause is a consequence of lag, and an unassigned partition causes no lag while
-  // it is idle.
+  // Ignore two causes that do not explain lag. `retention` is a result of lag, and an unassigned partition causes no lag while it is idle.
   return found.cause !== 'retention' && !(found.cause === 'unassigned' && found.level === 'note');
 }
 
@@ -322,7 +321,7 @@ function findRebalances({ history, late }: Situation): Finding | undefined {
 
 function findNoMembers({ type, members, history, waiting, states, factsOf }: Situation): Finding | undefined {
   const [oldest] = waiting;
-  // Do not advise starting a consumer if a consumer is still running. A group can also be empty because the coordinator has removed a hung
+  // Do not advise starting a consumer while one is still running. The group may be empty only because the coordinator has removed a hung
   // consumer.
   const isHeld =
     states.some(({ facts }) => facts.owner?.isPresent) || waiting.map(factsOf).some((facts) => facts?.owner?.isPresent && isAway(facts));
@@ -354,7 +353,7 @@ function findThrottling({ history, waiting, states }: Situation): Finding | unde
   };
 }
 
-/** Describes the partition with the longest wait, and counts the others. */
+/** Creates a rule that reports on the partition with the longest wait, and adds the number of other affected partitions. */
 function perPartition(describe: (state: PartitionState, count: number) => Finding): Rule {
   return (_group, states) => {
     const [first] = states;

@@ -147,7 +147,7 @@ function createComparison(operand: string, number: number | bigint | undefined):
   };
 }
 
-/** A `+` that was not escaped in a URL arrives as a space. */
+/** Matches the time zone of a timestamp. Accepts a space in place of `+`, because an unescaped `+` in a URL arrives as a space. */
 const zonePattern = /(?<=:\d\d(?:\.\d{1,18})?)(?:[Zz]|[ +-]\d\d(?::?\d\d)?)$/;
 
 /** Parses an ISO 8601 date with a time to nanoseconds. */
@@ -180,19 +180,21 @@ export function findTextOfOperand({ operator, operand, number }: JsonCondition):
   if (operator !== '=' && operator !== '~') return undefined;
   if (operator === '=' && parseTime(operand) !== undefined) return undefined;
   if (operator === '=' && number !== undefined) {
-    // The integer 1230 may be written as 1230.0 or 1.23E3.
+    // Search only for the digits that every spelling of the number contains. For example, 1230 may be written as 1230.0 or 1.23E3.
     const [, digits = ''] = /^-?[1-9](\d*?)0*$/.exec(operand) ?? [];
     return digits.length >= 2 ? digits : undefined;
   }
-  // Objects and arrays are compared as JSON without whitespace, but the record may contain whitespace. So search only for text that must be
-  // inside a JSON string.
+  // For an object or array, search only for text from inside its JSON strings. The comparison ignores whitespace between JSON tokens, but a
+  // search of the raw record does not.
   const isPart = operator === '~' || /^[[{]/.test(operand);
   return longestMatch(operand, isPart ? /[A-Za-z_][\w -]*/g : plainText);
 }
 
-/** Finds a part of the path that a JSON value must contain to meet the condition, like {@link findTextOfOperand}. */
+/**
+ * Returns a substring of the condition's path that must occur in the text of every matching JSON value. See also {@link findTextOfOperand}.
+ */
 export function findTextOfPath({ path, operator }: JsonCondition): string | undefined {
-  // A record without the property also meets this condition.
+  // Return no text for `!=`, because a record that lacks the property also meets that condition.
   if (operator === '!=') return undefined;
   // Skip `length` and numeric indexes, because they do not appear in the JSON text of an array.
   const names = path.filter((step) => typeof step === 'string' && !/^(length|\d+)$/.test(step));

@@ -6,7 +6,7 @@ import { maxPatternBytes, TextPattern } from './text-pattern.ts';
 /** Conditions that a record must meet. */
 export interface FilterQuery {
   readonly key?: string;
-  /** The bytes of the key, even if it has a schema. */
+  /** The key to match, as base64. The raw bytes are compared, even if the key has a schema. */
   readonly keyBase64?: string;
   /** Headers in the form `name:value`. */
   readonly header?: readonly string[];
@@ -20,8 +20,8 @@ export interface FilterQuery {
 export interface RequiredText {
   readonly pattern: TextPattern;
   /**
-   * The common prefix of the JSON escape sequences, such as `\u00f6`, with which a record may spell the required text. Undefined if the
-   * bytes must match exactly.
+   * A record may contain the required text with JSON escape sequences, such as `\u00f6`. This is the common prefix of those sequences.
+   * Undefined if the bytes must match exactly.
    */
   readonly escapeStart: string | undefined;
 }

@@ -108,7 +108,7 @@ export async function lagOf(
   });
 }
 
-/** Whether a group has records to read. Diagnoses, lists, metrics and `waitFor.lag` all rely on this meaning of the lag. */
+/** Whether a group has records to read. Diagnoses, lists, metrics and `waitFor.lag` all use this definition. */
 export function hasWaitingRecords({ lag }: Pick<Lag, 'lag'>): boolean {
   return lag !== null && lag > 0n;
 }

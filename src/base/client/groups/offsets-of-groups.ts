@@ -43,7 +43,10 @@ export async function committedOffsetsOfGroups(
   ]);
 }
 
-/** @throws KafkaError with a retriable error, such as NOT_COORDINATOR; NetworkError */
+/**
+ * Fetches the committed offsets of several groups from their coordinator.
+ * @throws KafkaError for a retriable error such as NOT_COORDINATOR; NetworkError
+ */
 async function fetchOffsets(cluster: Cluster, coordinator: number, groupIds: readonly string[]): Promise<OffsetFetchResponse['groups']> {
   const { groups } = await cluster.send(coordinator, offsetFetch, {
     groups: groupIds.map((groupId) => ({ groupId, topics: null })),

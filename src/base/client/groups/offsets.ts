@@ -77,8 +77,9 @@ export interface CommittedPartition extends TopicPartition {
 /**
  * Commits offsets for a group, with retries.
  * @returns an error code for each partition
- * @throws KafkaError for errors of the whole commit, such as STALE_MEMBER_EPOCH, or UNKNOWN_MEMBER_ID if the group has members and the
- * commit has no member id; UnknownOutcomeError; NetworkError
+ * @throws KafkaError if the whole commit fails, for example with STALE_MEMBER_EPOCH. The error is UNKNOWN_MEMBER_ID if the group has
+ * members but the commit has no member id
+ * @throws UnknownOutcomeError, NetworkError
  */
 export async function commitOffsets(
   cluster: Cluster,

@@ -43,7 +43,7 @@ export interface ProducerIdentity {
 
 /** How long a write is retried. */
 export interface WriteTimeouts {
-  /** How long to retry while it is certain that no attempt has appended the batch to the log. */
+  /** How long to keep retrying a batch that is known not to be in the log. */
   readonly leaderMs: number;
   /** How long to retry after an attempt that may or may not have appended the batch. */
   readonly outcomeMs: number;
@@ -112,7 +112,7 @@ export class PartitionWriter {
   ): Promise<bigint> {
     const written = await this.writeWithProducerId(await this.#takeIdentity(waitUntil), records, waitUntil, expectedEndOffset, authorize);
     if (typeof written === 'bigint') return written;
-    // The leader rejected the producer id on the first attempt, so the batch is not in the log.
+    // Retry, because the leader has rejected the producer id. The first attempt has therefore not written the batch.
     const secondAttempt = await this.writeWithProducerId(
       await this.#takeIdentity(waitUntil),
       records,
@@ -130,7 +130,7 @@ export class PartitionWriter {
 
   /**
    * Writes one batch with the given producer id.
-   * @returns the base offset, or the error if the batch may be sent again with a new producer id
+   * @returns the base offset. If the batch may be sent again with a new producer id, returns the error instead of throwing it
    */
   async writeWithProducerId(
     identity: ProducerSequence | undefined,
@@ -170,7 +170,8 @@ export class PartitionWriter {
       }
       const { error } = attempt;
       if (attempt.outcome === 'unknown') unknownError ??= error;
-      // Without a sequence number, the leader cannot detect duplicates, so a retry could write the records twice.
+      // After an unknown outcome, retry only if the producer is idempotent. Otherwise the leader cannot detect duplicates, and a retry
+      // could write the records twice.
       const isOver = !isRetriableFailure(error) || (unknownError !== undefined && identity === undefined);
       if (!isOver && (await waitBeforeRetry(link, seen, unknownError === undefined ? waitUntil : outcomeDeadline))) continue;
       if (unknownError !== undefined) throw new UnknownOutcomeError(unknownError, 'records');
@@ -209,7 +210,7 @@ export class PartitionWriter {
 }
 
 export interface WriterSettings extends ProduceSettings, Pick<PartitionWriterOptions, 'compression' | 'identity'> {
-  /** Default: `cluster.retryTimeoutMs` for both. */
+  /** How long a write is retried. By default, `leaderMs` and `outcomeMs` are both `cluster.retryTimeoutMs`. */
   readonly retryTimeouts?: WriteTimeouts;
   /**
    * Allocates new producer ids. Default: {@link newIdentity}. With `never`, the writer uses only the producer id in `identity`. If

@@ -52,7 +52,7 @@ test('a shared batch whose response was lost is retried unchanged, so that every
   expect(leader.stored).toEqual(['alice', 'bob', 'carol']);
 });
 
-test("an invalid record fails its own write and the caller's later writes only, and is reported by its index in the write", async () => {
+test("an invalid record fails only its own write and that caller's later writes; the error gives its index in the write", async () => {
   leader.intercept = ({ batch }) => {
     const recordErrors = [...new RecordBatch(batch).records()].flatMap(({ value }, batchIndex) =>
       String(value) === 'bad' ? [{ batchIndex, batchIndexErrorMessage: 'no schema id' }] : [],

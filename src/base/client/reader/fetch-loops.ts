@@ -77,8 +77,8 @@ export class FetchLoops<Position extends LogPosition> {
     const { cluster, settings, handle, failed } = this.#options;
     const isWanted = (position: Position) => this.#positions.has(position) && !settings.signal.aborted;
     try {
-      // Pass copies of the positions, because `readPartitions` may change their offsets. If the caller removes a position during the fetch,
-      // that position must stay unchanged.
+      // Pass copies of the positions, because `readPartitions` may change their offsets. A position that the caller removes during the
+      // fetch must keep its offset.
       const copies = positions.map((position) => ({ ...(position as LogPosition), position }));
       const outcomes = new Map<Position, ReadOutcome>();
       for (const [{ position, offset, leaderEpoch }, outcome] of await readPartitions(cluster, copies, settings))

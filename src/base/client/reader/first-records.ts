@@ -28,7 +28,7 @@ export function findFirstRecords(
 ): Promise<PartitionResult<LogRecord | undefined>[]> {
   return sendToLeaders(cluster, ranges, async (_leader, requests) => {
     const searches = requests.map(({ item, topic }) => ({ ...item, topicId: topic.id, offset: item.from, leaderEpoch: -1 }));
-    // A Fetch request can contain a partition only once, but several groups may need records of the same partition.
+    // Request each partition only once, as Fetch requires. Several groups may need records of the same partition.
     const distinct = [...new Map(searches.map((search) => [nameOf(search), search])).values()];
     const first = await readPartitions(cluster, distinct, { ...sharedSettings, isolation });
     return cluster.clock.scheduler.map(searches, (search) => findFirstInRange(cluster, search, first.get(search), isolation), {
@@ -60,7 +60,7 @@ async function findFirstInRange(
       if (records.length > 0) return { value: records[0]! };
       search.offset = nextOffset;
     }
-    // A newly elected leader returns no records until it knows the high watermark.
+    // Fail if the fetch made no progress. A newly elected leader returns no records until it knows the high watermark.
     if (search.offset === offset) return createPartitionError('OFFSET_NOT_AVAILABLE', search, `offset ${offset} is not readable yet`);
   }
   return { value: undefined };

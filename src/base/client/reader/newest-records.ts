@@ -13,8 +13,8 @@ interface ReadTimestamp {
   readonly owner: PartitionEnd;
   readonly offset: bigint;
   /**
-   * The record's timestamp, or the lowest timestamp of a later record in the partition if that is lower. This adjustment keeps the
-   * timestamps of a partition in ascending order.
+   * The lowest timestamp among this record and all later records of its partition. These adjusted timestamps never decrease within a
+   * partition.
    */
   timestamp: number;
 }
@@ -44,7 +44,7 @@ export async function findNewestRecords(scan: ScanRecords, partitions: readonly 
   return ends.map(({ end, records, selected }) => (selected === 0 ? end : records.at(-selected)!.offset));
 }
 
-/** Selects the newest records. Returns the timestamp of the oldest one, or -Infinity if there are fewer than `count`. */
+/** Selects the newest `count` records. Returns the oldest timestamp among them, or -Infinity if there are fewer than `count` records. */
 function selectNewest(ends: readonly PartitionEnd[], count: number): number {
   const newest = ends
     .flatMap(({ records }) => records)

@@ -79,8 +79,8 @@ export type ReadOutcome =
       readonly type: 'gap';
       readonly gap: LogGap;
       /**
-       * The log start offset. Set only if the fetch offset was out of range, in which case the offset at which a truncated log diverged is
-       * unknown.
+       * The log start offset. Set only if the fetch offset was out of range. If the log was truncated in that case, the exact offset of the
+       * divergence is unknown.
        */
       readonly logStartOffset?: bigint;
     }
@@ -288,7 +288,8 @@ async function moveIntoRange(cluster: Cluster, position: LogPosition): Promise<R
   const [start, end] = await Promise.all([find(earliestTimestamp), find(latestTimestamp)]);
   position.leaderEpoch = -1;
   if (offset < start || offset > end) return { type: 'gap', gap: moveTo(position, offset < start ? start : end), logStartOffset: start };
-  // The log has changed since the fetch, or the leader does not know the leader epoch of the position.
+  // The offset is in range after all, so report a temporary error. Either the log has changed since the fetch, or the leader does not know
+  // the position's leader epoch.
   return { type: 'failure', ...createPartitionError('OFFSET_NOT_AVAILABLE', position, `the leader does not have offset ${offset} yet`) };
 }
 

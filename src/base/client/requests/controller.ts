@@ -30,7 +30,7 @@ export function sendToController<A extends Api>(
     const response = await cluster.send('controller', api, request, options);
     const { errorCode, errorMessage } = errorOf(response) ?? { errorCode: 'NONE' };
     const error = new KafkaError(errorCode, errorMessage || errorSentence(errorCode));
-    // The controller lost its leadership before all brokers knew the change.
+    // The outcome is unknown, because this error means that the controller lost leadership before all brokers knew of the change.
     if (errorCode === 'REQUEST_TIMED_OUT') throw new UnknownOutcomeError(error);
     if (errorCode === 'NOT_CONTROLLER') throw error;
     return { response, mayHaveTakenEffect };

@@ -43,7 +43,7 @@ export interface Setting {
   readonly value: string | null;
   /** Value that applies after a reset. Null if there is none, or if it is a secret. */
   readonly defaultValue: string | null;
-  /** `default`, or where the value was set. Null if this version does not know the source. */
+  /** Where the value was set, or `default`. Null if the broker reports a source that this client does not know. */
   readonly source: string | null;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;

@@ -17,8 +17,8 @@ const reuseMs = 1_000;
 const missesPerSecond = 1;
 const missBurstSeconds = 50;
 /**
- * How long a reader caches the schema ids of the subjects `TOPIC-key` and `TOPIC-value`. The rate limit for registry lookups does not apply
- * to these ids.
+ * How long a reader caches the schema ids of the subjects `TOPIC-key` and `TOPIC-value`. Lookups of these ids are exempt from the rate
+ * limit for registry lookups.
  */
 const ownIdsTtlMs = 10_000;
 /** How long a reader uses only the cache after a registry failure, so that not every record waits for a timeout. */

@@ -153,8 +153,8 @@ export class RecordEncoder {
     const isRequired = !isEmptyChoice(choice) || (encode === true && part === 'value');
     const codec = await codecs?.findVersion(subject, version ?? 'latest', { isCurrent });
     if (codec !== undefined && (await this.#access.mayRead(codec, topic))) return checkContext(codec, topic, context);
-    // Write without a schema only if the subject does not exist. If it exists but cannot be read, fail, because plain JSON would break the
-    // topic's readers. This can happen if the subject is an alias of a subject that the writer may not read.
+    // Write without a schema only if the subject does not exist. Fail if the subject exists but the producer may not read it, because plain
+    // JSON would break the topic's consumers. For example, the subject may be an alias of a forbidden subject.
     if (codec === undefined && !isRequired) return undefined;
     const missing = `${version === undefined ? 'Subject' : `Version ${version} of subject`} ${JSON.stringify(subject)}`;
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);

@@ -168,7 +168,10 @@ export async function renewClaim(
   return { claim: { ...claim, epoch, ranges }, lockMs };
 }
 
-/** @returns the epoch of the next request, and the duration of renewed locks */
+/**
+ * Sends the outcomes of a claim's records in a ShareAcknowledge request.
+ * @returns the share session epoch of the next request, and the duration of renewed locks
+ */
 async function sendOutcomes(cluster: Cluster, groupId: string, claim: Claim, outcomeOf: OutcomeOf, purpose: 'renew' | 'end') {
   const isRenewal = purpose === 'renew';
   const request = {
@@ -221,9 +224,8 @@ function acknowledgementBatchesOf(range: ClaimedRange, outcomeOf: OutcomeOf) {
 }
 
 /**
- * Creates a share session for each leader, with brokers and partitions in random order. A fixed order would let a backlog in the first
- * partition starve the others. This is because each claim opens new sessions, and a broker serves the first partition of a new session
- * first.
+ * Creates a share session for each leader, with brokers and partitions in random order. Each claim opens new sessions, and a broker starts
+ * with the first partition of a new session. In a fixed order, a backlog in that partition would starve the others.
  */
 function openSessions(cluster: Cluster, { groupId, memberId, random }: ClaimOptions, topics: readonly KnownTopic[]): ShareSession[] {
   const shuffled = topics

@@ -64,7 +64,8 @@ export async function alterShareOffsets(
 
 /**
  * Deletes all start offsets that a share group has in the given topics. The group must have no members.
- * @throws KafkaError the first error of a topic; NetworkError
+ * @throws KafkaError if the group or any topic has an error
+ * @throws NetworkError
  */
 export async function deleteShareOffsets(cluster: Cluster, groupId: string, topics: readonly string[]): Promise<void> {
   const request = { groupId, topics: topics.map((topicName) => ({ topicName })) };

@@ -35,7 +35,7 @@ export interface PayloadRunner {
   run<Task extends PayloadTask>(codec: RunnableSchema, task: Task): PayloadResult<Task> | Promise<PayloadResult<Task>>;
 }
 
-/** Counts the decoded JSON that a caller holds, and delays further decoding while there is too much. */
+/** Tracks the memory of the decoded JSON that a caller holds. Delays further decoding while too much memory is in use. */
 export interface ResultMemory {
   /** Whether there is enough memory to add a short result without waiting. */
   readonly hasRoom: boolean;

@@ -62,7 +62,7 @@ test.each([
   ['=2026-01-01T11:00:00 01:00', '2026-01-01T10:00:00Z', true],
   ['=2026-01-01 10:00', '2026-01-01T10:00:00+02:00', true],
   ['<2026-01-01T10:00:00Z', '2026-01-01', true],
-])('where=$.a%s, applied to the decimal or time "%s", gives %s', (condition, text, expected) => {
+])('with the filter where=$.a%s, a record with the decimal or time "%s" matches: %s', (condition, text, expected) => {
   const batches = buildRecordBatch({ records: [{ value: Buffer.from(`{"a":"${text}"}`), timestamp: 1n }] });
   const search = { batches, aborted: [], filter: { where: [`$.a${condition}`] }, offset: 0n, end: 1n, limit: 1, maxBytes: 1000 };
 

@@ -22,7 +22,7 @@ let lastSerial = 0;
 const parsedSchemas = new Map<number, ParsedSchema>();
 let parsedLength = 0;
 
-/** For the main thread. */
+/** Prepares a schema for sending to the worker thread, by adding a serial number. Runs on the main thread. */
 export function toSentSchema(text: SchemaText): SentSchema {
   if (!serials.has(text)) serials.set(text, ++lastSerial);
   return { text, serial: serials.get(text)! };

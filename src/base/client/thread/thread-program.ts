@@ -1,4 +1,6 @@
-/** The program of the record thread. It searches batches, and works on the payloads that take too long for the main thread. */
+/**
+ * Entry point of the record thread. The thread searches record batches, and processes payloads that would take too long on the main thread.
+ */
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { collectGarbage } from '#platform/node/optimizations/heap-flags.ts';

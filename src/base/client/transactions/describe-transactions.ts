@@ -68,7 +68,7 @@ export function listAllTransactions(cluster: Cluster, filter?: TransactionFilter
 
 /**
  * Adds the details to listed transactions, and keeps their order. Omits transactional ids that do not exist.
- * @throws KafkaError, NetworkError, also if a coordinator has moved
+ * @throws KafkaError, NetworkError if a request fails, for example because a coordinator has moved
  */
 export async function describeListedTransactions(
   cluster: Cluster,

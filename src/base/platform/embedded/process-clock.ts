@@ -40,7 +40,7 @@ export class ProcessClock implements Clock {
     if (this.#state !== 'running') await sleep(this, 0);
   }
 
-  /** Stops the process. Timers that expire do not fire until {@link resume}. */
+  /** Pauses the process. Its timers do not fire until {@link resume} is called. */
   stop(): void {
     if (this.#state === 'running') this.#state = 'stopped';
   }

@@ -13,9 +13,9 @@ export interface DescriptorLimits {
 let limits: DescriptorLimits | undefined;
 
 /**
- * Divides up the file descriptors of this process. An eighth (at most 1,024) is reserved for connections to other brokers, directories and
- * other uses. Half of the rest is for files, and half for accepted connections. Node raises the soft descriptor limit to the hard limit
- * when it starts.
+ * Divides the file descriptors of this process among their uses. An eighth (at most 1,024) is reserved for uses such as directories and
+ * connections to other brokers. Half of the rest is for files, and half for accepted connections. Node raises the soft descriptor limit to
+ * the hard limit at startup.
  */
 export function descriptorLimits(): DescriptorLimits {
   limits ??= divideDescriptors(readDescriptorLimit());

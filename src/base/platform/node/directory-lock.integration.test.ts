@@ -102,7 +102,7 @@ test('a copy of a locked directory is not locked', () => {
   lock.release();
 });
 
-test('without process start times (Windows, macOS), a reused pid looks like a live lock holder only if .lock was replaced', async () => {
+test('without process start times (Windows, macOS), a reused pid blocks the lock only if the .lock file was replaced', async () => {
   await kill((await startLockHolder()).child);
   const path = join(directory, '.lock-holder');
   const holder = JSON.stringify({ ...parseLockHolder(readFileSync(path, 'utf8')), pid: process.ppid, startTime: null });

@@ -70,9 +70,9 @@ export function inspectDirectoryLock(directory: string): { holder: string | unde
 }
 
 /**
- * Whether the process named in `.lock-holder` is still using the directory. Call this when the kernel lock is free. Windows and macOS have
- * no /proc, so a reused process id looks like the holder there. However, if the holder had locked the current `.lock` file, the free lock
- * proves that it has exited.
+ * Whether the process named in `.lock-holder` is still using the directory. Call this when the kernel lock is free. On Windows and macOS,
+ * which have no /proc, another process with the same id can be mistaken for the holder. So a holder that had locked the current `.lock`
+ * file counts as exited, because its lock is now free.
  */
 function isHolderAlive(holder: LockHolder, directory: string): boolean {
   const path = `${directory}/.lock`;
@@ -99,7 +99,10 @@ function identityOf(directory: string): string {
   });
 }
 
-/** Whether the holder's lock is for a different directory. Compares only the inodes, because device numbers may change after a reboot. */
+/**
+ * Whether the lock was taken for a different directory than this one. Compares only the inodes, because device numbers may change after a
+ * reboot.
+ */
 function isHolderOfAnother(holder: LockHolder | undefined, identity: string): boolean {
   return typeof holder?.directory === 'string' && holder.directory.split(':')[1] !== identity.split(':')[1];
 }

@@ -92,9 +92,9 @@ export class NodeDiskFile implements PlatformFile, ReopenableFile {
     if (this.#isAbandoned()) return Promise.resolve();
     if (isWriteThrough) return this.#writeThrough(buffers, position);
     return this.#withDescriptor('write', async (descriptor) => {
-      // Drop writes that were still queued at close(), because other code may be using the file by now. An O_DSYNC write throws, because
-      // its caller expects durable data. Other writes are dropped silently. If they threw, deleting a segment could take the data directory
-      // offline.
+      // Drop writes that were still queued at close(), because other code may be using the file by now. Drop them silently, because an
+      // error could take the data directory offline when a segment is deleted. Only an O_DSYNC write throws, because its caller expects
+      // durable data.
       if (this.#closed && this.#reopenFlags === writeThroughFlags) this.#assertOpen();
       if (this.#closed) return;
       this.isUnsynced = this.#reopenFlags !== writeThroughFlags;

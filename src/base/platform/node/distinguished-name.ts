@@ -39,7 +39,7 @@ interface Element {
 export function subjectOf(certificate: Buffer): string {
   const [toBeSigned] = elementsIn(elementsIn(certificate)[0]!.content);
   const fields = elementsIn(toBeSigned!.content);
-  // version (optional), serialNumber, signature, issuer, validity, subject
+  // The certificate's fields are: version (optional), serialNumber, signature, issuer, validity and subject.
   const subject = fields[fields[0]!.tag === explicitVersion ? 5 : 4]!;
   return elementsIn(subject.content)
     .toReversed()

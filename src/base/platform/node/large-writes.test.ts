@@ -96,7 +96,7 @@ test('the next piece waits until the socket has sent the previous one', async ()
   expect(writes.waitingBytes).toBe(44 * KiB);
 });
 
-test('the remaining pieces are dropped after an error', async () => {
+test('after a write error, the remaining pieces of a large write are dropped', async () => {
   const { writes, sizes, callbacks } = startWrites();
 
   writes.add([Buffer.alloc(600 * KiB)]);
@@ -183,7 +183,7 @@ test('a connection is closed if a part of a file cannot be read', async () => {
   expect(file.openCount).toBe(0);
 });
 
-test.each(['resolves', 'rejects'])('nothing is sent if the connection is closed before the read of a file %s', async (outcome) => {
+test.each(['resolves', 'rejects'])('if the connection closes during a file read, nothing is sent when the read %s', async (outcome) => {
   const { writes, sizes, callbacks, socket } = startWrites();
   const file = new TestRange(100 * KiB);
   const read = Promise.withResolvers<Buffer>();

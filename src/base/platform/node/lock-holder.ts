@@ -88,7 +88,7 @@ function isRunning(holder: LockHolder): boolean {
   return !state.ended && (holder.startTime === null || holder.startTime === state.startTime);
 }
 
-/** Reads the start time of a process from /proc, and whether it has ended (zombie). Returns undefined if /proc is not available. */
+/** Reads from /proc when a process has started, and whether it is a zombie. Returns undefined if /proc is not available. */
 function readProcessState(pid: number): { startTime: string; ended: boolean } | undefined {
   try {
     const text = fs.readFileSync(`/proc/${pid}/stat`, 'latin1');

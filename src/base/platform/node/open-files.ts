@@ -39,7 +39,7 @@ export interface ReopenableFile {
 const retryDelayMs = 10;
 /** Number of idle descriptors to close when the operating system has no descriptors left. */
 const closedAtOnce = 16;
-/** The search for a descriptor to close skips files with unsynced writes, but at most this many. */
+/** Maximum number of files with unsynced writes to skip when choosing a descriptor to close. */
 const maxSkippedFiles = 64;
 
 /**

@@ -18,9 +18,9 @@ export interface LineDestination {
 }
 
 /**
- * Creates a logger that writes to stderr, because stdout is for program output. Log lines are written synchronously, so that a crash loses
- * none. Write errors, for example because the disk is full, are ignored. Above level debug, only 5 similar lines per second are logged. Two
- * lines are similar if they have the same level and the same message, ignoring numbers and all other fields.
+ * Creates a logger that writes to stderr, because stdout is for program output. Writes synchronously, so that a crash loses no lines.
+ * Ignores write errors, such as a full disk. Above level debug, logs at most 5 similar lines per second. Lines are similar if they have the
+ * same level and the same message, apart from numbers.
  * @param options.format 'human': one readable line per event; 'json': one object per line. Default: human on a terminal, otherwise JSON
  */
 export function pinoLogger(

@@ -36,8 +36,8 @@ export class TlsServer {
   /** Starts a handshake. If the caller has already read bytes from the client, it must first put them back with `socket.unshift`. */
   accept(socket: Socket, handshake: Handshake): void {
     this.#handshakes.set(socket, handshake);
-    // Forbid half-open connections during the handshake: a client that closes its side now has abandoned the handshake. Later, such a
-    // client may still be waiting for responses.
+    // Forbid half-open connections during the handshake: a client that closes its side now has abandoned the handshake. They are allowed
+    // again afterwards, because a client may then close its side and still wait for responses.
     socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }

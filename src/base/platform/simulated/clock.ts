@@ -129,7 +129,8 @@ class SimulatedTimer implements Timer {
     if (!callback) return;
     const local = this.#host.localUs();
     if (local < this.#deadline) {
-      // The timer fired too early on the host's clock, because the clock rate was reduced or the delay was rounded down.
+      // Reschedule the timer, because it fired too early by the host's clock. This happens if the clock rate was reduced or the delay was
+      // rounded down.
       this.#event = this.#schedule();
       return;
     }

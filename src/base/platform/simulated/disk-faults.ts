@@ -58,7 +58,7 @@ export class DiskFaults {
     let matching: Fault | undefined;
     for (const fault of this.#faults) {
       if (fault.effect.kind !== kind || fault.operation !== operation || !matchesPath(fault.path, path)) continue;
-      // The operation advances the counters of all matching faults, but only the first fault takes effect.
+      // Count down all matching faults, but inject only the first fault that is due.
       if (fault.after > 0) fault.after--;
       else matching ??= fault;
     }

@@ -41,8 +41,8 @@ export class FileImage {
   /** Pages that are only on the disk, because the page cache has evicted them. */
   readonly #evictedPages = new Set<number>();
   /**
-   * A copy of the file that lacks the changes lost in a failed sync; see {@link loseChanges}. Later changes and syncs are applied to the
-   * copy too. After a crash, the copy replaces the file. Undefined if no sync has failed.
+   * The file as it will be after a crash, if a sync has failed; otherwise undefined. This copy lacks the changes that the failed sync has
+   * lost; see {@link loseChanges}. It gets all later changes and syncs.
    */
   #withoutLost: FileImage | undefined;
 
@@ -50,7 +50,7 @@ export class FileImage {
     this.modifiedMs = modifiedMs;
   }
 
-  /** Whether a crash can change the content. */
+  /** Whether the file has changes that a crash could lose. */
   get hasUnsyncedChanges(): boolean {
     return this.#unsynced.length > 0 || this.#withoutLost !== undefined;
   }
@@ -89,9 +89,9 @@ export class FileImage {
   }
 
   /**
-   * Simulates a failed sync. The changes up to `sequence` stay in the page cache, but never reach the disk. Later syncs succeed without
-   * writing them, because Linux marks pages as clean even after a write error ("fsyncgate"). Bytes that are written again can be synced.
-   * Unlike on a real disk, that sync does not save the rest of their pages.
+   * Simulates a failed fsync ("fsyncgate"). The changes up to `sequence` stay in the page cache, but never reach the disk. Later syncs
+   * succeed without writing them, because Linux marks pages as clean after a write error. Rewritten bytes can be synced again. Unlike a
+   * real disk, the simulation then saves only those bytes, not their whole pages.
    */
   loseChanges(sequence: number): void {
     this.#withoutLost ??= this.#copy();

@@ -174,7 +174,7 @@ export class SimulatedFileSystem implements FileSystem {
   /** Blocking does nothing, because simulated time stands still during a synchronous call. */
   readonly block = (): void => {};
 
-  /** All later calls throw. */
+  /** Simulates the end of the process. All later calls to this file system throw. */
   endProcess(): void {
     this.#assertAlive();
     this.#alive = false;

@@ -54,7 +54,7 @@ export class Compressor {
       this.outputBytes += piece.length;
     }
     this.#blockLength = 0;
-    // Count the additional output twice, because joining the pieces at the end copies them.
+    // Charge twice the size of the new output, because the pieces are copied when they are joined at the end.
     if (this.outputBytes > this.#paidBytes) this.#memory.add(2 * (this.outputBytes - this.#paidBytes));
     this.#paidBytes = Math.max(this.#paidBytes, this.outputBytes);
   }

@@ -32,9 +32,9 @@ export type Chunks = Generator<Buffer, void, void>;
 export const noBytes: Buffer = Buffer.alloc(0);
 
 /**
- * Minimum window size of a decoder, for memory accounting. A decoder's output counts against the memory budget, up to the window size. This
- * minimum makes each long decompression count as a large reservation. The budget limits large reservations separately, which leaves room
- * for short decompressions.
+ * Minimum window size of a decoder, for memory accounting. Output counts against the memory budget only up to the window size. With this
+ * minimum, every long decompression counts as a large reservation. Large reservations have their own limit, so short decompressions still
+ * have room.
  */
 const minWindowBytes = 2 * 1024 * 1024;
 

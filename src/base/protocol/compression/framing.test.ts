@@ -190,7 +190,7 @@ describe.each([
   { place: 'a tiny block', count: 0, sizeId: 4 },
   { place: 'a block that suits lz4_flex (RUSTSEC-2026-0041)', count: 100, sizeId: 4 },
   { place: 'a frame of 4 MiB blocks', count: 100, sizeId: 7 },
-])('a crafted LZ4 match does not leak earlier data in $place', ({ count, sizeId }) => {
+])('a crafted LZ4 match in $place does not leak previously decompressed data', ({ count, sizeId }) => {
   /** The size of the output before the crafted match. */
   const position = 5 + 4 * count;
   // The library copies short and long matches in different ways.

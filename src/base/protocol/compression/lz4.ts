@@ -71,7 +71,7 @@ class Lz4FrameDecoder {
   readonly #bytes: Buffer;
   readonly #output: DecoderOutput;
   #at = 0;
-  /** Size of the earlier output at the start of the output buffer. A linked block may refer to it. */
+  /** Number of bytes of earlier output that are kept at the start of the output buffer. A linked block may refer to these bytes. */
   #written = 0;
 
   constructor(bytes: Buffer, output: DecoderOutput) {

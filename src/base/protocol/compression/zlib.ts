@@ -26,8 +26,8 @@ const hasChecksum = 0x04;
 const runLengthBlock = 1;
 
 /**
- * Highest zstd level that keeps its default window and table sizes. Higher levels get smaller sizes, because the defaults of level 22 would
- * need 800 MiB.
+ * Highest zstd level that uses its default window and table sizes. For higher levels, these sizes are capped, because the defaults of level
+ * 22 would need 800 MiB.
  */
 const maxSmallLevel = 3;
 /** Memory that a zstd encoder needs if its input has more than one block. */
@@ -42,7 +42,7 @@ export const streamingZlib = new Optimization(() =>
 );
 
 export const gzip: Format = {
-  /** Accepts concatenated members, because zlib joins their content. */
+  /** Decompresses gzip data. The data may consist of several concatenated gzip members, whose content zlib joins. */
   *decompress(bytes, output) {
     if (!streamingZlib.isActive) return yield* decodeAtOnce('gzip', output, (limit) => zlib.gunzipSync(bytes, limit));
     const engine = Engine.decoder('gzip');
@@ -50,7 +50,7 @@ export const gzip: Format = {
       for (let at = 0, isLast = false; !isLast; at += blockBytes) {
         isLast = at + blockBytes >= bytes.length;
         const flush = isLast ? zlib.constants.Z_FINISH : zlib.constants.Z_NO_FLUSH;
-        // zlib stops reading if zero bytes follow a gzip member.
+        // Stop if zlib leaves input unread. This happens if zero bytes (0x00) follow a gzip member.
         if ((yield* engine.write(bytes.subarray(at, at + blockBytes), flush, output.buffer(chunkBytes))) > 0) break;
       }
       engine.hasEnded = true;

@@ -5,8 +5,8 @@ import { array, bool, defineApi, errorCode, float64, int8, int32, int64, string,
 export const cutSteps = { announce: 0, hold: 1, release: 2 } as const;
 
 /**
- * The states that tell whether a broker can still acknowledge produced records. A `draining` broker accepts no new records, but still waits
- * for earlier records to be committed.
+ * The write states of a broker, which tell whether it can still acknowledge produced records. A `draining` broker accepts no new records,
+ * but still waits for earlier records to be committed.
  */
 export const writeStates = { open: 0, draining: 1, closed: 2 } as const;
 
@@ -36,7 +36,7 @@ export const takeBackupCut = defineApi({
     entry: struct({ sequence: float64(), writtenAtMs: float64(), writerToken: string('text') }, { tag: 0 }),
   },
   response: {
-    /** For the step `release`: REQUEST_TIMED_OUT if the broker had already let its high watermarks advance again. */
+    /** For the step `release`: REQUEST_TIMED_OUT if the broker had already stopped holding back its high watermarks. */
     errorCode: errorCode(),
     errorMessage: string({ nullable: '0+', default: null }),
     /** For the step `hold`: the offset up to which the broker has applied the metadata log. */

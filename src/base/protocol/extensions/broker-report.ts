@@ -37,7 +37,7 @@ export interface ActivityReports {
   /** The consumers that fetch from the given partitions. Each partition is written as `topic-partition`. */
   readonly fetches: { readonly query: { readonly partitions: readonly string[] }; readonly result: readonly FetchingConsumer[] };
   readonly backup: { readonly query: object; readonly result: BackupBacklog };
-  /** Each is a `Problem`. */
+  /** Each element of `result` is a `Problem`. */
   readonly problems: { readonly query: object; readonly result: readonly object[] };
   readonly history: { readonly query: { readonly periodMs: number }; readonly result: HistoryReport };
 }
@@ -46,7 +46,7 @@ export interface ActivityReports {
 export interface FetchingConsumer {
   readonly clientId: string;
   readonly host: string;
-  /** Time since the maximum wait time of the consumer's last fetch expired; 0 if it has not expired yet. */
+  /** Time since the consumer's last fetch reached its maximum wait time; 0 if that has not happened yet. */
   readonly idleMs: number;
   /** The consumer's last fetch from each partition. Offsets are decimal strings. */
   readonly fetches: readonly {

@@ -1,4 +1,4 @@
-/** The content of the entries and catalogs in a bucket; see docs/internals/bucket.md. Tagged fields can extend it. */
+/** Formats of the entries and catalogs in a bucket; see docs/internals/bucket.md. They can be extended with tagged fields. */
 import { array, bool, defineMessage, float64, int8, int16, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
 /** Field type for sequence numbers and timestamps. A float64 represents these values exactly. */
@@ -33,8 +33,8 @@ export const bucketEntryHead = defineMessage({
     /** The value of `bucket.retention.ms`. It is stored here for readers that can access only the bucket, and not the cluster. */
     retentionMs: number(),
     /**
-     * A sample of the restore points, for retention. When old restore points expire, one of the sampled points becomes the oldest. Each
-     * entry adds at most one point to the sample.
+     * A subset of the restore points, which retention uses. When old restore points expire, a point from this list becomes the oldest
+     * restore point. Each entry adds at most one point to the list.
      */
     marks: array(pointReference()),
     /** Whether the entry has the offsets of a cut. */

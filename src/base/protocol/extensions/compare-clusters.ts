@@ -51,8 +51,8 @@ export const compareClusters = defineApi({
     errorCode: errorCode(),
     responder: peerStatus(),
     /**
-     * The metadata batches that the responder has beyond the sender's log end offset. Set only if the responder is an observer, and the
-     * sender is a restarted voter that does not start elections yet.
+     * The responder's metadata batches after the sender's log end offset. Set only when an observer responds to a restarted voter whose
+     * elections are still deferred.
      */
     laterMetadata: bytes({ tag: 0 }),
   },

@@ -35,11 +35,11 @@ export const describeBackup = defineApi({
     oldestPointMs: amount(),
     latestPointMs: amount(),
     /**
-     * Age of the backup in milliseconds. Everything that was committed longer ago than this is in the latest restore point. In an idle
-     * cluster, the restore point itself is older.
+     * Age of the backup in milliseconds. The latest restore point contains all commits that are older than this age. In an idle cluster,
+     * the age stays low even though the restore point gets older.
      */
     ageMs: amount(),
-    /** The age above which the backup is stale. */
+    /** The backup counts as stale once it is older than this. */
     maxAgeMs: amount(),
     /** Size of the records in the bucket. */
     storedBytes: amount(),

@@ -64,7 +64,7 @@ export const describeGroupHistory = defineApi({
         unchangedMs: float64(),
         /** How long the partition has been unassigned in a stable group, although a member subscribes to its topic. Otherwise -1. */
         unassignedMs: float64(),
-        /** Between the group's `offset` and this offset, the partition contains only transaction markers and aborted records. */
+        /** From the group's `offset` up to `emptyUpTo`, the partition contains only transaction markers and aborted records. */
         emptyUpTo: int64(),
         /** Whether a readable record has been found at the offset `emptyUpTo`. */
         hasSeenRecord: bool(),

@@ -94,7 +94,7 @@ export const salvageReplica = defineApi({
   listeners: ['broker'],
   request: {
     ...offlinePartition(),
-    /** The value from the DescribeReplicas response. If the broker now finds different damage, it changes nothing. */
+    /** The log end offset that DescribeReplicas returned. The broker changes nothing if the damage has changed since that response. */
     logEndOffset: int64(),
     damagedRanges: damagedRanges(),
   },

@@ -33,8 +33,8 @@ export const brokerRegistrationRequestExtensions = {
    */
   storedBrokerEpoch: int64({ versions: '0+', tag: 10_000, default: -1n }),
   /**
-   * The incarnations of the broker that have started since `storedBrokerEpoch` was stored. If one of them made the last registration, the
-   * data directory is not stale. That incarnation has only crashed before it could store its epoch.
+   * Ids of the broker's incarnations that have started since `storedBrokerEpoch` was stored. If the last registration came from such an
+   * incarnation, the data directory is not stale. The broker just crashed before it could store the new epoch.
    */
   laterIncarnationIds: array(uuid(), { versions: '0+', tag: 10_001 }),
   /** The broker's replicas that may have lost acknowledged records, according to log recovery. */
@@ -56,7 +56,7 @@ export const brokerHeartbeatRequestExtensions = {
     {
       topicId: uuid(),
       partition: int32(),
-      /** The leader epoch at the time when the broker found the partition without a leader. */
+      /** The partition's leader epoch when the broker noticed that the partition had no leader. */
       leaderEpoch: int32(),
       /** The leader epoch of the last record; -1 if the log has none. */
       lastEpoch: int32(),
@@ -86,10 +86,7 @@ export const alterPartitionRequestExtensions = {
    * all records of the current leader. -1 cancels the handover.
    */
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
-  /**
-   * True if the leader is stepping down for a replica with a longer log. The leader's in-sync followers also lack the additional records of
-   * that replica.
-   */
+  /** True if the leader is stepping down for a replica that has more records. The in-sync followers lack those records too. */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
 };
 
@@ -164,7 +161,7 @@ export const fetchPartitionExtensions = {
 
 /**
  * Why a damaged offset range is not repaired yet, and what to do. `canGiveUp` says whether an operator may accept the loss of the range. It
- * is false if the broker has found a copy of the records, or still has to check a live source for a copy.
+ * is false if the broker has found a copy of the records. It is also false while a live source of copies is still unchecked.
  */
 const obstacle = () => ({ cause: string(), remedy: string(), canGiveUp: bool() });
 

@@ -45,7 +45,7 @@ test('an oversized request gets no response if it has acks=0 or is truncated', (
   expect([read(produceFrame(9, { acks: 0 })), read(produceFrame(9).subarray(0, -10))]).toEqual([undefined, undefined]);
 });
 
-test('an oversized request is refused if it is not a Produce request, or if its lists would fill the memory', () => {
+test('an oversized request is refused if it is not a Produce request, or if it is too large even without its records', () => {
   const other = Buffer.concat(encodeRequest(metadata, 1, header, { topics: [] })).subarray(4);
 
   expect(() => read(other)).toThrow(ProtocolError);

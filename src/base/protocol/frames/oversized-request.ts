@@ -2,7 +2,7 @@ import { produce } from '../apis/produce.ts';
 import { includesVersion, ProtocolError, Reader, type ResponseInput } from '../schema/index.ts';
 import { encodeResponse } from './frames.ts';
 
-/** Maximum size of an oversized request, not counting its records. This is enough for thousands of partitions. */
+/** Maximum number of bytes kept from an oversized request, whose records are skipped. This is enough for thousands of partitions. */
 const maxKeptBytes = 64 * 1024;
 const firstVersionWithTopicIds = 13;
 

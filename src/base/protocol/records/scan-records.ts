@@ -3,8 +3,8 @@ import { chunkBytes } from '../compression/format.ts';
 /** Maximum number of bytes of a varint that the scan decodes. Longer varints are valid, but rare. */
 const maxVarintBytes = 4;
 /**
- * Sentinel for a varint that the fast scan does not decode. As a zigzag value, the sentinel stands for a negative number, because it is
- * odd. So it cannot be mistaken for the length of a key, a value or a record.
+ * Sentinel for a varint that the fast scan does not decode. It is odd, so zigzag decoding turns it into a negative number. It therefore
+ * cannot be mistaken for the length of a key, a value or a record.
  */
 const unusual = -1;
 /** Minimum size of a record in bytes, without its length field. */

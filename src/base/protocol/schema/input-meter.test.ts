@@ -68,7 +68,7 @@ const commit = (groupId: string, partitionCount: number, committedMetadata = '')
   ],
 });
 
-test('an id of 32,767 characters is decoded unchanged, but lowers the number of list elements that the request may have', () => {
+test('an id of 32,767 characters is accepted, but the request may then have fewer list elements', () => {
   const groupId = 'g'.repeat(32_767);
 
   expect(decode(offsetCommit, 8, commit(groupId, 128)).groupId).toBe(groupId);

@@ -13,7 +13,7 @@ export interface InputLimits {
 /** The input limits that apply if the broker has enough memory. Normal clients stay far below these limits. */
 export const maxInputLimits: InputLimits = { maxElements: 100_000, maxTextLength: 8 * 1024 * 1024 };
 
-/** Maximum length of an id that counts as short. Only longer ids reduce the number of list elements that a message may have. */
+/** Maximum length of a short id. Ids above this length reduce the number of list elements that a message may have. */
 const maxShortIdLength = 256;
 /** Estimated memory for one list element of a request. It covers the decoded object and the corresponding item in the response. */
 const elementBytes = 256;
@@ -33,7 +33,7 @@ export class InputMeter {
   readonly #limits: InputLimits;
   #elements = 0;
   #textLength = 0;
-  /** Length of the longest id minus `maxShortIdLength`. */
+  /** Number of characters by which the longest id exceeds `maxShortIdLength`; 0 if all ids are short. */
   #longIdLength = 0;
 
   constructor(limits = maxInputLimits) {
@@ -82,9 +82,8 @@ export class InputMeter {
   }
 
   /**
-   * Allows fewer list elements in a message that contains a long id. Handlers repeat an id for each element: in map keys, records and error
-   * messages. So the limit applies to the product of element count and id length. Long ids are also slow as map keys, because V8 hashes a
-   * string above 16,383 characters only by its length.
+   * Limits the product of a message's list element count and its id length. Handlers repeat an id for each element: in map keys, records
+   * and error messages. Long ids are also slow as map keys, because V8 hashes strings above 16,383 characters only by their length.
    */
   #checkRepeatedIds(): void {
     const maxRepeatedIdLength = this.#limits.maxTextLength / 2;

@@ -108,7 +108,7 @@ describe('tagged fields', () => {
   });
 });
 
-test('a long error message is truncated, because it may quote a request string of the maximum length', () => {
+test('a long error message is truncated, because a string that it quotes from the request may already have the maximum length', () => {
   const fields = { errorMessage: string({ nullable: '0+' }), name: string() };
   const failure = defineMessage({ name: 'Failure', versions: '0-1', flexible: '1+', fields });
   const quote = (length: number) => `Topic ${'é'.repeat(length)} does not exist.`;

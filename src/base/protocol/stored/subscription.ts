@@ -20,7 +20,7 @@ export function decodeSubscription(metadata: Buffer): (ConsumerProtocolSubscript
     try {
       return { ...decodeMessageAt(consumerProtocolSubscription, version, metadata, 2, new InputMeter()).value, version };
     } catch {
-      // Each version only appends fields, so try the previous one.
+      // Try the previous version. Its fields are a prefix of this version's fields, because new versions only append fields.
     }
   }
   return undefined;

@@ -16,7 +16,7 @@ export class ByteReader {
     this.#end = end;
   }
 
-  /** Returns the position of the first skipped byte. */
+  /** Skips `length` bytes, and returns the position of the first of them. */
   skip(length: number): number {
     const start = this.position;
     if (length > this.#end - start) throw endsEarly(length, this.#end - start);

@@ -1,4 +1,7 @@
-/** Schema resolution, with the verdicts and rule names of `SchemaCompatibility` in Apache Avro 1.12. */
+/**
+ * Checks whether Avro schemas are compatible (schema resolution). The results and rule names match `SchemaCompatibility` in Apache Avro
+ * 1.12.
+ */
 import { getOrInsert, type Steps } from '#util';
 import type { Incompatibility } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';

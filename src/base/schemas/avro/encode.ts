@@ -149,7 +149,8 @@ class Encoder {
     if (this.#readsDefaults) bytes = node.type === 'string' ? Buffer.from(node.value, 'latin1') : undefined;
     else bytes = logical === undefined ? bytesFromJson(node) : logical.fromJson(node);
     if (bytes === undefined) throw mismatch(logical === undefined ? 'bytes in base64' : describeLogical(logical), node);
-    // Charge for the encoded size of a logical type, because a short number such as 1e900 can need much arithmetic.
+    // Charge the work budget in proportion to the encoded size. A short JSON number such as 1e900 can expand to many bytes, which are slow
+    // to compute.
     if (logical !== undefined) this.#budget.spend(bytes.length >> 2);
     if (type.kind === 'bytes') this.#writer.writeInt(bytes.length);
     else if (bytes.length !== type.size) throw new Mismatch(`expected ${type.size} bytes, but found ${bytes.length}`);
@@ -225,8 +226,7 @@ class Encoder {
       writeBare();
       return;
     }
-    // The only key of the object is the name of a branch, so try that branch. The object may instead be an unwrapped record or map with
-    // this key.
+    // Try the union branch that the object's only key names. If that fails, encode the object as a plain record or map with this key.
     const failure = this.#attempt(() => this.#branch(type, index, only[1], depth));
     if (failure !== undefined && this.#attempt(writeBare) !== undefined) throw Mismatch.within(only[0], failure);
   }

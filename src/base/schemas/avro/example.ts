@@ -35,7 +35,8 @@ class ExampleBuilder {
    */
   value(type: AvroType, label: string, depth: number): string | undefined {
     this.#values++;
-    // Charge extra work for each value. The work limit then keeps the example below the length limit, and short enough for `encode`.
+    // Spend extra units of the work budget on each value. The budget then also keeps the example below the length limit, and short enough
+    // for `encode`.
     this.#budget.spend(10 + label.length + (type.kind === 'fixed' ? type.size : 0));
     switch (type.kind) {
       case 'null':

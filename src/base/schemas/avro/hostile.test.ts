@@ -77,7 +77,7 @@ test('defaults and examples that grow exponentially are refused', () => {
   expect(() => avro(record('R', { a: field('R', { default: {} }) })).encode('{}')).toThrow('nested more than 200 levels');
 });
 
-test('an example of many optional records stays small', () => {
+test('the generated example for a schema with 100 nested optional records stays small', () => {
   const optional = nest(100, record('R0', {}), (inner, level) => record(`R${level + 1}`, { a: ['null', inner], b: array(`R${level}`) }));
 
   expect(avro(optional).example().length).toBeLessThan(10_000);

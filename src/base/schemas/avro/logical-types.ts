@@ -19,7 +19,7 @@ import { Mismatch } from './mismatch.ts';
 export interface LogicalType<Value> {
   /** The name of the type in error messages, such as `a date`. */
   readonly description: string;
-  /** A value as JSON. */
+  /** An example value of this type, as JSON. */
   readonly example: string;
   readonly valueType: ValueType;
   /** @throws Mismatch */
@@ -103,7 +103,7 @@ const timeTypes = new Map([
   ['long local-timestamp-nanos', timestamp(9, '')],
 ]);
 
-/** A number of this many bytes has at most `maxExactDigits` digits. */
+/** Maximum size of a decimal in bytes. A decimal of this size has at most `maxExactDigits` digits. */
 const maxDecimalBytes = Math.floor(maxExactDigits / Math.log10(256));
 
 function decimal(precision: number, scale: number, size: number | undefined): LogicalType<Buffer> {

@@ -34,12 +34,12 @@ export class Mismatch {
 }
 
 /**
- * Extra work that is charged for an Avro record that uses no input, because it is a default value or takes no bytes. A small schema can
- * nest millions of such records.
+ * Extra work units for an Avro record that consumes no input bytes, such as a default value. A small schema can nest millions of such
+ * records.
  */
 export const freeRecordWork = 6;
 
-/** Returns the depth of the values in a record, array or map. */
+/** Returns the nesting depth for the children of a record, array or map. @throws PayloadError if the depth exceeds the limit */
 export function deeper(depth: number): number {
   if (depth >= schemaLimits.maxDepth) throw new PayloadError('', `the payload is nested more than ${schemaLimits.maxDepth} levels deep`);
   return depth + 1;

@@ -118,7 +118,7 @@ test.each<[unknown, string, string]>([
   [[paid, refunded], '{"order":7}', 'one of shop.Paid, shop.Refunded, so name its type'],
   [[paid, refunded], '{"Paid":{"order":true}}', 'field Paid.order: expected an integer'],
   [record('R', { a: field(suit, { default: 'X' }) }), '{}', 'field a: missing, and its default, "X", is not a valid enum Suit'],
-])('%j refuses the JSON %s', (schema, json, message) => {
+])('encoding with the Avro schema %j rejects the JSON %s', (schema, json, message) => {
   expect(() => avro(schema).encode(json)).toThrow(PayloadError);
   expect(() => avro(schema).encode(json)).toThrow(message);
 });

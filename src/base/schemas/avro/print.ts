@@ -20,8 +20,8 @@ export function* printSchema(root: AvroType, referenced: Iterable<NamedType>, no
 }
 
 /**
- * Prints a definition for the comparison that Avro makes if a name is defined twice. Only the compared parts are printed. Other named types
- * appear by name.
+ * Prints a type definition for comparison with another definition of the same name. Prints only the parts that Avro compares. Other named
+ * types appear by name.
  */
 export function* printDefinition(type: NamedType): Steps<string> {
   const printer = new Printer({ sorts: true, omitsNotes: true }, () => printer.text === '');

@@ -126,7 +126,7 @@ describe('compatibility', () => {
     ],
     ['an alias matches a type', fixed('n.G', 1, { aliases: ['F'] }), fixed('n.F', 1), 'NAME_MISMATCH'],
     ['a recursive type is promoted', list('long'), list('int'), 'TYPE_MISMATCH'],
-  ])('the reader can read the writer, but not the reverse: %s', (_, reader, writer, rule) => {
+  ])("the reader schema can read the writer schema's data, but not vice versa: %s", (_, reader, writer, rule) => {
     expect(compare(reader, writer)).toEqual([]);
     expect(compare(writer, reader).map((problem) => problem.rule)).toEqual([rule]);
   });

@@ -112,7 +112,7 @@ export function describeType(type: AvroType): string {
   return type.kind === 'array' || type.kind === 'map' ? `${type.kind} of ${nameOf(type.items)}` : type.kind;
 }
 
-/** Lists the first few items for a message. */
+/** Formats the first few items as a comma-separated list, for use in a message. */
 export function listSome<Item>(items: readonly Item[], format: (item: Item) => string = String): string {
   const shown = 8;
   return items.slice(0, shown).map(format).join(', ') + (items.length > shown ? ` and ${items.length - shown} more` : '');

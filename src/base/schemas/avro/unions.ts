@@ -8,7 +8,10 @@ export interface UnionForm {
   readonly byName: ReadonlyMap<string, number>;
   /** For each JSON type, the indexes of the branches that a bare value can belong to. */
   readonly byJsonType: Readonly<Record<JsonNode['type'], readonly number[]>>;
-  /** The index of the only non-null branch, if there is exactly one. Every bare value except null belongs to this branch. */
+  /**
+   * The index of the only non-null branch; undefined unless there is exactly one. A non-null JSON value that does not name its branch
+   * belongs to this branch.
+   */
   readonly onlyValue: number | undefined;
 }
 
@@ -28,7 +31,7 @@ export const formOf = perType(({ branches }: UnionType): UnionForm => {
   return { byName, byJsonType, onlyValue: hasOneValue ? branches.findIndex(({ kind }) => kind !== 'null') : undefined };
 });
 
-/** The usual JSON type of a type's values. NaN and dates after the year 9999 have a different JSON type. */
+/** Returns the JSON type that usually represents values of an Avro type. The exceptions are NaN and dates after the year 9999. */
 function jsonTypeOf(type: AvroType): JsonNode['type'] {
   switch (type.kind) {
     case 'null':

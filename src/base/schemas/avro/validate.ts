@@ -127,7 +127,7 @@ function layoutOf(type: RecordType, depth: number): Layout {
   return layout;
 }
 
-/** Counts the values in a type that takes no bytes, including the type itself. Returns 0 for a type that takes bytes. */
+/** Counts the values in a type whose encoding has zero bytes, including the type itself. Returns 0 for all other types. */
 function countEmptyValues(type: AvroType, depth: number): number {
   if (type.kind !== 'record') return type.kind === 'null' || (type.kind === 'fixed' && type.size === 0) ? 1 : 0;
   const { storedFields, values } = layoutOf(type, depth);

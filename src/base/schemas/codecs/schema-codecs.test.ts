@@ -50,7 +50,7 @@ test('a loaded schema is available without waiting, with its subjects', async ()
   expect(codecs.cached(1, '.')).toMatchObject({ subjects: new Set(['a-value']), allSubjects: new Set(['a-value', 'old']) });
 });
 
-test('load() never reuses a registry read that started earlier, and later load() calls share one read', async () => {
+test('load() does not reuse a registry read that is already running, and the waiting calls share the next read', async () => {
   const { codecs, state } = createCodecs();
   const early = codecs.load(2, '.');
   state.schemas.push('"long"');
@@ -77,7 +77,7 @@ test('after an invalidation the registry is asked again, and only a changed sche
   expect(state.parses).toBe(2);
 });
 
-test('an old entry is read again in the background, so a deletion is noticed', async () => {
+test('an old cache entry is refreshed in the background, so a deleted schema disappears from the cache', async () => {
   const { codecs, state, clock } = createCodecs();
   await codecs.load(1, '.');
   state.schemas.pop();
@@ -101,7 +101,7 @@ test('the latest version is read from the registry on each call, but only once p
   expect((await codecs.findVersion('a-value', 'latest'))?.version).toBe(3);
 });
 
-test('while the registry is down, cached answers remain, and repeated lookups of an uncached id share one failed read', async () => {
+test('while the registry is down, cached results are still returned, and a failed lookup is not retried immediately', async () => {
   const { codecs, state } = createCodecs();
   await codecs.findVersion('a-value', 'latest');
   state.isDown = true;

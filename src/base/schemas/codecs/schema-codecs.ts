@@ -11,13 +11,13 @@ import type { SchemaId } from '../model/wire.ts';
 /** Age at which a cached schema is read again in the background. This detects that the schema was deleted through another broker. */
 const refreshAfterMs = 5_000;
 /**
- * If a cached schema is this old, callers wait for its refresh, unless the registry has failed. Only a schema that was not used for a while
- * gets this old.
+ * Age at which callers wait for a cached schema to be refreshed. They do not wait if the registry has failed. Only schemas that were not
+ * used recently reach this age.
  */
 const maxAgeMs = 10_000;
 /**
- * Rate limit for reading an answer from the registry again, if the answer can change. Examples are "not found" and the latest version. The
- * limit applies after an initial burst.
+ * Rate limit for repeating a registry lookup whose result can change, such as "not found" or the latest version. The limit applies after an
+ * initial burst.
  */
 const readsPerSecond = 1;
 const burstSeconds = 20;
@@ -40,7 +40,7 @@ export interface Codec {
   readonly id: SchemaId;
   readonly text: SchemaText;
   readonly schema: ParsedSchema;
-  /** The subjects in one context that have a version with this schema. */
+  /** The subjects that have a version with this schema. All of them are in the same schema context. */
   readonly subjects: ReadonlySet<string>;
   /** Like `subjects`, but including the subjects in which the schema is soft-deleted. */
   readonly allSubjects: ReadonlySet<string>;
@@ -73,7 +73,7 @@ interface Entry {
   reading: Promise<void> | undefined;
   /** Undefined if the registry has no such schema. */
   codec: Codec | undefined;
-  /** Monotonic time at which the read of `codec` started; undefined before the first answer. */
+  /** Monotonic time at which the cache requested `codec` from the registry; undefined until the registry has answered once. */
   readAt: number | undefined;
   /** Number of times that the cache had been invalidated before `codec` was read. */
   generation: number;
@@ -86,9 +86,9 @@ interface Entry {
 type Read = (previous: Codec | undefined) => Promise<Codec | undefined>;
 
 /**
- * The cache of parsed schemas, by id, GUID or version. Its memory is bounded, and at most one read per schema runs at a time. While the
- * registry is down, the cache keeps returning its previous answers. An id is looked up only in the schema context of the record's topic. A
- * search across contexts could change its result whenever another context assigns the same id.
+ * A size-limited cache of parsed schemas, by id, GUID or version. At most one registry read per schema runs at a time. While the registry
+ * is down, the cache returns its previous answers.
+ * An id is looked up only in the schema context of the record's topic, because another context may assign the same id.
  */
 export class SchemaCodecs {
   readonly #options: SchemaCodecsOptions;
@@ -114,8 +114,8 @@ export class SchemaCodecs {
   }
 
   /**
-   * Calls {@link find} if the schema is in the cache, no matter how old the entry is. Otherwise returns undefined at once. @throws
-   * RegistryError
+   * Like {@link find}, but only for a schema that is in the cache, even if its entry has expired. Returns undefined at once for other
+   * schemas. @throws RegistryError
    */
   refreshed(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
     return this.#entries.get(`id ${id} ${context}`)?.codec && this.find(id, context);
@@ -134,8 +134,8 @@ export class SchemaCodecs {
   }
 
   /**
-   * Finds the schema of an id with {@link cached}, or else with {@link load}. If callers often ask for a missing id, the answer may be a
-   * second old. @throws RegistryError
+   * Finds the schema with this id, from {@link cached} or else from {@link load}. If a missing id is requested often, the result may be up
+   * to one second old. @throws RegistryError
    */
   find(id: SchemaId, context: string): Codec | undefined | Promise<Codec | undefined> {
     return this.cached(id, context) ?? this.#readUnlessFrequent(this.#entryOfId(id, context));
@@ -254,8 +254,8 @@ export class SchemaCodecs {
 
   async #readId(id: SchemaId, context: string, previous: Codec | undefined): Promise<Codec | undefined> {
     const { registry } = this.#options;
-    // Omit the default context in a request to an external registry, which may not support contexts. Such a request can find the id in any
-    // context. So check afterwards that the id has subjects in the expected context.
+    // Omit the default context for an external registry, which may not support contexts. That registry may then return a schema from any
+    // context, so the code below checks the context of the schema's subjects.
     const subject = context === defaultContext && !('onInvalidation' in registry) ? undefined : `:${context}:`;
     const content = await registry.getSchema(id, { subject }).catch(ignoreNotFound);
     if (content === undefined) return undefined;
@@ -276,9 +276,7 @@ export class SchemaCodecs {
     return { id: found.id, version: found.version, subjects, allSubjects: subjects, ...parsed };
   }
 
-  /**
-   * Returns the subject name. If the registry's URL names a context, that context counts as the default context, and its prefix is removed.
-   */
+  /** Returns the subject name without its context prefix if the registry's URL names that context. Otherwise returns the full subject. */
   #nameOf({ subject }: { readonly subject: string }): string {
     const { context, name } = splitSubject(subject);
     return context === this.#options.registry.context ? name : subject;

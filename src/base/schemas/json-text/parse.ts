@@ -27,8 +27,8 @@ export function parsePayloadJson(text: string, options: JsonOptions = {}): JsonN
 type OpenNode = { type: 'object'; at: number; members: Map<string, JsonNode> } | { type: 'array'; at: number; items: JsonNode[] };
 
 /**
- * Each object counts as this many values, because it needs more time and memory than other values. A text of 1 MB still cannot exceed the
- * limit on values, because an object also takes three characters.
+ * Each object counts as this many values, because it needs more time and memory than other values. An object also takes at least three
+ * characters, so a text of 1 MB stays within the limit on values.
  */
 const valuesPerObject = 3;
 

@@ -34,7 +34,7 @@ export function parseTimeOfDay(text: string, digits: number): bigint | undefined
 }
 
 /**
- * Formats units since 1970 as JSON, such as `"2026-12-22T08:30:00.123Z"`. Times outside the years 0 to 9999 stay numbers.
+ * Formats a Unix timestamp as JSON, such as `"2026-12-22T08:30:00.123Z"`. A time outside the years 0 to 9999 is formatted as a number.
  * @param zone empty for a local time
  */
 export function timestampToJson(value: bigint, digits: number, zone: 'Z' | '' = 'Z'): string {

@@ -112,7 +112,7 @@ test('LENIENT allows adding and removing optional properties, and nothing else',
 test.each([
   true,
   false,
-])('the message about an object that allows additional properties names both fixes (readerIsNew: %s)', (readerIsNew) => {
+])('the error for a property that only one open JSON schema declares suggests two fixes (readerIsNew: %s)', (readerIsNew) => {
   const [found] = compare(parse(open({ a: string })), parse(open({})), { readerIsNew });
 
   expect(found!.problem).toMatch(readerIsNew ? /^The new schema declares the property/ : /^The old schema declares the property/);
@@ -134,7 +134,7 @@ test('an incompatible change in a referenced schema is detected', () => {
   expect(compare(withAddress(string), withAddress(integer))).toMatchObject([{ rule: 'TYPE_CHANGED', field: 'address.zip' }]);
 });
 
-test('a cached result is dropped if it assumed that two recursive schemas are compatible, and they are not', () => {
+test('if two recursive schemas turn out to be incompatible, cached results that assumed their compatibility are dropped', () => {
   const [a, b] = [{ $ref: '#/definitions/a' }, { $ref: '#/definitions/b' }];
   const schemaWith = (value: object, first: object) => open({ first, b }, { definitions: { a: open({ b, value }), b: open({ a }) } });
 

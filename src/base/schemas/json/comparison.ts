@@ -123,7 +123,7 @@ class Comparison {
     return [...ofParts, ...(yield* this.#collect(unions, (union) => this.#compareUnion(union, writer)))];
   }
 
-  /** Runs a check for each item, until there are enough problems. */
+  /** Runs a check for each item, and returns the problems. Stops once it has found `maxIncompatibilities` problems. */
   *#collect<Item>(items: Iterable<Item>, check: (item: Item) => Check): Check<Problem[]> {
     const found: Problem[] = [];
     for (const item of items) {
@@ -151,8 +151,8 @@ class Comparison {
   }
 
   /**
-   * Runs a check for each branch of the writer's unions (`anyOf` and `oneOf`). A value of the writer must match all of these unions. So it
-   * is enough if all branches of one union pass the check. Returns undefined if the writer has no unions.
+   * Runs a check on the branches of the writer schema's unions (`anyOf` and `oneOf`). Every value must match all of these unions. So the
+   * check passes if it passes for all branches of any one union. Returns undefined if the writer schema has no unions.
    */
   *#splitWriter(
     writer: Conjunction,
@@ -176,9 +176,9 @@ class Comparison {
   }
 
   /**
-   * Compares a union of the reader with the writer.
+   * Compares a union in the reader's schema with the writer's schema.
    * @param hint index of the branch to try first, because most schema changes keep the order of the branches
-   * @param split the union that `writer` is a branch of
+   * @param split the writer's union, if `writer` is one of its branches
    */
   *#compareUnion(union: Union, writer: Conjunction, hint = 0, split?: Union): Check {
     if (hint === 0 && union.keyword === 'oneOf' && split?.keyword === 'anyOf' && this.#overlap(split) && this.#overlap(union))
@@ -189,7 +189,8 @@ class Comparison {
     const found = yield* this.#findBranch(union, writer, hint);
     if (found.length === 0) return [];
     if (ofBranches !== undefined) return ofBranches;
-    // Each value or type of the writer may match a different branch.
+    // No single branch accepts the whole writer schema. Check each of its values or types separately, because they may match different
+    // branches.
     if (valuesOf(writer) !== undefined)
       return yield* this.#compareValues(Object.assign(new Schema(), { logic: { anyOf: union.branches } }), writer);
     const types = Object.values(typeBits).flatMap((bits) => (bits === typeBits.integer ? [] : bits & writer.types || []));
@@ -367,8 +368,8 @@ class Comparison {
   }
 
   /**
-   * Checks the reader against the parts of the writer. Each part is a list of alternatives. The check passes if the reader accepts all
-   * alternatives of any one part, because the writer's values must satisfy every part.
+   * Compares the reader schema with the parts of the writer schema. Each part is a list of alternatives. A written value satisfies every
+   * part, so one compatible part is enough. A part is compatible if the reader accepts all its alternatives.
    */
   *#acceptsOnePart(reader: Schema, parts: readonly (readonly Schema[][])[]): Check {
     let first: readonly Problem[] | undefined;
@@ -416,7 +417,7 @@ class Comparison {
     );
   }
 
-  /** Whether no value that the writer allows can match the schema `forbidden`. */
+  /** Whether the schema `forbidden` is known to reject every value that the writer allows. */
   *#excludes(forbidden: Schema, written: readonly LogicRules[], writer: Conjunction): Check<boolean> {
     if ((conjunctionOf([forbidden], this.#budget).types & writer.types) === 0) return true;
     for (const { not } of written) if (not !== undefined && (yield* this.#accepts(not, [forbidden]))) return true;

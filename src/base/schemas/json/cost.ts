@@ -6,7 +6,10 @@ import { estimatePattern } from './patterns.ts';
 import type { Schema } from './schema.ts';
 import { workOfMultiple } from './values.ts';
 
-/** The estimate ignores schemas below this depth, because each yield passes through all enclosing generators, which is slow. */
+/**
+ * The estimate ignores schemas that are nested deeper than this. Deep nesting is slow, because each yield passes through all enclosing
+ * generators.
+ */
 const maxDepth = schemaLimits.maxDepth;
 /** Minimum JSON size of an array item (a digit and a comma) and of an object property (`"":0,`). */
 const minBytes = { item: 2, property: 5 };

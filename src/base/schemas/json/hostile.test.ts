@@ -44,7 +44,7 @@ function createGenerator(seed: number) {
 
 const seed = Number(process.env['SEED'] ?? 1);
 
-test('a schema is compatible with itself, and a compatible reader accepts the values of the writer', () => {
+test("each random schema is compatible with itself, and a compatible reader schema accepts the writer schema's values", () => {
   const { root, value } = createGenerator(seed);
   const values = Array.from({ length: 60 }, () => JSON.stringify(value()));
   const schemas = Array.from({ length: 70 }, root).map((text) => {
@@ -128,14 +128,14 @@ test.each([
   expect(errorOf(parse(schema), payload)).toContain(message);
 });
 
-test('a long chain of references is compared without recursion, and has an example', () => {
+test('a schema with a long chain of references is compared without recursion, and yields a valid example', () => {
   const [reader, writer] = ['string', 'integer'].map((type) => parse(chain(2000, (next) => ({ properties: { a: next } }), { type })));
 
   expect(compare(reader!, writer!)).toMatchObject([{ rule: 'TYPE_CHANGED' }]);
   expect(errorOf(reader!, reader!.example())).toBeUndefined();
 });
 
-test('a comparison that is too expensive ends with an incompatibility', () => {
+test('a schema comparison that exceeds the work limit reports the schemas as incompatible', () => {
   const reader = parse({ allOf: Array(2000).fill({ minimum: 0 }) });
   const writer = parse({ enum: Array.from({ length: 2000 }, (_, index) => index) });
 
@@ -164,6 +164,6 @@ test.each([
   ['^a*.{1,255}$', false],
   ['^?.{1,255}$', false],
   ['^b|.{1,255}$', false],
-])('the pattern %s is cheap per character, because few states are active at once: %s', (pattern, isCheap) => {
+])('whether the pattern %s is cheap to match per character is %s', (pattern, isCheap) => {
   expect(compilePattern(pattern).costPerCharacter < 2).toBe(isCheap);
 });

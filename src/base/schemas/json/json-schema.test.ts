@@ -135,7 +135,7 @@ describe('validation', () => {
     '(?i)^b',
     '^b++',
     '^(b{100}){100}',
-  ])('the pattern %s, which RE2 cannot run, rejects nothing', (pattern) => {
+  ])('the pattern %s, which RE2 does not support, causes no validation errors', (pattern) => {
     const others = [{ not: { pattern } }, { oneOf: [{ pattern }, string] }, { if: { pattern }, else: false }];
     const schema = parse({ pattern, allOf: others, maxLength: 1 });
 

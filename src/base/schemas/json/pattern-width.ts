@@ -51,7 +51,7 @@ class Automaton {
     this.#tokens = tokens;
   }
 
-  /** Visits all sets of states that a text can lead to. */
+  /** Returns the maximum number of states that can be active at once. Visits every set of states that some input text can reach. */
   findWidth(): number {
     const start = this.#alternatives()(this.#state([]));
     if (this.#at < this.#tokens.length) throw gaveUp;

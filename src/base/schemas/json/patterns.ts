@@ -1,4 +1,4 @@
-/** The regular expressions of schemas. They have JavaScript's syntax, but RE2 runs them, because it needs only linear time. */
+/** Regular expressions in JSON schemas. They use JavaScript syntax, but run on RE2, which matches in linear time. */
 import { BoundedMap, compileClientRe2, expandedSizeOf, translateToRe2 } from '#util';
 import { measureWidth } from './pattern-width.ts';
 
@@ -25,12 +25,14 @@ export const patternTokens =
 /** Matches regex syntax that Java or Python accept, but JavaScript does not: inline flags, atomic groups and possessive repetitions. */
 const syntaxOfOtherLanguages = /\(\?[a-zA-Z>]|[*+?}]\+/;
 
-/** Whether a pattern is invalid in the regex syntax of all languages. Only parses the pattern. */
+/**
+ * Whether a regular expression is malformed in every language's syntax, not just in JavaScript's. Parses the pattern, but does not run it.
+ */
 export function isMalformedPattern(source: string): boolean {
   if (source.length > maxPatternLength || syntaxOfOtherLanguages.test(source)) return false;
   try {
-    // Parse without the flag `u`, which would reject harmless escapes. Replace characters above U+FFFF first, because a range of such
-    // characters is an error without the flag.
+    // Parse without the `u` flag, because it rejects harmless escapes. Without this flag, a range of characters above U+FFFF is a syntax
+    // error, so replace such characters first.
     new RegExp(source.replace(/\\u\{\w+\}|[\u{10000}-\u{10ffff}]/gu, '\uffff'));
     return false;
   } catch {
@@ -62,7 +64,7 @@ export function estimatePattern(source: string): Omit<Pattern, 'test'> & { reado
   if (tokens.some(isUnsupported)) return unsupported;
   const translated = translateToRe2(tokens.map(translateToken).join(''));
   const size = expandedSizeOf(translated);
-  // A Unicode class has hundreds of ranges, and RE2 copies them for each repetition.
+  // Limit the number of Unicode classes. Each class has hundreds of ranges, which RE2 copies for each repetition.
   const unicodeClasses = source.match(/\\[pP]/g)?.length ?? 0;
   if (size > maxExpandedSize || unicodeClasses > 20) return unsupported;
   const states = expandedSizeOf(withoutIdleStates(tokens).join(''));

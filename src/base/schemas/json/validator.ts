@@ -47,7 +47,7 @@ const noAnchors = new Map<string, Schema>();
 
 /** Why a value does not match. Most failures belong to branches of `anyOf` or `oneOf` and are dropped, so the text is built on demand. */
 export interface Failure {
-  /** From the inside out. */
+  /** The path to the failing value, innermost key or index first. */
   readonly path: (string | number)[];
   readonly reason: () => string;
   /** Set if the value is of a different kind than the schema describes. */
@@ -308,7 +308,8 @@ export class Validator {
         return fail(() => `found ${describeJson(node)}, which matches more than one schema of "oneOf"`);
     }
     if (failures.length < branches.length) return undefined;
-    // The type, or a property with `const`, usually shows which branch the producer meant.
+    // Report the error of the branch that the producer probably meant. The value's type, or a `const` property, usually identifies that
+    // branch.
     const sameType = failures.filter(({ mismatch, path }) => mismatch !== 'type' || path.length > 0);
     const meant = sameType.length === 1 ? sameType : sameType.filter(({ mismatch, path }) => mismatch !== 'value' || path.length > 1);
     if (meant.length === 1) return meant[0];
@@ -337,7 +338,7 @@ function fail(reason: () => string, mismatch?: Failure['mismatch']): Failure {
   return { path: [], reason, mismatch };
 }
 
-/** Callers extend the path. */
+/** Copies a failure and its path, because callers modify the path in place. */
 function copyOf(failure: Failure | undefined): Failure | undefined {
   return failure && { ...failure, path: [...failure.path] };
 }

@@ -59,7 +59,7 @@ export interface ParsedSchema {
   readonly recordNames: readonly string[];
   /** The text that the registry stores and compares. */
   canonicalText(normalize: boolean): Steps<string>;
-  /** Only for Avro: {@link canonicalText} with the referenced types written out. */
+  /** Only for Avro: {@link canonicalText} with the definitions of referenced types inlined. */
   resolvedText?(normalize: boolean): Steps<string>;
   /**
    * Explains why a valid payload can need more work than `workForPayload` allows. Returns undefined if all valid payloads stay within that

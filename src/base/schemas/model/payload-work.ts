@@ -79,7 +79,7 @@ export class PayloadWork {
     this.#checkAt = Math.min(this.#limit, this.#spent + checkInterval);
   }
 
-  /** Counts work that is already done. */
+  /** Adds work that is already done to the total, and checks the work limit. */
   count(work: number): void {
     this.#spent += work;
     this.spend(0);

@@ -122,8 +122,8 @@ export interface RegistryOptions {
   readonly withoutOwner?: boolean | undefined;
   readonly latestOnly?: boolean | undefined;
   /**
-   * If an alias starts with the subject prefix, also list its target subject, together with the name of the alias. Older registries ignore
-   * this option.
+   * Also list the target subject of each alias that starts with the subject prefix. The result includes the name of the alias. Older
+   * registries ignore this option.
    */
   readonly aliases?: boolean | undefined;
   readonly normalize?: boolean | undefined;
@@ -154,7 +154,7 @@ export interface RegistryOptions {
  * modes, an undefined subject means the global setting. All methods throw RegistryError.
  */
 export interface SchemaRegistry {
-  /** The context of subjects that do not name a context. Default: the default context. */
+  /** The schema context for subject names that have no context prefix. If undefined, the default context is used. */
   readonly context?: string | undefined;
   /** Resolves an alias: returns its target subject, or the subject itself if it is not an alias. */
   resolveSubject(subject: string): Promise<string>;

@@ -3,8 +3,8 @@
 export const defaultContext = '.';
 
 /**
- * Splits a subject into its context and its name. `name` is empty for the context itself, as in `:.staging:`. A name in the default context
- * never starts with a context prefix. Otherwise, {@link qualifySubject} would turn it into a different subject.
+ * Splits a subject into its context and its name. `name` is empty for the context itself, as in `:.staging:`. For the default context, the
+ * returned name never starts with a context prefix, so {@link qualifySubject} restores the same subject.
  */
 export function splitSubject(given: string): { context: string; name: string } {
   const subject = given.replace(/^(?::\.:)+/, '');
@@ -25,7 +25,10 @@ export function parseContext(text: string): string {
 /** The topic config that names the context of a topic's schemas. Confluent has the same config. */
 export const topicContextConfig = 'confluent.schema.validation.context.name';
 
-/** @param setting the value of {@link topicContextConfig} */
+/**
+ * Returns the schema context that a topic config names.
+ * @param setting the value of {@link topicContextConfig}
+ */
 export function contextOfSetting(setting: string | null | undefined): string {
   const name = setting?.trim() ?? 'default';
   return name === 'default' ? defaultContext : parseContext(name);

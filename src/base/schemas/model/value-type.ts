@@ -1,4 +1,4 @@
-/** The type of the JSON that a schema decodes to, in the same terms for all formats. Every value may also be null. */
+/** The type of a decoded JSON value, independent of the schema format. Every value may also be null. */
 export type ValueType =
   | { readonly kind: 'null' | 'boolean' | 'int32' | 'int64' | 'uint64' | 'float' | 'double' | 'string' | 'bytes' | 'date' }
   /** Any JSON, for unions and recursive types. */

@@ -15,7 +15,7 @@ export const schemaIdHeaders = { key: '__key_schema_id', value: '__value_schema_
 /** An id, or a GUID in the form of a UUID. */
 export type SchemaId = number | string;
 
-/** The id in the prefix of `bytes` from `start` to `end`; undefined if they have no prefix. */
+/** Reads the schema id from the prefix of the bytes between `start` and `end`. Returns undefined if there is no such prefix. */
 export function readIdPrefix(bytes: Buffer, start = 0, end = bytes.length): number | undefined {
   return end - start >= idPrefixLength && bytes[start] === 0 ? bytes.readInt32BE(start + 1) : undefined;
 }

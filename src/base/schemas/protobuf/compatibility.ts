@@ -35,8 +35,8 @@ class Comparison {
     for (const message of this.#reader.allMessages) yield void readerMessages.set(this.#nameOf(message), message);
     for (const message of this.#writer.allMessages) {
       const match = readerMessages.get(this.#nameOf(message));
-      // Do not report a removed map entry or group, because it belongs to its field. Do not report a nested message if its parent was
-      // removed too.
+      // Do not report a removed map entry or group as a removed message, because it is part of its field. Also skip a nested message whose
+      // parent was removed.
       if (match !== undefined && !message.owner?.isMap) this.#pairs.set(message, match);
       else if (message.owner === undefined && (message.parent === undefined || this.#pairs.has(message.parent)))
         this.#messageRemoved(message);

@@ -40,7 +40,7 @@ export class Definition {
    * contains the options whose definitions are known.
    */
   encodedOptions: Buffer | undefined;
-  /** All options in a normal form, which is the same for text and descriptor. */
+  /** All options in normalized form. A schema has the same normalized options whether it was parsed from text or from a descriptor. */
   normalizedOptions: Option[] | undefined;
 
   constructor(at: number) {
@@ -104,7 +104,7 @@ export class ProtoFile extends Definition {
   readonly allMessages: Message[] = [];
   readonly allExtensions: Field[] = [];
 
-  /** Number of definitions so far, in this file and in the schema's files that were parsed earlier. */
+  /** Number of definitions counted so far. Includes the definitions in the previously parsed files of the same schema. */
   definitionCount: number;
 
   constructor(source: string, earlierDefinitions: number) {
@@ -175,7 +175,7 @@ export class Field extends Named {
   isPacked = false;
   /** Whether the field's message is encoded like a group: between a start tag and an end tag, without a length prefix. */
   isDelimited = false;
-  /** Whether a value of zero differs from no value. */
+  /** Whether the field tracks presence, so that an unset field differs from a field that is set to zero. */
   hasPresence = false;
 
   get isRepeated(): boolean {

@@ -144,7 +144,7 @@ describe('a payload', () => {
     expect(order.decode(bytes(hex))).toBe(json);
   });
 
-  test("a payload's message indexes find a nested message, whether or not the serializer has counted map entry messages", () => {
+  test('message indexes resolve to the same nested message, whether or not the serializer counts map entry messages', () => {
     const schema = parse(proto3('message M { map<bool, bool> m = 1; message N {} }'));
 
     expect([schema.recordNameOf(bytes('040002')), schema.recordNameOf(bytes('040000'))]).toEqual(['M.N', 'M.N']);
@@ -156,7 +156,7 @@ describe('a payload', () => {
     expect(schema.decode(bytes('00 0a08 0a0204d2 100a 1802'))).toBe('{"price":"12.34"}');
   });
 
-  test('a payload with a list of an imported enum is readable, even if the registered schema lacks the import', () => {
+  test('a payload with a repeated field of an imported enum is decoded, even if the imported schema is missing', () => {
     const text = proto3('import "colour.proto"; message Shirt { repeated Colour colours = 1; string id = 2; }');
     const colour = proto3('enum Colour { NONE = 0; RED = 1; BLUE = 2; }');
     const payload = bytes('0a020102 120161');

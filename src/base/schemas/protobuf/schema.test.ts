@@ -168,7 +168,7 @@ describe('imports', () => {
     ['confluent/meta.proto', 'confluent.Meta'],
     ['confluent/type/variant.proto', 'confluent.type.Variant'],
     ['confluent/types/decimal.proto', 'confluent.type.Decimal'],
-  ])('%s needs no reference', (path, type) => {
+  ])('a schema can import the built-in file %s without a reference', (path, type) => {
     const schema = parse(proto3(`import "${path}"; message M { ${type} value = 1; }`));
 
     expect(schema.decode(schema.encode(schema.example()))).toBe(schema.example());
@@ -240,7 +240,7 @@ describe('an invalid schema', () => {
     ['message M { bool a = 1; }', 'field a has no label'],
     ['message M { optional int32 a = 1 [default = "x"]; }', 'expected a value of the type int32'],
     ['message M { extensions 5; } extend M { optional bool a = 6; }', 'M has no extension range with the number 6'],
-  ])('%j is rejected, unless it is registered: %s', (text, message) => {
+  ])('%j is rejected as a new schema, but accepted if it is already registered: %s', (text, message) => {
     expect(() => parse(text)).toThrow(message);
     expect(textOf(parse(text, {}, { isRegistered: true }))).not.toBe('');
   });

@@ -8,7 +8,7 @@ import { parseContent } from './queries.ts';
 import { effectiveConfig } from './settings.ts';
 import type { StoredVersion } from './state.ts';
 
-/** A schema of a request. */
+/** A new schema from a request, to be checked for compatibility. */
 export interface Candidate {
   readonly content: SchemaContent;
   readonly parsed: ParsedSchema;

@@ -39,7 +39,7 @@ export function mergeRuleSets(...parts: (RuleSet | undefined)[]): RuleSet | unde
   return withoutEmpty(Object.fromEntries(ruleKinds.map((kind) => [kind, merge(parts.flatMap((part) => part?.[kind] ?? []))])));
 }
 
-/** Describes the first mistake of a rule set. */
+/** Explains why a rule set is invalid. Returns only the first error, or undefined if the rule set is valid. */
 export function explainInvalidRuleSet(ruleSet: RuleSet | undefined): string | undefined {
   for (const kind of ruleKinds) {
     const names = new Set<string>();
@@ -69,8 +69,8 @@ export function isSameContent(a: SchemaContent, b: SchemaContent): boolean {
 }
 
 /**
- * Computes the GUID of a result of `tidyContent`, in the same way as Confluent's registry. The parts are hashed without separators, so
- * different contents can have the same GUID.
+ * Computes the GUID of a schema in the same way as Confluent's registry. The content must come from `tidyContent`. Different contents can
+ * have the same GUID, because the parts are hashed without separators.
  */
 export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaContent): string {
   const hash = createHash('md5').update(schema);
@@ -85,7 +85,7 @@ export function guidOf({ schema, references = [], metadata, ruleSet }: SchemaCon
   return formatGuid(hash.digest());
 }
 
-/** The fallback GUID for a content whose usual GUID already belongs to another content. */
+/** Returns a fallback GUID for a schema whose usual GUID is already taken by a different schema. */
 export function spareGuidOf(content: SchemaContent): string {
   return formatGuid(createHash('sha256').update(sortedJson(content)).digest().subarray(0, 16));
 }

@@ -40,8 +40,7 @@ export function* deleteSubject(state: RegistryState, subject: string, { permanen
   if (live.length > 0 && permanent)
     throw new RegistryError('SUBJECT_NOT_SOFT_DELETED', `Subject '${subject}' was not deleted first before being permanently deleted`);
   yield* checkUnreferenced(state, subject, permanent ? all : live, permanent);
-  // Compaction keeps only the last DELETE_SUBJECT record of a subject, so this record must also cover the versions that earlier records
-  // have deleted.
+  // Also include the versions that earlier records have deleted, because compaction keeps only the last DELETE_SUBJECT record of a subject.
   if (!permanent) return { records: [{ type: 'DELETE_SUBJECT', subject, value: all.at(-1)! }], result: live };
   const records = removeVersions(state, subject, all);
   return { records: [...records, { type: 'DELETE_SUBJECT', subject, value: null }, ...removeSettings(state, subject)], result: all };

@@ -98,7 +98,7 @@ test("after taking over another registry's topic, ids that were deleted in a con
   expect(await createTestRegistry({ log }).register(':.x:b', fixed('B'))).toMatchObject({ id: 8 });
 });
 
-test.each([{ kind: 'CHECK' }, { mode: 'write' }])('the registry rejects the rule %o, which clients cannot read', async (rule) => {
+test.each([{ kind: 'CHECK' }, { mode: 'write' }])('the registry rejects the rule %o, because clients could not parse it', async (rule) => {
   const request = { ...fixed('A'), ruleSet: { domainRules: [{ name: 'r', ...rule }] } };
 
   await expect(createTestRegistry().register('a', request)).rejects.toMatchObject({ errorCode: 42210 });

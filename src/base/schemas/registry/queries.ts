@@ -40,9 +40,9 @@ export function versionNotFound(version: Version): RegistryError {
 }
 
 /**
- * Finds a schema by id in the context of `subject`. If the subject names no context, the default context is tried first. If the subject
- * does not use the id there, the other contexts are searched, because Confluent's clients rely on that. A broker's own schema cache never
- * uses this search.
+ * Finds a schema by id in the context of `subject`. If `subject` names no context, tries the default context first. If the subject does not
+ * use the id in that context, searches the other contexts, as Confluent's clients expect. The broker's own schema cache never searches
+ * other contexts.
  * @throws RegistryError SCHEMA_NOT_FOUND
  */
 export function requireSchema(state: RegistryState, id: SchemaId, subject = ''): StoredSchema {
@@ -147,7 +147,7 @@ export function missingReference(subject: string, version: number): RegistryErro
   );
 }
 
-/** Applies the parameter `format`. */
+/** Converts a schema to the form that the parameter `format` asks for: `resolved` for Avro, or `serialized` for Protobuf. */
 export function* formatContent<Content extends SchemaContent>(
   core: Core,
   subject: string,

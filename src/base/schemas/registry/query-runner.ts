@@ -10,14 +10,17 @@ const maxRunMs = 20_000;
 const maxSmallLength = 32_000;
 const maxWaitingQueries = 1_000;
 
-/** Thrown to abort a query. It is not a RegistryError, which the query would mistake for an error in the schema. */
+/**
+ * Thrown to abort a query. This class does not extend RegistryError, because the query would treat a RegistryError as a fault in the
+ * schema.
+ */
 class Overload extends Error {
   errorName: 'OPERATION_TIMEOUT' | 'SCHEMA_TOO_LARGE' = 'OPERATION_TIMEOUT';
 }
 
 /** The schema size limit for a broker with little memory. Such a broker also parses fewer schemas at a time. */
 export interface SmallBroker {
-  /** Length of a schema with its references. */
+  /** Maximum number of characters in a schema and its references together. */
   readonly maxLength: number;
   /** Advice for the error message, which names the setting to increase. */
   readonly advice: string;

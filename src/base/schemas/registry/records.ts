@@ -135,8 +135,8 @@ export function tidyConfig(config: RegistryConfig): RegistryConfig {
 
 function decodeConfig(value: RegistryConfig): RegistryConfig {
   check(typeof value === 'object' && compatibilityLevels.includes(value.compatibilityLevel ?? 'NONE'), 'config');
-  // Merge the config's metadata and rules now, as each registration will do. An invalid config then fails here, and not in every later
-  // registration.
+  // Merge the config's metadata and rules now, as each schema registration will do later. An invalid config is then rejected once, instead
+  // of failing every registration.
   const metadata = mergeMetadata(value.defaultMetadata, value.overrideMetadata);
   checkNesting(metadata, mergeRuleSets(value.defaultRuleSet, value.overrideRuleSet));
   return tidyConfig(value);

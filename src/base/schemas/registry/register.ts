@@ -80,8 +80,8 @@ export function* lookUp(core: Core, subject: string, request: SchemaRequest, opt
 }
 
 /**
- * Checks the compatibility of a schema. The check runs even if the schema is an earlier version of the subject, so that users can check a
- * rollback in advance. Registering such a schema again always succeeds.
+ * Checks the compatibility of a schema. Also checks a schema that is an earlier version of the subject, so that users can test a rollback
+ * in advance. Registration skips the check for such a schema.
  */
 export function* checkCompatibility(
   core: Core,
@@ -196,8 +196,8 @@ function newVersion(
 }
 
 /**
- * Whether the GUID already belongs to another content. A GUID must never stand for two contents, because a record can name its schema by
- * the GUID alone.
+ * Whether the GUID already belongs to a schema with different content. A GUID must be unambiguous, because a record can identify its schema
+ * by the GUID alone.
  */
 function isTaken(state: RegistryState, guid: string, content: SchemaContent): boolean {
   return state.schemasWithGuid(guid).some((other) => !isSameContent(other.content, content));

@@ -28,7 +28,7 @@ export function readRequest(
 ): RequestedSchema {
   const config = isImport ? undefined : effectiveConfig(state, subject);
   const previous = isImport ? undefined : state.versionsOf(subject).at(-1)?.schema.content;
-  // A request without a schema changes only metadata or rules.
+  // If the request has metadata or rules but no schema, reuse the schema of the previous version.
   const {
     schema,
     schemaType,
@@ -80,7 +80,7 @@ function suggestType(error: unknown, schema: string): unknown {
   return new RegistryError('INVALID_SCHEMA', `${error.message.replace(/[^.?]$/, '$&.')} ${fix}`, { cause: error });
 }
 
-/** Replaces -1 with the latest version. */
+/** Resolves the version of a schema reference. Version -1 means the latest version. */
 function resolveVersion(state: RegistryState, referrer: string, reference: SchemaReference): SchemaReference {
   const subject = subjectOfReference(reference.subject, referrer);
   const found = reference.version === -1 ? state.versionsOf(subject).at(-1) : state.version(subject, reference.version);

@@ -3,7 +3,7 @@ import type { EncodedRecord } from './records.ts';
 /** The topic `_schemas` in the metadata of this broker. */
 export interface SchemasTopic {
   readonly id: string;
-  /** Whether it has the config `schema.registry.managed=true`. */
+  /** Whether the topic has the config `schema.registry.managed=true`. */
   readonly isManaged: boolean;
   /** The topic's `delete.retention.ms`. A reader that does not read for longer than this can miss a tombstone. */
   readonly tombstoneRetentionMs: number;
@@ -23,9 +23,9 @@ export interface SchemaLogReader {
   read(): Promise<readonly { readonly records: readonly StoredRecord[]; readonly nextOffset: bigint }[] | undefined>;
 }
 
-/** Access to the topic `_schemas`. The methods throw RegistryError. The error is UNKNOWN_LEADER if a retry may succeed. */
+/** Access to the topic `_schemas`. The methods throw RegistryError, with UNKNOWN_LEADER if a retry may succeed. */
 export interface SchemaLog {
-  /** Undefined if the topic does not exist. */
+  /** Returns the topic `_schemas`, or undefined if it does not exist. */
   topic(): SchemasTopic | undefined;
   /** Whether this broker has a session with the controller. Without a session, the broker may have missed a new topic or a new leader. */
   hasSession(): boolean;

@@ -37,7 +37,7 @@ export class RegistryState {
   readonly #subjects = new Map<string, StoredVersion[]>();
   readonly #contexts = new Map<string, { highestId: number; readonly schemas: Map<number, StoredSchema> }>();
   readonly #byGuid = new Map<string, StoredSchema[]>();
-  /** By type and subject. */
+  /** The user whose memory usage includes each setting, keyed by setting type and subject. */
   readonly #ownersOfSettings = new Map<string, string>();
   readonly #bytesByOwner = new Map<string, number>();
   #bytes = 0;
@@ -61,7 +61,7 @@ export class RegistryState {
     return this.#subjects.get(subject)?.filter(({ isDeleted }) => includesDeleted || !isDeleted) ?? [];
   }
 
-  /** Also finds a soft-deleted version. */
+  /** Finds a version of a subject, even if the version is soft-deleted. */
   version(subject: string, version: number): StoredVersion | undefined {
     return this.#subjects.get(subject)?.findLast((each) => each.version === version);
   }
@@ -139,7 +139,8 @@ export class RegistryState {
     const { context } = splitSubject(subject);
     const schemas = this.#noteId(context, id);
     let schema = schemas.get(id);
-    // If another registry has assigned an id twice, each version keeps its own text, and the id refers to the later schema.
+    // Another registry may have assigned the same id to two schemas. Each version then keeps its own text, and the id refers to the later
+    // schema.
     if (schema === undefined || !isSameContent(schema.content, content)) {
       const hash = guidOf(content);
       schema = { context, id, guid: guid ?? hash, hash, content, versions: new Set() };

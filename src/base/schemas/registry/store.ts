@@ -79,7 +79,7 @@ export class RegistryStore {
   #current: Replay | undefined;
   /** A replay from the start, which will replace {@link #current}. */
   #loading: Replay | undefined;
-  /** The id of the write in progress. `foundAt` is the log offset at which the replay has found the records of this write. */
+  /** The id of the write in progress. `foundAt` is the log offset of its records, once they have been read back from the log. */
   #write: { readonly id: string; foundAt?: bigint } | undefined;
   #writingSince: number | undefined;
 
@@ -181,8 +181,8 @@ export class RegistryStore {
       await this.#catchUps.run();
       if (write.foundAt !== undefined) return attempts.get(write.foundAt)!;
       const replay = this.#requireCurrent();
-      // Save the offset before deciding, because the replay can advance while the decision yields to other work. The append at the saved
-      // offset then fails, as it should.
+      // Save the offset before calling `decide`, because the replay can advance while `decide` yields. In that case the decision is stale,
+      // and the append at the saved offset must fail.
       const { topicId, offset } = replay;
       const { records, result } = await this.#decider.run(decide, replay.state).catch((error: unknown) => {
         if (replay.offset !== offset) throw changedMeanwhile();
@@ -250,8 +250,7 @@ export class RegistryStore {
       (replay.offset === end || clock.now() - replay.readAt < topic!.tombstoneRetentionMs / 2);
     const replay = [this.#loading, this.#current].find(isUsable) ?? (this.#loading = new Replay(log, clock.now()));
     if (replay.topicId !== topic?.id) throw changedMeanwhile();
-    // If the log ends before the replayed offset, then either the log has lost records, or the leader is stale. The following read shows
-    // which is the case.
+    // If the log ends before the replayed offset, either the log has lost records or the leader is stale. Read once more to find out which.
     if (replay.offset !== end) {
       do await this.#readMore(replay);
       while (replay.offset < end);
@@ -273,8 +272,7 @@ export class RegistryStore {
     }
     if (!batches?.length) throw changedMeanwhile();
     for (const { records, nextOffset } of batches) {
-      // Yield in the middle of a batch only if another registry wrote the batch. Queries must never see half of a change that this registry
-      // made.
+      // Yield in the middle of a batch only if another registry wrote it. This registry's own changes must appear atomic to queries.
       for (const record of records) {
         this.#apply(replay, record);
         if (record.writeId === undefined) await clock.scheduler.pause();

@@ -61,7 +61,7 @@ describe('ids and versions', () => {
     expect(await failure(registry.getSchema(forged.guid!))).toMatch(/^40403/);
   });
 
-  test('references are compared by what they point to', async () => {
+  test('two schema references are equal if they resolve to the same subject and version', async () => {
     const { registry } = start();
     const file = (body: string) => ({ schemaType: 'PROTOBUF', schema: `syntax = "proto3"; ${body}` });
     for (const field of ['', 'int32 cents = 1;']) await registry.register('money', file(`message Money { ${field} }`));
@@ -154,7 +154,7 @@ describe('ids and versions', () => {
     expect(await registry.listVersions('a')).toEqual([1]);
   });
 
-  test('a registry that was idle while a tombstone expired loads the topic again', async () => {
+  test('a registry reloads its topic if it was idle for so long that it may have missed a tombstone', async () => {
     const { registry, log } = start();
     const clock = new NodeClock();
     const idle = createTestRegistry({ log, clock });
@@ -277,7 +277,7 @@ describe('modes', () => {
     expect(await failure(registry.setMode(undefined, 'IMPORT'))).toMatch(/^42205 .*force/);
   });
 
-  test('READONLY refuses changes, but a known schema still gets its id', async () => {
+  test('READONLY mode rejects changes, but registering a known schema still returns its id', async () => {
     const { registry } = start();
     await registry.register('a', text);
 
@@ -300,7 +300,7 @@ describe('other registries', () => {
     { key: '{"keytype":"CONFIG","subject":null,"magic":0}', value: '{"compatibilityLevel":"FULL"}' },
   ];
 
-  test('the topic of another registry is readable, and writable after a takeover', async () => {
+  test('a topic that another schema registry has created can be read, but can be written only after a takeover', async () => {
     const { registry, log } = start();
     log.info = { id: 'theirs', isManaged: false, tombstoneRetentionMs: 1e8 };
     log.add(foreign);
@@ -312,7 +312,7 @@ describe('other registries', () => {
     expect(await registry.register('b', record('a'))).toMatchObject({ id: 8 });
   });
 
-  test('the registry stops writing when another writer appears', async () => {
+  test('the registry rejects changes after another writer has written to its topic', async () => {
     const { registry, log } = start();
     await registry.register('a', text);
 

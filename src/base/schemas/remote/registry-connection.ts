@@ -16,7 +16,7 @@ const unsentCodes: ReadonlySet<unknown> = new Set(['ECONNREFUSED', 'ENOTFOUND', 
 export interface RemoteRegistryOptions {
   /** One or more addresses, separated by commas. Each may contain a user and a password. */
   readonly url: string;
-  /** User and password, separated by a colon, for the addresses that contain none. */
+  /** Credentials as `user:password`. Used for each address in `url` that has no credentials of its own. */
   readonly userInfo?: string | undefined;
   /** Additional HTTP headers, with names in lower case. An `authorization` header is used only if no user and password are configured. */
   readonly headers?: Readonly<Record<string, string>> | undefined;

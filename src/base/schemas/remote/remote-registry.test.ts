@@ -120,7 +120,7 @@ test('the client falls back to other routes if an old registry lacks a route', a
   expect([await registry.getMode(undefined), await registry.listContexts()]).toEqual(['READWRITE', ['.']]);
 });
 
-test('only a few requests run at the same time', async () => {
+test('the client sends at most 8 requests to the registry at the same time', async () => {
   const { promise, resolve } = Promise.withResolvers<TextResponse>();
   const { registry, lines } = connect(() => promise);
 

@@ -19,7 +19,7 @@ import { RegistryConnection, type RemoteRegistryOptions } from './registry-conne
 import { configOf, contentOf, integerOf, listOf, modeOf, objectOf, textOf, versionNameOf, versionOf } from './responses.ts';
 
 const pageSize = 500;
-/** Limits the memory for a list of schemas, and stops the paging if a registry never returns a last page. */
+/** Maximum total length of a list of schemas. It limits memory use, and stops the paging if a registry never returns a last page. */
 const maxListedLength = 256 * 1024 * 1024;
 const lengthOfEmptyVersion = 500;
 
@@ -35,7 +35,7 @@ export class RemoteRegistry implements SchemaRegistry {
     this.#connection = new RegistryConnection(options);
   }
 
-  /** The addresses without their passwords, separated by commas. */
+  /** The registry addresses, separated by commas. Passwords are removed. */
   get url(): string {
     return this.#connection.url;
   }
@@ -48,7 +48,8 @@ export class RemoteRegistry implements SchemaRegistry {
 
   async resolveSubject(subject: string): Promise<string> {
     const { alias } = await this.getConfig(subject).catch((error: RegistryError): RegistryConfig => {
-      // Rethrow other errors, such as a denied request. The unreadable config may contain an alias, which the registry would follow.
+      // Treat status 404 or 422 as "no alias". Rethrow other errors, such as a denied request, because the subject may then have an alias
+      // that this client cannot read.
       if (error.status !== 404 && error.status !== 422) throw error;
       return {};
     });
@@ -81,7 +82,7 @@ export class RemoteRegistry implements SchemaRegistry {
     };
     const checking = version === undefined ? orWithoutRoute(check(''), () => check('/latest')) : check(`/${version}`);
     const response = await checking.catch((error: RegistryError) => {
-      // Some registries reject the check for a new subject.
+      // Treat a schema for a new subject as compatible. Some registries respond with a "not found" error in this case.
       if (typeof version !== 'number' && (error.is('SUBJECT_NOT_FOUND') || error.is('VERSION_NOT_FOUND'))) return { is_compatible: true };
       throw error;
     });
@@ -153,7 +154,7 @@ export class RemoteRegistry implements SchemaRegistry {
     try {
       return configOf(await this.#get(scopedPath('/config', subject), { defaultToGlobal }));
     } catch (error) {
-      // Older registries have no error code for a missing config, and some ignore defaultToGlobal.
+      // Handle any 404 here. Older registries have no error code for a missing config, and some of them ignore defaultToGlobal.
       if (subject === undefined || !(error instanceof RegistryError) || error.status !== 404) throw error;
       if (defaultToGlobal) return this.getConfig(undefined);
       throw new RegistryError('CONFIG_NOT_FOUND', error.message);
@@ -205,7 +206,7 @@ export class RemoteRegistry implements SchemaRegistry {
     const versions = new Map<string, SubjectVersion>();
     const readPage = (offset: number, limit: number): Promise<unknown> =>
       this.#get('/schemas', { subjectPrefix, latestOnly, deleted, aliases, offset, limit }).catch((error: RegistryError) => {
-        // Retry with a smaller page, because this project's brokers reject a request for a page with too many bytes.
+        // Retry with a smaller page, because kafka-lite-cluster brokers reject the request if the page has too many bytes.
         if (limit === 1 || !error.is('SCHEMA_TOO_LARGE')) throw error;
         return readPage(offset, Math.ceil(limit / 8));
       });

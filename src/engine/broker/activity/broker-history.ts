@@ -24,7 +24,7 @@ export interface BrokerCounters {
   /** Latencies of Produce requests. Undefined before the first Produce request. */
   readonly produceLatencies: readonly number[] | undefined;
   readonly fetchLatencies: readonly number[] | undefined;
-  /** A recreated topic gets a new Traffic object. */
+  /** The traffic of each topic. A recreated topic gets a new Traffic object. */
   readonly traffic: ReadonlyMap<string, Traffic>;
 }
 
@@ -32,7 +32,7 @@ interface Sample {
   readonly time: number;
   readonly counters: BrokerCounters;
   readonly values: Record<Measurement, number>;
-  /** Only topics with traffic. */
+  /** The traffic of each topic. Omits topics without traffic. */
   readonly topics: ReadonlyMap<string, Amounts>;
 }
 
@@ -176,7 +176,7 @@ function quantilesBetween(before: readonly number[] = [], now: readonly number[]
   return { p50: durationQuantile(counts, 0.5), p99: durationQuantile(counts, 0.99) };
 }
 
-/** Four digits are enough for a chart, and keep a report small. */
+/** Rounds to four significant digits, which is enough for a chart and keeps the report small. */
 function toJsonNumber(value: number): number | null {
   return Number.isFinite(value) ? Number(value.toPrecision(4)) : null;
 }

@@ -5,7 +5,7 @@ import { brokerIdOf, type ClientConnection } from '#transport';
 import type { ClientMetrics } from '../client-metrics/client-metrics.ts';
 import { type ClientDescription, type ClientProblems, describeClient } from '../requests/client-problems.ts';
 
-/** Maximum number of client metric series that a list of clients includes. */
+/** Maximum number of client metrics (time series) in one listing of clients. */
 const maxListedMetrics = 5_000;
 
 /**

@@ -217,7 +217,7 @@ test.each([
   }
 });
 
-test('a partition with crash-looping consumers counts as stuck, even between restarts, until its offset advances', () => {
+test('a partition whose consumers crash in a loop counts as stuck until its offset advances, even while it has no owner', () => {
   const coordinator = new Coordinator();
   const restart = (owner: string | null) => {
     for (const members of [1, 0]) coordinator.rebalance(members);
@@ -268,7 +268,7 @@ test('the last commit of a leaving member is not mistaken for a commit of a non-
   expect(coordinator.sample(1, { offset: 7, owner: null })).not.toContain('no-members');
 });
 
-test('a history counts concurrent joins as one rebalance, ignores the last member leaving, and is lost if the group moves', () => {
+test('a group history counts concurrent joins as one rebalance, ignores the last leave, and is dropped if the group moves', () => {
   const coordinator = new Coordinator();
   for (const members of [1, 2, 3]) coordinator.rebalance(members);
   coordinator.sample(1, {});

@@ -45,7 +45,7 @@ interface Rebalances {
   mostMembers: number;
   times: number[];
   lastRestartAt: number;
-  /** The counts since the last sample. */
+  /** Number of rebalances and restarts since the last sample. */
   unsampled: { rebalances: number; restarts: number };
 }
 
@@ -71,7 +71,7 @@ export class GroupHistories {
     if (known.generation === generation) return;
     const now = this.#clock.monotonic();
     if (now - (known.times.at(-1) ?? now) > maxRebalanceAgeMs) known.mostMembers = known.members;
-    // Count the rebalance as a consumer restart, unless the group has shrunk or has grown beyond its largest size so far.
+    // Count the rebalance as a consumer restart, unless the group has lost members or has more members than ever before.
     if (members > 0 && members >= known.members && members <= known.mostMembers && now - known.lastRestartAt >= minRebalanceGapMs) {
       known.lastRestartAt = now;
       known.unsampled.restarts++;
@@ -199,8 +199,8 @@ function addSample(
   group.partitions = partitions.map((sample) => nextFacts(before.get(nameOf(sample.measured)), sample, interval));
   const committed = group.partitions.filter(({ isCommitted }) => isCommitted);
   const hasAdvanced = committed.some((facts) => facts.offset > (before.get(nameOf(facts))?.offset ?? facts.offset));
-  // Treat the commit as a non-member's commit only if there was no rebalance since the last sample. Otherwise, a member may have joined,
-  // committed and left between the two samples.
+  // Detect offset commits by a client that is not a group member. Skip the check after a rebalance, because a member may have joined,
+  // committed and left since the last sample.
   if (hasAdvanced && !hasMembers && !group.hadMembers && interval.rebalances === 0) group.readWithoutMembersAt = now;
   if (hasMembers) group.readWithoutMembersAt = Number.NEGATIVE_INFINITY;
   group.lags.add(committed.length === 0 ? Number.NaN : committed.reduce((sum, { lags }) => sum + lags.at(-1)!, 0));

@@ -78,7 +78,7 @@ export class HistorySampler {
     }
   }
 
-  /** Copies the group histories from other coordinators, if this broker could take over their groups in a failover. */
+  /** Copies the group histories from each coordinator whose groups this broker could take over in a failover. */
   async #copyHistories(cluster: Cluster): Promise<void> {
     const { image, nodeId } = this.#options.telemetry.services;
     const partitions = image.topics.byName('__consumer_offsets')?.partitions ?? [];

@@ -25,7 +25,7 @@ export interface PartitionSample {
   /** The measured lag. It includes the first unread record only if the group's offset has not changed since the previous sample. */
   readonly measured: Lag;
   readonly committedOffset: bigint | null;
-  /** The number of incomplete records of a share group. */
+  /** For a share group, the number of records whose delivery is not complete yet. */
   readonly shareLag?: bigint | undefined;
   readonly owner: Owner | undefined;
   /** Whether the member that owned the partition in the previous sample has left the group. */
@@ -84,7 +84,7 @@ export function nextFacts(previous: PartitionFacts | undefined, sample: Partitio
   };
 }
 
-/** Updates the list of sampled log end offsets. Drops the offsets that the group has already reached, except for the newest of them. */
+/** Updates the list of sampled log end offsets. Of the offsets that the group has already reached, only the newest is kept. */
 function endsOf(previous: PartitionFacts | undefined, logEndOffset: bigint | null, offset: bigint, { elapsedMs }: Interval) {
   const earlier = (previous?.ends ?? []).map((end) => ({ offset: end.offset, ageMs: end.ageMs + elapsedMs }));
   if (logEndOffset === null) return earlier;
@@ -106,8 +106,8 @@ function unassignedTimeOf(same: PartitionFacts | undefined, { isUnassigned, owne
 }
 
 /**
- * Estimates the start offset of a consumer that has no committed offset. Only the consumer's first fetch reveals this offset. If no fetch
- * is known, falls back to the log end offset of the first sample, so that later records count as unread.
+ * Estimates where a consumer without a committed offset started to read. Uses the offset of the consumer's first fetch. If no fetch is
+ * known, uses the log end offset at the first sample, so that later records count as unread.
  */
 function startOffsetOf(same: PartitionFacts | undefined, { fetches, measured, isUnassigned }: PartitionSample): bigint {
   if (same !== undefined && same.waitingMs > 0) return same.offset;
@@ -123,7 +123,7 @@ function countUnread({ measured, shareLag }: PartitionSample, offset: bigint, is
 }
 
 /**
- * Tracks whether the log has an unread record after the group's offset. The result is carried over to later samples, because retention may
+ * Tracks whether the log has had an unread record after the group's offset. Later samples keep a positive result, because retention may
  * delete that record.
  */
 function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, lastStableOffset, logStartOffset }: Lag, offset: bigint) {
@@ -134,8 +134,8 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
 }
 
 /**
- * Finds the last fetch of the member that owns the partition. Several connections can match, because other groups can read the partition
- * with the same client id. Returns null if these connections disagree, for example if only some of them are still fetching.
+ * Finds the last fetch of the member that owns the partition. Several connections can match that member, because other groups can use the
+ * same client id. Returns null if these connections disagree, for example if only some are still fetching.
  */
 function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
@@ -148,7 +148,7 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
       // A fetch session does not read a partition again until it has new records.
       ageMs: Math.min(each.ageMs, each.limit === each.offset && each.offset >= (measured.logEndOffset ?? 0n) ? each.idleMs : each.ageMs),
     }));
-  // Keep the previous fetch, because a new leader knows nothing of a consumer that last fetched before the election.
+  // Keep the previously sampled fetch, because a new leader does not know about fetches from before its election.
   if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
   // If the partition has no owner, prefer the connections that have stopped fetching. A consumer that was removed from its group no longer
   // fetches.
@@ -190,9 +190,9 @@ function waitOf(
   // Do not count the time without a leader as waiting time, because no consumer can read the partition then.
   const elapsedMs = isUnknown ? 0 : interval.elapsedMs;
   const isNewOwner = owner?.memberId !== same.owner?.memberId;
-  // The owner was replaced if the old owner has left the group, or if there was no rebalance. A new owner alone proves nothing, because a
-  // new consumer can join long before a crashed consumer's session expires. A restarted static member gets a new member id without any
-  // rebalance.
+  // Count a new owner as a restart if the old owner has left the group, or if there was no rebalance. The second case is a restarted static
+  // member, which gets a new member id without a rebalance. A new owner alone proves nothing, because a consumer can join long before a
+  // crashed consumer's session expires.
   const isReplaced = isNewOwner && same.owner?.isPresent === true && (hasOwnerLeft || interval.rebalances === 0);
   // Also use the group's restart count, because a consumer can join and crash between two samples.
   const restarts = Math.max(isReplaced ? 1 : 0, isNewOwner || !owner?.isPresent ? interval.restarts : 0);

@@ -120,7 +120,10 @@ function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, e
   return [...rows.values()];
 }
 
-/** Asks the leaders which connections have fetched these partitions, and matches them to each owner by client id and address. */
+/**
+ * Finds the fetches of the consumer that owns each partition. Asks the partition leaders for their fetches, and selects those with the
+ * owner's client id and address.
+ */
 async function readFetches(rows: readonly Row[], { image, readReport }: SampleSources): Promise<Map<Row, MatchingFetch[]>> {
   const found = new Map<Row, MatchingFetch[]>();
   const byLeader = Map.groupBy(rows, ({ topic, partition }) => image.topics.byName(topic)!.partitions[partition]!.leader);

@@ -6,7 +6,7 @@ export class Series {
   readonly #values: Float32Array | Float64Array;
   #count = 0;
 
-  /** @param precision `single` keeps seven significant digits, and the whole series takes 1.4 KB. Timestamps need `double`. */
+  /** @param precision `single` keeps seven significant digits, and needs 1.4 KB for all samples. Timestamps need `double`. */
   constructor(precision: 'single' | 'double' = 'single') {
     this.#values = precision === 'single' ? new Float32Array(maxSamples) : new Float64Array(maxSamples);
   }

@@ -121,8 +121,8 @@ function mayDelete(topic: string, { caller }: Context): boolean {
 }
 
 /**
- * Returns the error for a topic that the caller may not delete. The error reveals a topic's name, or that a named topic does not exist,
- * only if the caller may describe the topic.
+ * Returns the error for a topic that the caller may not delete. If the caller may not describe the topic either, the error reveals neither
+ * the topic's name nor whether a topic with the requested name exists.
  */
 function deniedDeletion(
   { name, topicId }: { readonly name: string | null; readonly topicId: string },

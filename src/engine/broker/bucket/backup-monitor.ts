@@ -173,7 +173,7 @@ export class BackupMonitor {
     const { state, ageMs } = this.summarize();
     const warnAt = this.#warnAt;
     this.#warnAt = state === 'stale' ? (warnAt ?? clock.monotonic()) : undefined;
-    // Warn only at the second check, because the backup of a cluster that has just started is stale for a moment.
+    // Warn only if the backup is still stale at the next check. The backup is briefly stale after every cluster start.
     if (state !== 'stale' || warnAt === undefined || clock.monotonic() < warnAt) return;
     this.#warnAt = clock.monotonic() + forecastLogIntervalMs;
     const { pendingBytes, diskFullInMs } = await this.measureBacklog();
@@ -182,8 +182,8 @@ export class BackupMonitor {
   }
 
   /**
-   * Asks the controller for the state of the backup. Returns undefined if the controller is unavailable or knows no restore point. This
-   * broker then keeps its last known restore points, whose age keeps growing.
+   * Asks the controller for the state of the backup. Returns undefined if the controller is unavailable or has no restore point. In that
+   * case, this broker keeps the restore points that it already knows.
    */
   async #askController(): Promise<Facts | undefined> {
     const { clock, cluster } = this.#options;

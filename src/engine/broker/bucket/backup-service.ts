@@ -58,10 +58,7 @@ export interface BucketOptions extends BucketAccess {
    * not be read.
    */
   readonly head?: EntryHead | null | undefined;
-  /**
-   * Another cluster's request to take over the bucket prefix of `head`. This is the content of the object that the other cluster has
-   * written.
-   */
+  /** The content of the object with which another cluster asks to take over the bucket prefix of `head`. */
   readonly announcement?: string | undefined;
   /** For tests. */
   readonly limits?: BucketLimits;
@@ -87,7 +84,7 @@ export interface BackupServiceOptions
   readonly configs: EffectiveConfigs;
   readonly controller: Pick<ControllerService, 'state' | 'change'>;
   readonly memory: Pick<MemoryBudget, 'decompression'>;
-  /** Limits the tiered records in memory. */
+  /** Size limit of the in-memory cache for tiered records. */
   readonly tieredCacheBytes: number;
   readonly replicaManager: ReplicaManager;
   readonly logDirectory: LogDirectory;
@@ -112,8 +109,7 @@ export class BackupService {
   /** Keeps the owner lease. Undefined until this broker has current metadata or starts to upload. */
   #lease: LeaseKeeper | undefined;
   /**
-   * Says that another cluster has taken over the bucket prefix, and which cluster. The text lacks its grammatical subject, which the caller
-   * adds.
+   * Message that names the cluster that has taken over the bucket prefix. Callers put a subject, such as "this cluster", in front of it.
    */
   #displacement: string | undefined;
   #hasCheckedPrefix = false;
@@ -235,8 +231,8 @@ export class BackupService {
   }
 
   /**
-   * Checks that this cluster still owns its bucket prefix, using the catalog entry that was read before the broker started. A takeover by
-   * another cluster is thus detected before the first write, and a wrong bucket before the first read.
+   * Checks that this cluster still owns its bucket prefix. Uses the catalog entry that was read before the broker started. So the broker
+   * detects a takeover before its first write, and a wrong bucket before its first read.
    */
   #checkOwnership(): void {
     const { bucket, image, raft, log, onFatalError } = this.#options;
@@ -309,8 +305,8 @@ function describeDisplacement(successor: string, backedUpAtMs: number | undefine
 }
 
 /**
- * Returns `bucket.idle.interval.ms`, but at least the upload interval. Only an upload writes a catalog entry, so the bucket shows no
- * activity between uploads. With a shorter interval, a successor cluster could conclude from that gap that this cluster is dead.
+ * Returns `bucket.idle.interval.ms`, but at least the upload interval. The bucket shows no activity between uploads. With a shorter idle
+ * interval, a successor cluster could therefore conclude that this cluster is dead.
  */
 function readIdleIntervalMs(configs: EffectiveConfigs, image: MetadataImage): number {
   return Math.max(configs.broker(image, 'bucket.upload.interval.ms'), configs.broker(image, 'bucket.idle.interval.ms'));
@@ -324,7 +320,8 @@ function readUploaderSettings(configs: EffectiveConfigs, image: MetadataImage, i
     retentionMs: configs.broker(image, 'bucket.retention.ms'),
     takeOver: configs.broker(image, 'bucket.take.over'),
     topicDefaults: retentionConfigs.flatMap((name) => {
-      // Ignore a per-broker config if there are several brokers. The config may have been set only to free disk space on that one broker.
+      // Ignore a per-broker retention config if the cluster has several brokers. The config may only be meant to free disk space on that
+      // broker.
       const fallbacks = configs.configFallbacks(image, topicConfigs.get(name)!);
       const { value, source } = fallbacks.find((each) => each.source !== 'dynamic-broker' || image.brokers.all().length === 1)!;
       return source === 'default' ? [] : [{ name, value: value! }];

@@ -13,7 +13,7 @@ export interface Announcement {
  * same id.
  */
 export class BucketProof {
-  /** Why the last verification of the bucket failed; undefined if the bucket was merely unreachable. */
+  /** Why the last verification of the bucket failed. An unreachable bucket does not count as a failure. */
   problem: string | undefined;
   /** Monotonic time of the last successful verification of the bucket. */
   provenAt = Number.NEGATIVE_INFINITY;

@@ -24,8 +24,8 @@ import { maxHoldMs } from './cut-participant.ts';
 const announceTimeoutMs = 2000;
 const fetchTimeoutMs = 10_000;
 /**
- * The first cut id that the last running broker uses when it uploads without a controller. The id is high because the broker reuses the
- * last controller's epoch, and its cuts must still count as newer.
+ * The first cut id for uploads by the last running broker, which has no controller. That broker reuses the last controller's epoch, so its
+ * cuts need high ids to count as newer.
  */
 const firstCutIdWithoutController = 2 ** 30;
 const noRecords = Buffer.alloc(0);
@@ -43,7 +43,7 @@ export interface ClusterSourceOptions {
   readonly saveOwnership: BackupSource['saveOwnership'];
 }
 
-/** The cluster as the uploader of one controller term sees it. */
+/** Gives the uploader access to the cluster during one controller term. */
 export class ClusterSource implements BackupSource {
   readonly clusterId: string;
   readonly controllerEpoch: number;

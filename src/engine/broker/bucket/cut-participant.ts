@@ -85,8 +85,9 @@ export class CutParticipant {
   }
 
   /**
-   * Stores in each log how far it is uploaded. @returns whether this broker must verify the upload in the bucket again. This is needed
-   * before a tiered segment can be deleted, or if the last verification is old
+   * Stores the uploaded offsets in each log.
+   * @returns whether this broker must verify the upload in the bucket again. It must do so before it deletes a tiered segment, and when the
+   * last verification is old
    */
   *#storeUploaded(proof: BucketProof): Steps<boolean> {
     const { clock, replicaManager, idleIntervalMs } = this.#options;
@@ -100,8 +101,8 @@ export class CutParticipant {
       const { endOffset = 0n, stableOffset: announced = 0n, lastEpoch = -1 } = byKey.get(key) ?? {};
       // After an unclean election, the bucket can have other records at the same offsets.
       const own = log.endOffsetForEpoch(lastEpoch);
-      // For a tiered log, accept the uploaded offset only if the log contains the last uploaded leader epoch. Only then is the log known to
-      // match the bucket. This matters because a tiered log deletes its local records.
+      // A tiered log deletes its local records, so it must be known to match the bucket. Accept the uploaded offset only if such a log
+      // contains the last uploaded leader epoch.
       const isProven = log.tiering === 'off' || own?.leaderEpoch === lastEpoch;
       const sharedEnd = minOffset(endOffset, isProven ? (own?.endOffset ?? log.logEndOffset) : (log.uploaded?.endOffset ?? 0n));
       const stableOffset = minOffset(announced, sharedEnd);

@@ -9,8 +9,8 @@ import { pluralize } from '#text';
 
 const peerTimeoutMs = 1000;
 /**
- * Timeout for each of these waits of a stopping broker: waiting for a controller, for the release of the bucket prefix, and for an upload
- * while no records are at risk.
+ * Timeout for each of three waits during shutdown: for a controller, for the release of the bucket prefix, and for an upload. It applies to
+ * the upload only if no records are at risk.
  */
 const graceMs = 3000;
 const pollIntervalMs = 50;
@@ -35,9 +35,9 @@ export interface LastUploadOptions {
 }
 
 /**
- * The final upload before a broker stops. The broker rejects new records for the partitions that will not be writable after its stop. It
- * then waits until the bucket has the records of these partitions. The last running broker does this for all partitions, and the uploader
- * then releases the prefix. See docs/internals/bucket.md.
+ * The final upload before a broker stops. Some partitions will be unwritable without this broker. The broker rejects new records for these
+ * partitions, and waits until the bucket has their existing records. The last running broker does this for all partitions, and then its
+ * uploader releases the prefix. See docs/internals/bucket.md.
  */
 export class LastUpload {
   readonly #options: LastUploadOptions;
@@ -75,8 +75,8 @@ export class LastUpload {
     const response = await this.#uploadUntilDone().finally(() => progress.cancel());
     const records = this.#countPending();
     const reason = response === undefined ? 'the cluster has no controller' : response.problem || 'bucket.shutdown.timeout.ms has passed';
-    // The last broker must either upload a complete restore point or release the prefix. A successor cluster restores an incomplete cut
-    // only if the prefix was released with that cut.
+    // The last broker must upload a complete restore point, or release the bucket prefix. Without a release, a successor cluster would not
+    // restore the last cut if that cut is incomplete.
     const lacksPoint = this.#isLast && !response?.isReleased && !response?.isAtPoint;
     if (records > 0 || lacksPoint) {
       const missing = records > 0 ? `${pluralize(records, 'record')} of this broker` : 'the newest changes';
@@ -148,8 +148,8 @@ export class LastUpload {
   }
 
   /**
-   * Asks the controller for an upload. If the quorum is gone, the last running broker uploads by itself, unless a peer is unresponsive. An
-   * unresponsive peer may still be running, and may lead all partitions by now.
+   * Asks the controller for an upload. If that fails and this is the last running broker, it uploads by itself. It does not do so while a
+   * peer is unresponsive, because that peer may lead all partitions by now.
    */
   async #requestUpload(timeoutMs: number, peers: readonly PeerState[]): Promise<Response | undefined> {
     const { nodeId, raft, cluster, uploadAlone } = this.#options;

@@ -60,8 +60,8 @@ export class LeaseKeeper {
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
   /**
-   * @param announcement the content of another cluster's takeover announcement, read from the bucket just before this broker started.
-   * Undefined if the bucket had no announcement
+   * @param announcement another cluster's request to take over the bucket prefix, as read from the bucket just before this broker started.
+   * Undefined if there was no such request
    */
   constructor(options: LeaseKeeperOptions, announcement: string | undefined) {
     this.#options = options;
@@ -70,8 +70,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Explains why this broker must not acknowledge records now, according to the bucket lease. Undefined if the lease allows
-   * acknowledgements. Also undefined after another cluster has taken over the bucket, because `BackupService` reports that case.
+   * The reason why the bucket lease forbids this broker to acknowledge records now. Undefined if the lease allows it. Also undefined after
+   * another cluster has taken over the bucket, because `BackupService` reports that case.
    */
   get refusal(): string | undefined {
     return refusals[this.#lease.state(this.#now())];
@@ -114,10 +114,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * Returns the current time according to `Clock.elapsed`. That clock keeps running while the machine is suspended, so a lease can expire
-   * during a suspend.
-   * Reading `Clock.elapsed` for each append would be too slow. So this method reads the monotonic clock, and adds the cached difference
-   * between the two clocks. It measures the difference again when the wall clock jumps.
+   * Returns the time of `Clock.elapsed`, which keeps running while the machine is suspended, so that the lease can expire then. Reading
+   * that clock for each append would be too slow. So this method adds a cached offset to the monotonic clock. The offset is measured again
+   * when the wall clock jumps.
    */
   #now(): number {
     const { clock } = this.#options.bucket;
@@ -143,8 +142,8 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // A successor can appear at any time. From then on, this broker accepts records only until the lease ends. An outdated end time
-    // would block producers until the controller sends a new one. So refresh the end time even while there is no successor.
+    // Renew the lease even while there is no successor. Once a successor appears, this broker accepts records only until the lease ends. An
+    // expired lease would then block producers until the controller renews it.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -152,13 +151,12 @@ export class LeaseKeeper {
     const { bucket } = this.#options;
     const known = this.#known;
     try {
-      // Read the takeover announcement first, and the newest bucket entry second. A cluster that takes over writes its entry before it
-      // deletes its announcement. So in this order, at least one of the two reads detects that cluster.
+      // Read the takeover request first, and the newest bucket entry second. A cluster that takes over writes an entry before it deletes
+      // its request. So at least one of the two reads detects the takeover.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // The newest entry may have a writer that this broker does not know. That does not prove a takeover: the writer could be this
-      // cluster's new controller, if the local metadata lags. So treat the writer only as a waiting successor.
-      // The controller's uploader decides whether a takeover has happened.
+      // If the newest entry has an unknown writer, treat that writer only as a waiting successor. It could be this cluster's new
+      // controller, if the local metadata lags. The controller's uploader decides whether a takeover has happened.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {

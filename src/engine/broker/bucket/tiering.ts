@@ -14,7 +14,10 @@ const minControllerTimeoutMs = 1000;
 
 type ReaderOptions = Omit<ConstructorParameters<typeof TieredReader>[0], 'bucket'>;
 
-/** Creates the reader of tiered records. Without a bucket, each read fails with a retriable error, because the records still exist. */
+/**
+ * Creates the reader of tiered records. If no bucket is configured, each read fails. The error is retriable, because the records still
+ * exist in a bucket.
+ */
 export function createTieredStorage(bucket: Bucket | undefined, options: ReaderOptions): TieredStorage & { close(): void } {
   if (bucket !== undefined) return new TieredReader({ ...options, bucket });
   const fail = ({ topic, partition }: { readonly topic: string; readonly partition: number }): never => {
@@ -45,7 +48,7 @@ export interface TieredStartsOptions {
   readonly retentionNow: () => number;
 }
 
-/** Moves the log start offsets of tiered partitions, on the active controller. */
+/** Updates the log start offsets of tiered partitions in the metadata. Runs on the active controller. */
 export class TieredStarts {
   readonly #options: TieredStartsOptions;
   /**

@@ -172,7 +172,7 @@ export class ClientMetrics {
   }
 
   #store(client: Client, metrics: readonly ClientMetric[], connection: ClientConnection): void {
-    // The client may have disconnected, or its subscription may have changed.
+    // Drop the metrics if the client has disconnected, or its subscription has changed in the meantime.
     if (this.#clients.get(connection) !== client) return;
     const free = maxSeries - this.#seriesCount + client.metrics.length;
     const kept = metrics.slice(0, Math.min(maxSeriesPerClient, free));

@@ -63,7 +63,7 @@ export class Subscriptions {
 
 function parseSubscription(configs: ReadonlyMap<string, string>): Subscription | undefined {
   const selectors = readConfig('client-metrics', configs, 'match').map(parseClientSelector);
-  // Apache Kafka accepts regular expressions that this broker does not support, such as those with a lookahead.
+  // Ignore a subscription with an unsupported regular expression. Apache Kafka accepts more syntax than this broker, such as lookaheads.
   if (!selectors.every((selector) => selector !== undefined)) return undefined;
   return {
     intervalMs: readConfig('client-metrics', configs, 'interval.ms'),

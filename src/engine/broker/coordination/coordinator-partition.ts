@@ -13,9 +13,9 @@ export class CoordinatorPartition implements CoordinatorLog {
   }
 
   /**
-   * Whether this is a transaction coordinator that has lost its lease as partition leader. If so, it must make clients look for another
-   * coordinator. Otherwise, producers would keep retrying on this broker after CONCURRENT_TRANSACTIONS. Group coordinators need no such
-   * check, because members leave when a commit fails.
+   * Whether this is a transaction coordinator that has lost its lease as partition leader. Such a coordinator must send clients to another
+   * coordinator, or producers would keep retrying here after CONCURRENT_TRANSACTIONS. Group coordinators need no such check, because
+   * members leave when a commit fails.
    */
   get isCutOff(): boolean {
     return this.#partition.topic === transactionsTopic.name && this.#partition.hasLostLease;

@@ -70,7 +70,7 @@ test('the first FindCoordinator request creates __consumer_offsets with the conf
   ]);
 });
 
-test('__transaction_state is created with its minimum ISR, and without the cluster default for unclean leader elections', async () => {
+test('__transaction_state is created with its own minimum ISR, and ignores the cluster default for unclean elections', async () => {
   const broker = await TestBroker.start({ properties: { 'unclean.leader.election.enable': 'true', 'transaction.state.log.min.isr': '3' } });
   broker.features.coordinators.add('transaction', transactionsTopic, { becomeLeader: () => {}, resign: () => {} });
   broker.onSend = () => new Promise(() => {});

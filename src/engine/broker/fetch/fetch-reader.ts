@@ -92,7 +92,7 @@ export abstract class FetchReader {
   }
 }
 
-/** Whether the next fetch must read the partition even if it does not change. */
+/** Whether the next fetch must read the partition again, even if the partition has not changed. */
 export function isIncomplete(found: FetchedPartition, isLimited: boolean): boolean {
   return isLimited || needsClientAction(found) || found.isDownloading === true;
 }

@@ -78,7 +78,7 @@ describe('Fetch requests of followers', () => {
     expect([before, broker.leader().highWatermark]).toEqual([0n, 2n]);
   });
 
-  test("if a follower's fetch arrives just before the broker becomes leader, the next incremental fetch stores its offset", async () => {
+  test('if a follower fetches just before the broker becomes leader, its fetch offset counts at the next incremental fetch', async () => {
     const broker = await startLeader();
     await appendTexts(broker, 'a');
     vi.spyOn(broker.leader(), 'handleFollowerFetch').mockImplementationOnce(() => {
@@ -338,7 +338,7 @@ describe('OffsetForLeaderEpoch', () => {
 
   test.each([
     2, 3, 4,
-  ])('OffsetForLeaderEpoch v%i returns the end offset of the requested epoch, or of the largest smaller epoch', async (version) => {
+  ])('OffsetForLeaderEpoch v%i returns the end offset of the requested epoch, or else of the closest earlier epoch', async (version) => {
     const broker = await TestBroker.start();
     await broker.createTopic('orders', ordersId);
     await broker.appendCommitted(buildBatch(['a', 'b']));

@@ -109,7 +109,7 @@ async function readUntilDue(
   const { acls } = image();
   const rejected = reader instanceof FollowerReader ? await reader.updateProgress(plan) : [];
   for (;;) {
-    // First let the produce requests that have arrived in the meantime run, so that the follower gets their records in this response too.
+    // Yield to the event loop, so that waiting produce requests run first. The follower then gets their records in this response.
     if (reader instanceof FollowerReader) await clock.nextTurn();
     const urgency = await reading.read(plan.isSuperseded ? [] : plan.targets.takeChangedPartitions());
     const now = clock.monotonic();

@@ -31,10 +31,10 @@ export class FollowerReader extends FetchReader {
   }
 
   /**
-   * Stores the follower's fetch offsets, which can advance the high watermark. This method reports no errors, because {@link read} returns
-   * them to the follower.
-   * @returns the partitions whose offset was not stored because of an error. The follower may never see that error, so its next fetch must
-   * store these offsets
+   * Stores the follower's fetch offsets, which can advance the high watermark. Errors are left to {@link read}, which returns them to the
+   * follower.
+   * @returns the partitions whose offset was not stored because of an error. The next fetch must store these offsets, because the follower
+   * may never see the error
    */
   async updateProgress({ session, targets }: FetchContext): Promise<CachedPartition[]> {
     const { scheduler } = this.dependencies.clock;

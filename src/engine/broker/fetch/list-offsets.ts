@@ -81,8 +81,8 @@ async function find(
   }
   const partition = partitions.leader(topic, requested.partitionIndex, requested.currentLeaderEpoch);
   if (requested.timestamp !== earliestTimestamp && requested.timestamp !== earliestLocalTimestamp) {
-    // Return a retriable error until a new leader knows the high watermark. Otherwise, it could return lower offsets than the previous
-    // leader (KIP-207).
+    // Return a retriable error until a new leader knows the high watermark. Otherwise, the new leader could return lower offsets than the
+    // previous leader did (KIP-207).
     if (partition.mayHaveOldHighWatermark) {
       throw new KafkaError(
         apiVersion >= 5 ? 'OFFSET_NOT_AVAILABLE' : 'LEADER_NOT_AVAILABLE',

@@ -11,8 +11,8 @@ const maxWaitMs = 10_000;
 export const maxHoldMs = 1000;
 
 /**
- * Whether a long poll must end early, because other clients are waiting for its request memory. A poll never ends before {@link maxHoldMs},
- * because its client would fetch again at once.
+ * Whether a long poll must end early, because other clients need the memory that its request holds. Always false during the first {@link
+ * maxHoldMs}, because the client would fetch again at once.
  */
 export function mustEndLongPoll(connection: WaitingClient['connection'], waitedMs: number): boolean {
   return waitedMs >= maxHoldMs && connection?.blocksOthers === true;

@@ -5,7 +5,7 @@ import type { RequestedPartition } from './cached-partitions.ts';
 
 const minWaitMs = 10;
 /**
- * Maximum wait of a fetch in a test cluster. It equals the default of most clients, so an idle test cluster gets no more fetches than a
+ * Maximum wait of a fetch in a test cluster. This is the default of most clients, so an idle test cluster is not polled more often than a
  * normal cluster.
  */
 const maxWaitMs = 500;
@@ -29,16 +29,16 @@ export class TestOverrides {
     this.#firstOffsetOf = firstOffsetOf;
   }
 
-  /** The offset at which a consumer reads. It skips the records that a reset of the test cluster has deleted. */
+  /** Returns the offset at which to read for a consumer. Skips the records that a reset of the test cluster has deleted. */
   fetchOffsetOf(topicId: string, { partition, fetchOffset }: RequestedPartition): bigint {
     const firstOffset = this.#firstOffsetOf?.(topicId, partition);
     return firstOffset !== undefined && fetchOffset >= 0n && fetchOffset < firstOffset ? firstOffset : fetchOffset;
   }
 
   /**
-   * How long a fetch waits for records. `test.timing.enable` shortens the wait, because many clients finish their pending fetch before they
-   * stop or rejoin their group. The shortened wait is a quarter of the time since the connection last got records. Brokers, HTTP clients
-   * and fetches with fetch.min.bytes above 1 keep the full wait.
+   * Returns how long a fetch waits for records. `test.timing.enable` shortens the wait to a quarter of the time since the connection last
+   * got records. This speeds up tests, because many clients finish their pending fetch before they stop or rejoin their group. Brokers,
+   * HTTP clients and fetches with fetch.min.bytes above 1 keep the full wait.
    */
   waitMsOf(request: { readonly maxWaitMs: number; readonly minBytes: number }, { connection, brokerId }: Caller): number {
     if (this.#quietSince === undefined || request.minBytes > 1 || connection === undefined || brokerId !== undefined)

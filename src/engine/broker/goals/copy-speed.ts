@@ -1,6 +1,6 @@
 /** The speed is measured over this time. */
 const windowMs = 30_000;
-/** Minimum duration of a measurement. Until then, the throttle gives a better estimate. */
+/** Minimum duration of a speed measurement. Before this time has passed, the throttle rate is a better estimate of the speed. */
 const minMeasuredMs = 3000;
 const sampleIntervalMs = 500;
 

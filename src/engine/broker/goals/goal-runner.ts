@@ -104,7 +104,7 @@ class GoalRunner {
   #started = { moves: 0, bytes: 0 };
   #speed = new CopySpeed();
   #sizes: { readonly at: number; readonly disks: Promise<DiskUse> } | undefined;
-  /** The sizes used to report the progress of a new goal, until the first step has made a plan. */
+  /** The replica sizes for reporting the progress of a new goal. They are used only until the runner has made a plan. */
   #previewedDisks = unknownDiskUse;
   #wasBalanceCancelled = false;
 
@@ -246,7 +246,7 @@ class GoalRunner {
     });
   }
 
-  /** @returns true if the voters are changing */
+  /** Performs one step towards the goals. @returns true if the voters are changing */
   async #step(): Promise<boolean> {
     const goals = readGoals(this.state.image);
     const drained = goals.retiring.filter((id) => this.#progress?.brokersWithReplicas.has(id) === false);

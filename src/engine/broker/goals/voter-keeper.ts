@@ -56,7 +56,7 @@ export class VoterKeeper {
   #gracePeriod: { readonly until: number; readonly delays: 'add' | 'remove'; readonly target: number } | undefined;
   #hasChangedVoters = false;
   #announcedAt: number;
-  /** True if a voter must leave, but no change is possible. */
+  /** True if a voter must leave the quorum, but the voter set cannot be changed at the moment. */
   isBlocked = false;
 
   constructor(options: VoterKeeperOptions, state: ControllerState) {
@@ -100,8 +100,8 @@ export class VoterKeeper {
   }
 
   /**
-   * Removes a broker from the stored list of manually removed voters. Ignores a failure, because the list does not affect a broker that is
-   * a voter.
+   * Removes a broker from the stored list of manually removed voters. A failure is ignored, because the list has no effect on a current
+   * voter.
    */
   async #forgetRemoval(voterId: number): Promise<void> {
     if (readGoals(this.#state.image).removedVoters.has(voterId)) await this.#storeRemoval(voterId, undefined).catch(ignoreError);
@@ -138,8 +138,8 @@ export class VoterKeeper {
     this.isBlocked = change === undefined && layout.members.some(({ isLeaving }) => isLeaving);
     if (change === undefined) return true;
     const gracePeriod = this.#gracePeriod;
-    // The initial voter set needs no grace period, because no operator has chosen it. Every broker that formed the cluster starts as a
-    // voter.
+    // Skip the grace period while the cluster still has its initial voters. No operator has chosen these voters: they are simply the
+    // brokers that formed the cluster.
     const hasBootstrapVoters = raft.hasInitialVoters && !raft.isBootstrapping && !layout.members.some(({ isPinned }) => isPinned);
     const isUrgent =
       hasBootstrapVoters || readGoals(this.#state.image).retiring.length > 0 || layout.members.some(({ isLeaving }) => isLeaving);
@@ -222,7 +222,7 @@ export class VoterKeeper {
       isPinned: image.brokers.get(id) === undefined,
     }));
     const staying = image.brokers.all().filter(({ id }) => drained.length === 0 || !retiring.includes(id)).length;
-    // Expect more brokers if a voter has no broker registration, because that voter may still register as a broker.
+    // Expect more brokers if a voter has not registered as a broker, because it may still do so.
     const isIncomplete = drained.length === 0 && (raft.isBootstrapping || members.some(({ isPinned }) => isPinned));
     return { members, leaderId: nodeId, target: configs.broker(image, targetConfig), expectsThird: staying >= 3 || isIncomplete };
   }

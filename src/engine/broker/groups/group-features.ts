@@ -5,8 +5,9 @@ const features = { consumer: groupVersionFeature, share: shareVersionFeature, st
 
 /**
  * Checks that the cluster's feature levels allow groups of this type. After a feature downgrade, existing groups keep their state, but
- * reject all requests. Handlers that call this function must set `afterCatchUp`. Otherwise, a restarted broker could throw before it has
- * loaded the features, and clients treat this error as fatal.
+ * reject all requests.
+ * Callers must set `afterCatchUp` on their handler. Otherwise, a restarted broker that has not loaded the features yet would return this
+ * error, which is fatal for clients.
  * @throws KafkaError UNSUPPORTED_VERSION
  */
 export function checkGroupFeature(type: keyof typeof features, image: MetadataImage): void {

@@ -71,7 +71,7 @@ test('a replica that a reassignment is still adding is not reported as a problem
   expect(troubleOf([1, 2])).toBe('1 partition has out-of-sync replicas (orders-0)');
 });
 
-test('without a controller, the missing brokers are named, and the state of the partitions is unknown', () => {
+test('without a controller, the health report names the missing brokers, and shows the partition state as unknown', () => {
   const status = { findController: () => ({ state: 'missing', why: 'the cluster has no controller' }) };
   const health = createHealth(buildImage([{ leader: 1, isr: [1, 2] }], { fenced: [3] }), { status });
 

@@ -57,7 +57,10 @@ export class LocalHealth {
     return describeTrouble(mergeProblems([own, this.ofCluster([])]));
   }
 
-  /** @param silent the brokers and voters that have not responded to this broker */
+  /**
+   * Returns the problems of the cluster, as this broker sees them.
+   * @param silent the brokers and voters that have not responded to this broker
+   */
   ofCluster(silent: readonly number[]): Problem[] {
     const { raft, status } = this.#options;
     const image = this.#options.image();

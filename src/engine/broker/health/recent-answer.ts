@@ -21,7 +21,10 @@ export class RecentAnswer<Answer> {
     this.#ask = ask;
   }
 
-  /** @returns the answer; undefined if no recent answer is available within `waitMs` @throws the error of `ask` */
+  /**
+   * Returns a recent answer, or undefined if none is available within `waitMs`.
+   * @throws any error that `ask` throws
+   */
   async read(waitMs: number): Promise<Answer | undefined> {
     if (this.#ageMs >= this.#intervalMs) {
       this.#pending ??= this.#renew();

@@ -2,9 +2,9 @@ import type { MetadataImage } from '#metadata';
 import { type Address, isLoopback } from '#platform';
 
 /**
- * Chooses the broker addresses that clients get. If an advertised host is configured, clients get the registered addresses. Otherwise, this
- * broker does not know under which name clients can reach this machine. For brokers on this machine, it then returns the host that the
- * client connected to, with each broker's port. Brokers on other machines keep their registered addresses.
+ * Chooses the broker addresses that clients get. Usually, these are the registered addresses. Without an advertised host, this broker does
+ * not know under which name clients reach its machine. So for brokers on this machine, it returns the host that the client connected to,
+ * with each broker's port.
  */
 export class ClientAddresses {
   readonly #nodeId: number;

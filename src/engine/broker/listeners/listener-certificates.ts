@@ -119,9 +119,9 @@ function settingReader({ configs, listener }: ListenerCertificatesOptions): Sett
 }
 
 /**
- * Whether a listener requires client certificates. As in Kafka, the broker-wide `ssl.client.auth` applies only to SSL listeners, and a
- * per-listener value applies to any listener. By default, client certificates are optional rather than disabled, because brokers use them
- * to authenticate to each other.
+ * Whether a listener requires client certificates. As in Kafka, a per-listener `ssl.client.auth` applies to any listener, but the
+ * broker-wide value applies only to SSL listeners. The default is `optional`, because brokers authenticate to each other with client
+ * certificates.
  */
 function clientAuthOf({ configs, listener }: ListenerCertificatesOptions): ClientAuth {
   const own = configs.ofListener(listener.name).own('ssl.client.auth');

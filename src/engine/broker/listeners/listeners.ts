@@ -32,9 +32,8 @@ export function usedListeners(config: BrokerConfig): ListenerSecurity[] {
 }
 
 /**
- * Returns a function that tells whether a listener must reject clients. A controller listener must reject clients if it has no
- * authentication, while other listeners of the cluster use TLS or SASL. This setup is common, because Kafka's controller listeners serve no
- * records.
+ * Returns a function that tells whether a listener must reject clients. This applies to a controller listener without authentication, if
+ * other listeners of the cluster use TLS or SASL. Such a setup is common, because Kafka's controller listeners serve no records.
  * @param image provides the listeners of the brokers, which a controller-only node does not know otherwise
  */
 export function findListenersOnlyForBrokers(

@@ -13,7 +13,7 @@ interface Services {
   readonly problems: ClientProblems;
   readonly brokers: Pick<BrokerAuthenticator, keyof BrokerAuthenticator>;
   readonly catchUpGate: CatchUpGate;
-  /** Opens when the broker has applied its init file, and has created the users that its environment variables define. */
+  /** A gate that opens once the broker has applied its init file and created the users from its environment variables. */
   readonly initGate?: CatchUpGate | undefined;
   readonly image: () => MetadataImage;
 }

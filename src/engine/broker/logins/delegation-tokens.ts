@@ -15,8 +15,8 @@ function rejection({ caller }: Context) {
 }
 
 /**
- * Whether the caller may create a token for this owner. Returns true for an unauthenticated caller, which is rejected with a different
- * error.
+ * Whether the caller may create a token for this owner. Returns true for an unauthenticated caller, because a separate check rejects that
+ * caller with a different error.
  */
 function mayCreateFor(owner: Principal, { caller }: Context): boolean {
   const { type, name } = caller.principal;

@@ -11,7 +11,7 @@ import { createClientLogins } from './create-client-logins.ts';
 import { delegationTokenHandlers } from './delegation-tokens.ts';
 import { saslHandlers } from './sasl.ts';
 
-/** Handlers of logins and credentials. */
+/** Handlers of the requests for certificates, delegation tokens and SASL logins. */
 export const loginHandlers = [
   handleDescribeCertificates,
   handleIssueCertificate,

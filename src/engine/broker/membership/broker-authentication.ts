@@ -36,8 +36,8 @@ export function createBrokerAuthenticator(
       now: () => clock.now(),
       clusterId: () => raft.clusterId,
       brokerIds: () => [brokerId, ...[...image().brokers.all(), ...raft.voters].map(({ id }) => id)],
-      // Without a controller, count only this broker as running. The metadata may then still list a stopped broker as unfenced, and the
-      // quorum may need that broker's vote.
+      // Without a controller, count only this broker as running. Stale metadata may list a stopped broker as unfenced, and the quorum may
+      // need that broker's vote when it returns.
       isRunning: (id) => id === brokerId || (hasController() && image().brokers.get(id)?.fenced === false),
       addresses: () =>
         image()

@@ -127,7 +127,8 @@ export class BrokerStatus {
 
   /**
    * Finds the active controller. The state 'found' also means that this broker's metadata is current. The state is 'unknown' if this broker
-   * is not ready. It is also 'unknown' just after the process was suspended, unless some voters are unreachable.
+   * is not ready, or if its process has just resumed from a pause. After a pause, the state is 'missing' instead if some voters are
+   * unreachable.
    */
   findController(): { state: 'found'; id: number } | { state: 'missing' | 'unknown'; why: string } {
     const { nodeId, raft, stallDetector } = this.#options;
@@ -138,9 +139,9 @@ export class BrokerStatus {
   }
 
   /**
-   * Whether the cluster has an active controller, as far as this broker knows. Raft keeps reporting a crashed controller if too few voters
-   * are left for an election. An unfenced broker therefore also checks that its own session with the controller is active. The check is
-   * skipped if this broker is the only voter.
+   * Whether the cluster has an active controller, as far as this broker knows. Raft still reports a crashed controller as the leader if too
+   * few voters remain to elect a new one. So an unfenced broker also requires an active session with the controller, unless it is the only
+   * voter.
    */
   get hasController(): boolean {
     const { raft, lifecycle } = this.#options;

@@ -47,7 +47,7 @@ test('a broker stays caught up once it has been in all ISRs, even if no readines
   expect(catchUp.explain()).toBeUndefined();
 });
 
-test('ISR membership from before a restart does not make a broker count as caught up', () => {
+test('a restarted broker does not count as caught up just because it was in the ISR before the restart', () => {
   const { catchUp, state, apply } = startBroker(inSync);
   state.hasJoined = false;
 
@@ -56,7 +56,7 @@ test('ISR membership from before a restart does not make a broker count as caugh
   expect(catchUp.explain()).toBe('this broker is catching up with the metadata log');
 });
 
-test('a voter with a new disk counts as caught up only when it is a voter again, but an observer need not wait for that', () => {
+test('after a disk replacement, a voter counts as caught up only once it can vote again, but an observer need not wait', () => {
   const { catchUp, raft, apply } = startBroker(inSync);
   raft.isVoter = false;
   apply(inSync);

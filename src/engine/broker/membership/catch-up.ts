@@ -26,9 +26,9 @@ interface Replica {
 }
 
 /**
- * Tracks whether a broker has caught up since its start. The broker must be in the committed ISR of its partitions, with the exceptions in
- * {@link mustCatchUp}. A voter must also be able to vote. A complete catch-up stays complete, so that another broker's failure cannot fail
- * this broker's readiness probe.
+ * Tracks whether a broker has caught up since it started. To catch up, the broker must be in the committed ISR of its partitions (see
+ * {@link mustCatchUp} for exceptions). A voter must also be able to vote. The result never changes back, so that another broker's failure
+ * cannot fail this broker's readiness probe.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
@@ -108,9 +108,9 @@ export class CatchUp {
 }
 
 /**
- * Whether a broker must still join the ISR of a partition to count as caught up. False if the partition has no leader, because the
- * partition may need a broker that starts only after this broker is ready. Also false for a replica that a reassignment is adding. Such a
- * copy is throttled, and the partition keeps its old replicas until the copy is complete.
+ * Whether a broker must still join the ISR of a partition to count as caught up. Partitions without a leader are exempt: they may need a
+ * broker that starts only after this broker is ready. Replicas that a reassignment is adding are exempt too. They are throttled, and the
+ * old replicas stay until the copy is complete.
  */
 function mustCatchUp({ replicas, isr, leader, addingReplicas }: PartitionImage, brokerId: number): boolean {
   return !isr.includes(brokerId) && replicas.includes(brokerId) && leader !== -1 && !addingReplicas.includes(brokerId);

@@ -10,5 +10,5 @@ const handleCompareClusters = handler(
   (request, _context, { startup }: MembershipDependencies) => startup.respond(request),
 );
 
-/** Handlers of the metadata quorum and of the list of brokers. */
+/** Handlers of DescribeCluster, CompareClusters and the Raft requests. */
 export const membershipHandlers = [handleDescribeCluster, handleCompareClusters, ...raftHandlers];

@@ -42,8 +42,8 @@ export function explainLostMajority({ lostVoters, voters }: Pick<Raft, 'lostVote
 }
 
 /**
- * Advises the operator to start the unreachable voters, if other voters have lost their disks and the rest is no majority. The broker
- * cannot know whether the unreachable voters will return.
+ * Advises the operator to start the unreachable voters, which may still have their data. Applies only if some voters have lost their disks,
+ * and the reachable voters with intact disks are not a majority.
  */
 export function adviseOnSilentVoters(raft: Pick<Raft, 'lostVoters' | 'voters' | 'unreachablePeers'>): string {
   const { lostVoters, voters, unreachablePeers } = raft;

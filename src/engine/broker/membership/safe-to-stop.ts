@@ -15,7 +15,7 @@ const metadataPollMs = 10;
 
 /** A reason why a broker must not stop now. */
 export interface StopObstacle {
-  /** Contains no topic names. */
+  /** Why the broker must not stop. The text contains no topic names. */
   readonly reason: string;
   /** The names of the first few affected partitions. */
   readonly partitions: readonly string[];
@@ -51,7 +51,10 @@ export class SafeToStop {
     this.#options = options;
   }
 
-  /** Finds the reasons not to stop, using metadata that is at least as new as this call. A missing controller is also a reason. */
+  /**
+   * Returns the reasons why this broker should not stop now, for example that the cluster has no controller. Uses metadata that is current
+   * as of this call.
+   */
   findObstacles(): Promise<readonly StopObstacle[]> {
     if (this.#next === undefined) {
       const pause = () => sleep(this.#options.cluster.clock, checkIntervalMs);
@@ -92,7 +95,7 @@ function obstacle(reason: string, { isPermanent = false } = {}): StopObstacle {
 /** Finds the voters that can commit metadata, and the brokers that can acknowledge records. */
 function findAvailableNodes(quorum: Quorum, image: MetadataImage, maxSilenceMs: number): { voters: number[]; brokers: number[] } {
   const nodes = [...quorum.currentVoters, ...quorum.observers];
-  // Use the newest timestamp as the current time on the controller's clock. The newest timestamp is the controller's own.
+  // Take the newest timestamp as the current time, because that timestamp is the controller's own.
   const now = Math.max(...nodes.map(({ lastCaughtUpTimestamp }) => Number(lastCaughtUpTimestamp)));
   const isUp = ({ replicaId, lastCaughtUpTimestamp }: Quorum['observers'][number]) => {
     const broker = image.brokers.get(replicaId);
@@ -120,8 +123,8 @@ function findVoterObstacles(nodeId: number, voters: readonly number[], available
 }
 
 /**
- * Checks that each partition of a broker still has min.insync.replicas after the broker stops. This includes partitions whose ISR lacks the
- * broker. If such a partition already has too few in-sync replicas, a stop would prolong its outage.
+ * Checks that each partition of a broker still has min.insync.replicas after the broker stops. Also checks partitions where the broker is
+ * out of sync. If such a partition already has too few in-sync replicas, stopping the broker would prolong the outage.
  */
 function findPartitionObstacles(
   nodeId: number,
@@ -144,8 +147,8 @@ function findPartitionObstacles(
       const inSync = each.isr.reduce((count, id) => count + Number(remaining.has(id)), 0);
       if (inSync >= minimum) continue;
       const others = isAdded ? replicationFactor : replicationFactor - 1;
-      // Count the replicas that are outside the ISR and have a slow disk. Such a replica joins the ISR only after this broker has stopped,
-      // and writes pause until it has joined.
+      // Count the replicas that are outside the ISR and have a slow disk. Such a replica joins the ISR only after this broker has stopped.
+      // Until it joins, producers cannot write.
       const spares = slow.filter((id) => each.replicas.includes(id) && !each.isr.includes(id)).length;
       if (each.isr.length >= minimum && inSync + spares >= minimum) withSlowSpare.add(name, each.partition);
       else (inSync < others ? waiting : permanent).add(name, each.partition);

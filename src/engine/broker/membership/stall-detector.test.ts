@@ -67,7 +67,7 @@ test('a timer that fires late detects a stall', () => {
   expect(watch.isAwake).toBe(false);
 });
 
-test('a broker that was suspended while it started has a session with the controller as soon as it is ready', async () => {
+test('a broker that was suspended during startup has a controller session as soon as it is ready', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { platform } = world.node('host');
   let suspendedMs = 0;

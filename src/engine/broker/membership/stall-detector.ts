@@ -27,7 +27,10 @@ export class StallDetector {
     this.#timer = options.clock.every(options.minStallMs / checksPerStallDuration, () => this.#check());
   }
 
-  /** False during a stall and for `recoveryMs` after it. Also detects a stall if no timer has fired since the stall began. */
+  /**
+   * False during a stall and for `recoveryMs` after it. The getter checks for a stall itself, because the periodic timer may not have fired
+   * yet.
+   */
   get isAwake(): boolean {
     this.#check();
     return this.#clock.monotonic() >= this.#recoversAt;

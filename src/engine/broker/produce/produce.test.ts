@@ -110,7 +110,7 @@ describe('Produce', () => {
     expect(broker.lines).toEqual([]);
   });
 
-  test("a batch with the timestamp type LogAppendTime is stored with the topic's timestamp type, and this is logged", async () => {
+  test("if a producer sets the timestamp type LogAppendTime, the broker logs this and uses the topic's timestamp type instead", async () => {
     const broker = await startWithOrdersTopic();
     const batch = buildRecordBatch({ timestamp: 1000, timestampType: 'LogAppendTime', records: [{ value: 'a' }] });
 

@@ -83,7 +83,7 @@ test('a partition that is being restored rejects produced batches and markers, a
   expect(await restore([batchAt(2n)])).toMatchObject({ errorCode: 'REPLICA_NOT_AVAILABLE' });
 });
 
-test('restored producer ids fence no producer or coordinator of this cluster, and cause no false duplicates', async () => {
+test("producer ids in restored batches do not fence this cluster's producers or coordinators, or cause false duplicates", async () => {
   const { broker, set, restore, write } = await startRestore();
   const other = { ...producer, producerId: 8n };
   const marker = { ...other, type: 'COMMIT', timestamp: 1 } as const;

@@ -54,7 +54,7 @@ describe.each(codecs)('a produced batch with compression %s', (codec) => {
     expect(() => validate(batch)).toThrow(expect.objectContaining({ errorName: 'INVALID_RECORD' }));
   });
 
-  test('gets the highest timestamp of its records in the header, and the original batch is not changed', () => {
+  test("is stored with the highest record timestamp in its header, and the producer's bytes are not modified", () => {
     const batch = batchOf([...recordAt(0), ...recordAt(1, 7)], { codec, count: 2, maxTimestamp: now + 1_000_000_000_000 });
     const original = Buffer.from(batch);
 
@@ -65,7 +65,7 @@ describe.each(codecs)('a produced batch with compression %s', (codec) => {
     expect(batch).toEqual(original);
   });
 
-  test.each(codecs)('keeps its records and its header if compression.type requires %s', (compressionType) => {
+  test.each(codecs)('a batch keeps its records and its header if compression.type requires %s', (compressionType) => {
     const records = [
       { key: 'k', value: 'a', timestamp: now },
       { value: null, timestamp: now - 5, headers: [{ key: 'h', value: 'v' }] },

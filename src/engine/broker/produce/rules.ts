@@ -24,8 +24,8 @@ import type { Steps } from '#util';
 /** A decompressed batch may be at most this many times `max.message.bytes`, plus 1 MiB. The limit bounds the CPU time. */
 const maxDecompressionRatio = 100;
 /**
- * Every topic accepts batches up to this decompressed size, because producers do not know the topic's `max.message.bytes`. The value equals
- * the default `buffer.memory` of the Java producer.
+ * Every topic accepts batches up to this decompressed size, because producers do not know the topic's `max.message.bytes`. This size is the
+ * default `buffer.memory` of the Java producer.
  */
 const minDecompressedBytes = 32 * 1024 * 1024;
 
@@ -109,7 +109,7 @@ function maxDecompressedBytes({ config }: RuleContext): number {
   return Math.max(config.maxMessageBytes * maxDecompressionRatio + 1024 * 1024, minDecompressedBytes);
 }
 
-/** Applies the summary rules. Returns the checks that each record must still pass. */
+/** Checks the rules that need only the summary of a batch. Returns the checks that each record must still pass. */
 function checkSummary(batch: RecordBatch, summary: RecordSummary, context: RuleContext): readonly RecordCheck[] {
   for (const rule of summaryRules) rule(batch, summary, context);
   let checks = noChecks;

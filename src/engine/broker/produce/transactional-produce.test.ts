@@ -177,7 +177,7 @@ describe('Transactional produce', () => {
     expect(questions).toEqual([]);
   });
 
-  test('the first batch of a transaction is appended without a response if acks=0', async () => {
+  test('with acks=0, the first batch of a transaction is appended, and no response is sent', async () => {
     const result = dispatchProduce({ sequence: 0, acks: 0 });
     await broker.pass(10);
     verifications[0]!.resolve();

@@ -116,15 +116,15 @@ export class ClientQuotas {
     if (requestThrottleMs > 0) return this.#noteThrottledConsumer(client, this.#requestTime.name, requestTime!.limit, requestThrottleMs);
     const use = this.#find(this.#bytes.fetched, client, now);
     if (use === undefined) return 0;
-    // A single batch can be larger than the quota of the whole window. If the client has fetched nothing else, it gets the batch, and its
-    // next fetch is throttled. In Kafka, such a consumer never makes progress.
+    // Do not throttle this fetch if the client has fetched nothing else in the quota window. Its next fetch is throttled instead.
+    // Otherwise, a batch larger than the whole window's quota would block the consumer forever, as it does in Kafka.
     const throttleTimeMs = use.meter.isIdle(now) ? 0 : use.meter.throttleMs(use.limit, now, bytes);
     if (throttleTimeMs === 0) use.meter.record(bytes, now);
     else this.#noteThrottledConsumer(client, this.#bytes.fetched.name, use.limit, throttleTimeMs);
     return use.countThrottling(throttleTimeMs, now);
   }
 
-  /** The clients whose fetches a quota has delayed within the last quota window. */
+  /** Returns the consumers whose fetches were throttled within the last quota window. */
   throttledConsumers(): { readonly clientId: string; readonly quota: string; readonly limit: number }[] {
     const since = this.#clock.monotonic() - this.#windowSeconds * 1000;
     return [...this.#throttledConsumers]

@@ -37,7 +37,7 @@ export class Quota<Meter> {
   /** Name of the quota in Kafka. */
   readonly name: string;
   readonly #createMeter: () => Meter;
-  /** Least recently used first. */
+  /** The quota usage of clients, with the least recently used entry first. */
   readonly #uses = new Map<string, QuotaUse<Meter>>();
   #limits: QuotaLimits;
 

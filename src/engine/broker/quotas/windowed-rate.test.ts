@@ -69,7 +69,7 @@ describe('The rate of a client', () => {
 });
 
 describe('The token bucket for controller mutations', () => {
-  test('a full bucket holds the tokens of 11 s, and can be overdrawn once', () => {
+  test('a full token bucket allows 11 s worth of quota without throttling, and throttles until an overdraft is repaid', () => {
     const bucket = new TokenBucket(11);
 
     bucket.take(55, 5, 0);

@@ -49,9 +49,9 @@ export class WindowedRate {
   }
 
   /**
-   * How long the client must pause until its rate equals the limit; 0 if the rate is within the limit.
+   * How long the client must pause until its rate drops to the limit; 0 if the rate is within the limit.
    * @param limit maximum rate per second
-   * @param more value that is not recorded yet, but counts too
+   * @param more an amount that is not recorded yet, to add to the recorded total
    */
   throttleMs(limit: number, now: number, more = 0): number {
     this.#dropOldSamples(now);

@@ -36,7 +36,7 @@ export const handleApiVersions = handler(
         .filter(({ isAdvertised }) => isAdvertised?.() ?? true)
         .map(advertisedVersions),
       throttleTimeMs: 0,
-      // In versions below 4, a feature with minimum version 0 breaks older Java clients (KAFKA-17011).
+      // Below version 4, omit features whose minimum version is 0, because they break older Java clients (KAFKA-17011).
       supportedFeatures: supportedFeatures
         .filter((feature) => apiVersion >= 4 || feature.minVersion > 0)
         .map(({ name, minVersion, maxVersion }) => ({ name, minVersion, maxVersion })),

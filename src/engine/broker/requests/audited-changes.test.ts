@@ -94,7 +94,7 @@ test('a long name is truncated, and its hash distinguishes it from other names w
   expect(first).not.toBe(second);
 });
 
-test('a request with thousands of rejected changes gets one short line', () => {
+test('a request with thousands of rejected changes gets one short line in the audit log', () => {
   const groupsNames = Array.from({ length: 60_000 }, (_, index) => `${index}`);
   const results = groupsNames.map((groupId) => ({ groupId, errorCode: 'GROUP_ID_NOT_FOUND' }));
 

@@ -2,8 +2,8 @@ import { type Clock, type Logger, LogLimiter, silentLogger, waitUpTo } from '#pl
 import { brokerIdOf, type ClientConnection } from '#transport';
 
 /**
- * Maximum time that a request waits for this broker to catch up with the metadata log. A restarted broker usually catches up within a
- * second. Without a controller, it cannot catch up.
+ * Maximum time that a request waits for this broker to catch up with the metadata log. A restarted broker usually needs less than a second.
+ * The limit is needed because a broker cannot catch up while there is no controller.
  */
 const maxCatchUpWaitMs = 3_000;
 

@@ -72,8 +72,8 @@ const patternTypeOf = namesOfCodes(aclPatternTypeCodes);
 const resourceTypeOf = namesOfCodes(aclResourceTypeCodes);
 
 /**
- * Maps the key of each API that changes the cluster to a function that lists the changes of a request. A test checks that all other APIs
- * are listed as needing no audit.
+ * For each API that changes the cluster, a function that lists a request's changes, by API key. A test checks that every other API is
+ * explicitly exempt from the audit.
  */
 export const changesByApi: ReadonlyMap<number, Describe<Api>> = new Map([
   entry(createAcls, ({ creations }, response) =>
@@ -283,8 +283,8 @@ function outcomes<Row extends Outcome>(response: object, rows: readonly Row[] | 
 }
 
 /**
- * Stores the outcome of an item. If the response has several entries for the same key, a success takes precedence. Otherwise, a client
- * could hide a change by also sending an invalid duplicate.
+ * Stores the outcome of an item. If the response has several entries for the same key, a success overrides a failure. Otherwise, a client
+ * could hide a change by adding an invalid duplicate to its request.
  */
 function addOutcome(byKey: Map<string, Outcome>, key: string, row: Outcome): void {
   if (!byKey.has(key) || !hasFailed(row)) byKey.set(key, row);

@@ -11,8 +11,8 @@ const maxRefusals = 200;
 /** Maximum age of a reported problem. */
 const maxAgeMs = 15 * 60_000;
 /**
- * GROUP_ID_NOT_FOUND is not reported for these APIs, because admin clients try them in turn to find the type of a group. A missing group is
- * still reported, because the client's final DescribeGroups request fails too.
+ * GROUP_ID_NOT_FOUND is not reported for these APIs, because admin clients try each of them to find the type of a group. If the group does
+ * not exist, the client's final DescribeGroups request fails too, and that error is reported.
  */
 const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
 

@@ -70,8 +70,8 @@ export async function sendToControllerForCaller<A extends Api>(
 }
 
 /**
- * Sends a request of a client without a Kafka connection to another broker, which authorizes the client. Without the Envelope, the request
- * would have the access of this broker.
+ * Forwards a request to another broker on behalf of a client that has no Kafka connection. The request is wrapped in an Envelope, so that
+ * the receiver checks the client's permissions, not this broker's.
  * @throws KafkaError if the request had no effect; NetworkError if it may have taken effect
  */
 export async function sendToBrokerForCaller<A extends Api>(
@@ -138,8 +138,8 @@ function decodeIpAddress(bytes: Buffer): string {
 }
 
 function unwrapResponse({ errorCode, responseData }: EnvelopeResponse): Buffer {
-  // Report INVALID_REQUEST as an unsupported version. The request is valid, because this broker could decode or encode it. So the other
-  // broker must lack support for the API or the version.
+  // Report INVALID_REQUEST as UNSUPPORTED_VERSION. This broker has already decoded or encoded the request, so the request is valid. The
+  // error therefore means that the other broker does not support this API or version.
   if (errorCode === 'INVALID_REQUEST')
     throw new KafkaError('UNSUPPORTED_VERSION', 'the broker that handles this request runs an older version; upgrade all brokers first');
   if (errorCode !== 'NONE') throw new KafkaError(errorCode);

@@ -190,7 +190,7 @@ describe('Requests that only brokers may send', () => {
     { sender: undefined, accepted: false },
     { sender: 3, accepted: false },
     { sender: 2, accepted: true },
-  ])('a heartbeat for broker 2 is sent by broker $sender (accepted: $accepted)', async ({ sender, accepted }) => {
+  ])('only broker 2 may send a heartbeat for broker 2 (sender: $sender, accepted: $accepted)', async ({ sender, accepted }) => {
     let handled = 0;
     const handle = async () => {
       handled++;

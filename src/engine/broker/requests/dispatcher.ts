@@ -31,7 +31,10 @@ import { andThen, errorResponseTo, type Request, type Serve } from './request.ts
 import { RequestLatencies } from './request-latencies.ts';
 import { createPipeline, type StageDependencies } from './stages.ts';
 
-/** Maximum number of list elements in a request whose handler has `cannotPause`. A handler needs up to 4 µs per element. */
+/**
+ * Maximum number of list elements in a request if its handler cannot yield to the event loop (`cannotPause`). A handler needs up to 4 µs
+ * per element.
+ */
 const maxElementsWithoutPause = 30_000;
 
 /** A request counts as small if its decoded size is below this value, which corresponds to about 30 list elements. */
@@ -43,7 +46,8 @@ interface Route {
   readonly serve: Serve;
   readonly hasLargeResponses: boolean;
   /**
-   * Limits on the decoded size of a request. Low memory reduces only the limits for clients, because brokers cannot split their requests.
+   * Limits on the decoded size of a request. On a broker with little memory, the limits for clients are lower. The limits for other brokers
+   * stay the same, because brokers cannot split their requests.
    */
   readonly limits: { readonly ofClients: InputLimits; readonly ofBrokers: InputLimits };
 }
@@ -104,8 +108,8 @@ export class Dispatcher {
     const { clientLogins } = this.#options;
     const intercepted = connection.restricted ? clientLogins.intercept(frame, connection) : undefined;
     if (intercepted !== undefined) return intercepted;
-    // Close the connection if its login has ended. A restricted connection stays open, because its client may still re-authenticate. Other
-    // logins, such as certificates, cannot be renewed.
+    // Close the connection if its login is no longer valid. A connection marked `restricted` stays open, because its client may still
+    // re-authenticate. Other kinds of login, such as certificates, cannot be renewed.
     if (!connection.restricted && !hasValidLogin(connection)) {
       connection.explainClose('login ended', `must log in again. ${connection.login!.whyInvalid()}`);
       return 'close';

@@ -6,7 +6,7 @@ import type { Dispatcher } from './dispatcher.ts';
 import { handler } from './handler.ts';
 import { anyBroker } from './sender.ts';
 
-/** Envelope: handles a client request that another broker forwarded, with the access of the client (KIP-590). */
+/** Envelope: handles a client request that another broker has forwarded, using the client's permissions (KIP-590). */
 export const handleEnvelope = handler(
   envelope,
   { versions: '0', access: 'broker', sender: anyBroker },

@@ -38,7 +38,7 @@ export class LocalCluster implements Cluster {
   readonly #login: LiveLogin | undefined;
   readonly #caller: Caller;
 
-  /** @param client default: the broker itself, which has full access */
+  /** @param client the identity with which requests are sent. Default: the broker itself, which has full access */
   constructor(options: LocalClusterOptions, client?: CallerIdentity) {
     const { nodeId, dispatcher } = options;
     this.nodeId = nodeId;

@@ -26,7 +26,7 @@ export interface StageDependencies {
    * listeners.
    */
   readonly isOnlyForBrokers?: (listenerName: string) => boolean;
-  /** Whether the cluster is formed. Until then, only handlers with `beforeFormed` respond. */
+  /** Whether the cluster is formed. Before that, the broker serves only the APIs whose handlers set `beforeFormed`. */
   isFormed(): boolean;
   isController(): boolean;
   /** Sends a request frame to the active controller, and returns the response frame (KIP-590). */
@@ -64,7 +64,7 @@ export function createPipeline(handler: Handler, dependencies: StageDependencies
 
 const quorumApis: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster', 'DescribeQuorum']);
 
-/** Closes the connection of a client that tries to bypass logins through a controller listener. */
+/** Closes the connection if a client uses a controller listener, because the client could otherwise bypass the login. */
 function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { api }: Handler): Serve {
   if (isOnlyForBrokers === undefined || quorumApis.has(api.name)) return next;
   return (request) => {
@@ -85,7 +85,7 @@ function rejectClients(next: Serve, { isOnlyForBrokers }: StageDependencies, { a
 function awaitMetadata(next: Serve, { catchUpGate, authorizer, isFormed }: StageDependencies): Serve {
   const mustWait = ({ origin, handler: { afterCatchUp, access, beforeFormed, location }, context }: Request): boolean => {
     if (origin === 'connection' && !beforeFormed && !isFormed()) return true;
-    // The active controller always has the latest metadata.
+    // An internal request for the controller need not wait, because the active controller always has the latest metadata.
     if (catchUpGate.isOpen || (origin !== 'connection' && location === 'controller')) return false;
     return afterCatchUp === true || (access !== 'anyone' && access !== 'broker' && authorizer.needsAcls(context.caller.principal));
   };
@@ -141,8 +141,8 @@ function injectFaults(next: Serve, { intercept }: StageDependencies): Serve {
 }
 
 /**
- * Counts the produced bytes against the client's quota, and also the time until the handler first waits. A client above its quota gets the
- * throttle time in the response, and its connection is muted (KIP-219). The HTTP server enforces the quotas of its clients itself.
+ * Enforces client quotas. Counts the produced bytes, and the time that the handler runs synchronously. A client above its quota gets a
+ * throttle time in the response, and its connection is muted (KIP-219). The HTTP server enforces quotas for its clients separately.
  */
 function enforceQuotas(next: Serve, { quotas, clock }: StageDependencies): Serve {
   return (request) => {
@@ -223,7 +223,7 @@ function authorize(next: Serve, _dependencies: StageDependencies, handler: Handl
     context.caller.authorizeApi(handler.access);
     const sender = handler.sender?.(body, context);
     if (sender === undefined || sender === context.caller.brokerId) return next(request);
-    // Check the ACLs before rejecting the request. If the ACLs also deny the request, the audit log then records that denial.
+    // The request is rejected in any case. Check the ACLs first, so that the audit log records an ACL denial if there is one.
     context.caller.authorize('cluster-action', 'cluster');
     throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'only a broker of this cluster may send this request');
   };

@@ -1,7 +1,7 @@
 /**
- * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. The id therefore
- * passes the variable inputs of the first restore, such as its random seed, to the later restores. It also contains a fingerprint of the
- * restored metadata.
+ * The id of a restored cluster. Brokers on separate servers are restored one by one, but need identical metadata logs. So the id encodes
+ * the inputs that could differ between restores, such as the random seed. Later restores read these inputs from the id. The id also
+ * contains a fingerprint of the restored metadata.
  */
 import { createHash } from 'node:crypto';
 import { type Random, SeededRandom } from '#platform';
@@ -11,7 +11,7 @@ const seedBytes = 6;
 const sequenceBytes = 5;
 const fingerprintBytes = 5;
 
-/** The inputs of a restore that do not come from its options, and could therefore differ between two runs. */
+/** The inputs of a restore that can differ between two runs with the same options. */
 export interface ClusterOrigin {
   readonly seed: Buffer;
   /** Sequence number of the newest catalog entry in the bucket when the restore began. */

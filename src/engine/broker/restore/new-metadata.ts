@@ -60,9 +60,9 @@ export interface ClusterShape {
 
 export interface NewMetadata {
   readonly image: MetadataImage;
-  /** The first of the producer ids that are reserved for the transactional ids. */
+  /** First producer id of the range that is reserved for transactional ids. */
   readonly firstProducerId: bigint;
-  /** Notes for the user about topics whose replication or configs may be unexpected. */
+  /** Notes for the user about topics that are restored with unexpected replication or configs. */
   readonly notes: readonly string[];
 }
 

@@ -134,7 +134,7 @@ test('logs keep their offsets after compaction and deletion', () => {
   });
 });
 
-test('a restored log does not reuse the offsets of a gap at its end', () =>
+test('if the backup of a log ends with an offset gap, new records in the restored log get offsets after the gap', () =>
   withOrders(1, async (old) => {
     const read = vi.spyOn(RestorePoint.prototype, 'read').mockImplementation(async function* () {});
 

@@ -34,15 +34,15 @@ const checkpointIntervalMs = 2000;
 
 export interface RestoreOptions extends ClusterShape {
   readonly platform: Pick<Platform, 'clock' | 'log' | 'random'>;
-  /** The caller closes it. */
+  /** The backup to restore from. The caller must close it. */
   readonly source: RestoreSource;
-  /** Default: the latest point. */
+  /** The restore point to use. Default: the latest point. */
   readonly choice?: PointChoice | undefined;
   /** The data directories to write: either those of all brokers, or only those of the brokers on this server. */
   readonly targets: readonly RestoreTarget[];
   /**
-   * The cluster id that was printed when another broker of the same cluster was restored. The restore point and the other options must
-   * match that restore too.
+   * The cluster id that the restore of another broker in this cluster has printed. Both restores must use the same restore point and
+   * options.
    */
   readonly clusterId?: string | undefined;
   /** Interrupts the restore. The next call with the same options continues it. */
@@ -60,7 +60,7 @@ export interface RestorePlan {
   readonly image: MetadataImage;
   /** Approximate size of the download. */
   readonly bytes: number;
-  /** Sentences for the user. */
+  /** Notes about the restore to show to the user, as full sentences. */
   readonly notes: readonly string[];
 }
 
@@ -217,7 +217,7 @@ async function openLog(directory: LogDirectory, { topic, partition, topicId }: R
   return directory.partition(topic, partition) ?? directory.createPartition(topic, partition, topicId);
 }
 
-/** Empty for an excluded topic. */
+/** Returns the broker ids of a partition's replicas. The list is empty if the topic is excluded from the restore. */
 function replicasOf({ topics }: MetadataImage, { topicId, partition }: RestoredPartition): readonly number[] {
   return topics.byId(topicId)?.partitions[partition]?.replicas ?? [];
 }

@@ -1,4 +1,4 @@
-/** Writes the replicas of one partition. */
+/** Restores one partition from a backup, by writing the logs of its replicas. */
 import type { RestoredPartition, RestorePoint } from '#bucket';
 import { buildEmptyBatch, buildRecordBatch, minOffset, RecordBatch } from '#protocol';
 import { OffsetGapError, type PartitionLog } from '#storage';
@@ -9,7 +9,7 @@ const maxEmptyOffsets = 2n ** 30n;
 export interface LogRestore {
   readonly point: RestorePoint;
   readonly partition: RestoredPartition;
-  /** Records to append after those of the restore point. */
+  /** Extra records to append after the restored records. */
   readonly added: readonly { readonly key: Buffer; readonly value: Buffer | null }[];
   readonly signal: AbortSignal;
   onDownload(bytes: number): void;

@@ -25,7 +25,7 @@ import { type RestoreTarget, readMarker } from './targets.ts';
 const pollIntervalMs = 500;
 /**
  * An automatic restore is refused if the backup's cuts have been incomplete for longer than this. The operator must then choose the cut to
- * restore. An election makes cuts incomplete for a much shorter time.
+ * restore. The limit is much longer than a leader election, during which cuts are also incomplete.
  */
 const maxIncompleteMs = 60_000;
 const fullBucket =
@@ -78,7 +78,7 @@ export async function succeedOwner(options: SuccessionOptions): Promise<boolean>
       onWait(obstacle);
     } catch (error) {
       if (error instanceof ObjectStoreError) wait.restart();
-      // Retry only if the bucket has responded before. Otherwise its address is probably wrong.
+      // Retry after an outage only if the bucket has responded before. If it has never responded, its address is probably wrong.
       const isOutage = error instanceof ObjectStoreError && error.failure !== 'refused' && catalog !== undefined;
       if (!isOutage && !(error instanceof TryAgainError)) throw error;
       onWait(error instanceof ObjectStoreError && error.failure === 'full' ? fullBucket : error.message);
@@ -160,7 +160,11 @@ async function leaseAndRestore(source: RestoreSource, token: string, options: Su
   }
 }
 
-/** @returns undefined if the backup has no records yet @throws RestoreError */
+/**
+ * Chooses the restore point.
+ * @returns undefined if the backup has no records yet
+ * @throws RestoreError
+ */
 async function choosePoint(source: RestoreSource): Promise<PointChoice | undefined> {
   const newest = await source.findNewestCut();
   if (source.skipped.length > 0) throw new TryAgainError(`${source.skipped[0]}. ${damageAdvice}`);

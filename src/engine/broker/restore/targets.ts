@@ -37,7 +37,7 @@ export function checkEmpty(target: RestoreTarget): void {
   if (name !== undefined) throw new RestoreError(`${target.path} is not empty: it contains ${name}. Restore into a new directory`);
 }
 
-/** @param bytesOf the size of the logs of a broker @throws RestoreError */
+/** Checks that the restored logs fit on the disks. @param bytesOf returns the size of a broker's logs @throws RestoreError */
 export function checkRoom(targets: readonly RestoreTarget[], bytesOf: (brokerId: number) => number): void {
   const full = findFullVolume(
     targets.map((target) => {
@@ -62,7 +62,7 @@ export async function markUnfinished(target: RestoreTarget, content: Omit<Restor
   disk.makeDirectory(path);
   const lock = checkFormatAndLock(disk, path);
   try {
-    // A broker may have used the directory since the first check.
+    // Check again under the lock, because a broker may have used the directory since the first check.
     checkEmpty(target);
     const found = readMarker(target);
     if (found?.clusterId !== content.clusterId || found.brokerId !== brokerId) {

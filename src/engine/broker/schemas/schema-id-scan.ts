@@ -2,7 +2,7 @@ import type { SchemaValidation } from '#metadata';
 import type { RecordObserver } from '#protocol';
 import { guidHeaderLength, type RecordPart, readGuidHeader, readIdPrefix, type SchemaId, schemaIdHeaders } from '#schemas/model/wire.ts';
 
-/** The scan gives up above this number of different ids. */
+/** Maximum number of distinct schema ids in a batch. The scan stops if it finds more. */
 const maxIds = 100;
 
 /**
@@ -61,7 +61,7 @@ class PartScan {
     this.#add(readGuidHeader(header));
   }
 
-  /** @param size -1 if there is nothing to validate */
+  /** @param size size of the key or value in bytes; -1 if there is nothing to validate */
   onData(bytes: Buffer, at: number, size: number): void {
     if (this.#hasGuid) this.#hasGuid = false;
     else if (size >= 0) {

@@ -5,18 +5,18 @@ import type { SchemaId } from '#schemas/model/wire.ts';
 import { BoundedMap, Semaphore } from '#util';
 
 /**
- * Limits the registry reads for schema ids that are unknown or have failed validation. Together with `pauseAfterMissMs`, it allows 40 such
- * reads per second.
+ * Maximum number of parallel registry reads for schema ids that are unknown or have failed validation. Together with `pauseAfterMissMs`,
+ * this allows 40 such reads per second.
  */
 const parallelReads = 4;
 const pauseAfterMissMs = 100;
 const maxQueuedReads = 200;
+/** How long the lookup result for an unknown or rejected schema id is reused. Applies to topics with `schema.validation.action=log`. */
+const reuseMs = 1000;
 /**
- * How long a lookup result is reused for a schema id that is unknown or has failed validation. Applies to topics with
+ * How long schema validation skips waiting for the registry after a registry failure. Applies only to topics with
  * `schema.validation.action=log`.
  */
-const reuseMs = 1000;
-/** After a registry failure, topics with `schema.validation.action=log` do not wait for the registry for this long. */
 const skipAfterFailureMs = 10_000;
 
 /** The result of a look-up. */
@@ -24,8 +24,8 @@ export interface Answer {
   /** Undefined if the registry has no such schema. */
   readonly codec: Codec | undefined;
   /**
-   * False if the codec is from the cache. A cached result must not reject a record, because the schema may have been registered a moment
-   * ago.
+   * False if the codec comes from the cache. A record must not be rejected based on the cache alone, because its schema may have just been
+   * registered.
    */
   readonly isConfirmed: boolean;
 }
@@ -34,7 +34,7 @@ export interface Answer {
 export interface Question {
   readonly id: SchemaId;
   readonly context: string;
-  /** True if the cached schema would reject a record, so the registry must confirm the cached result. */
+  /** True if the registry must be asked again, because the cached result would reject a record. */
   readonly needsConfirmation: boolean;
 }
 
@@ -47,8 +47,8 @@ export class SchemaLookups {
   readonly #openCodecs: () => Promise<SchemaCodecs>;
   readonly #permits = new Semaphore(parallelReads);
   /**
-   * Registry reads that have not started yet. A new caller can share a queued read, because the read will see every schema that was
-   * registered before the call.
+   * Registry reads that have not started yet. A new caller can share such a read, because its result will include every schema registered
+   * so far.
    */
   readonly #queued = new Map<string, Promise<Answer>>();
   readonly #misses = new BoundedMap<string, { readonly answer: Answer; readonly at: number }>(100);

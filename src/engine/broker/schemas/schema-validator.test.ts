@@ -94,7 +94,7 @@ describe('schema validation', () => {
     expect([broker.leader().log.logEndOffset, broker.leader().traffic.schemaInvalidRecords]).toEqual([0n, 4]);
   });
 
-  test('the id check ignores the payload, and keys and values have their own subjects', async () => {
+  test('schema id validation ignores the payload, and uses separate subjects for keys and values', async () => {
     const { codeOf, configure } = await start({ ...checksIds, 'confluent.key.schema.validation': 'true' });
     const key = addIdPrefix(2, Buffer.from('\x7e'));
 

@@ -30,8 +30,8 @@ const maxUnknownIds = 3;
 /** Memory for the decoded headers of one record, in addition to max.message.bytes. */
 const extraHeaderBytes = 2 * 1024 * 1024;
 /**
- * How long a producer's later batches are rejected while it has to resend a postponed batch. A postponed batch is a batch that got a
- * retriable error because the registry was unavailable.
+ * Maximum time to wait for a producer to resend a postponed batch. Meanwhile, its later batches are rejected. A batch is postponed if it
+ * gets a retriable error because the registry is unavailable.
  */
 const postponedBatchExpiryMs = 60_000;
 
@@ -210,8 +210,8 @@ export class SchemaValidator {
   }
 
   /**
-   * Rejects a batch while its producer still has to resend an earlier batch whose validation was postponed. The log accepts any sequence
-   * number from a new producer. Without this check, the second batch could be appended before the first.
+   * Keeps the batches of a producer in order. If the validation of a batch was postponed, rejects later batches until the producer has
+   * resent that batch. The log cannot ensure this order, because it accepts any sequence number from a new producer.
    */
   #checkOrder(partition: Partition, batch: RecordBatch): void {
     if (this.#postponed.size === 0) return;

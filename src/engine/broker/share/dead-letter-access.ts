@@ -36,9 +36,9 @@ export function authorizeDeadLetterTopic(
 }
 
 /**
- * Finds a user who could read a topic without permission by reading its dead letters. Such a user may configure the group and read the
- * dead-letter topic, but may not read the source topic. The controller cannot prevent this when the group is configured, because it does
- * not know which topics the group will consume.
+ * Finds a user who could read a forbidden topic through its dead letters. Such a user lacks read access to the source topic, but may
+ * configure the group and read the dead-letter topic. The controller cannot check this when the group is configured, because the group's
+ * topics are not known yet.
  * @returns the principal; undefined if there is none
  */
 export function findIndirectReader(

@@ -26,7 +26,10 @@ import { findIndirectReader } from './dead-letter-access.ts';
 const requestTimeoutMs = 10_000;
 /** Limit for the keys and values of one request, even if max.message.bytes is higher. */
 const maxContentBytes = 16 * 1024 * 1024;
-/** How long a batch waits for a leader. After that, the settings and rights of the group are checked again. */
+/**
+ * How long a batch of dead letters waits for a partition leader. After this timeout, the group's settings and permissions are checked
+ * again.
+ */
 const leaderTimeoutMs = 1_000;
 const maxRecords = 500;
 
@@ -114,8 +117,8 @@ export class DeadLetterTopics {
     let { count } = contents;
     while (count > 0 && !fits(count)) count >>= 1;
     const records = count > 0 ? toRecords(count) : [toRecord(letters[0]!, origin, undefined)];
-    // No producer id is used, so a retry after an unknown outcome can write a dead letter twice. Duplicates are possible anyway, because
-    // the next leader of the source partition could write the dead letter again.
+    // Write without a producer id, although a retry can then duplicate a dead letter. Duplicates are possible anyway, because the next
+    // leader of the source partition could write the dead letter again.
     const retryTimeouts = { leaderMs: leaderTimeoutMs, outcomeMs: requestTimeoutMs };
     const writer = createWriter(client(), topic, partition % topic.partitions.length, { retryTimeouts, newIdentity: 'never' });
     for (;;) {
@@ -194,7 +197,7 @@ const originPrefix = '__dlq.errors.';
 /** The original keys and values of records, by offset. Records that are missing here are too large, or were deleted from the log. */
 interface Contents {
   readonly byOffset: ReadonlyMap<bigint, RecordContents>;
-  /** Number of records that were looked up, counted from the first record. The remaining records need another batch. */
+  /** How many of the records were looked up, starting with the first. The remaining records go into a later batch. */
   readonly count: number;
 }
 

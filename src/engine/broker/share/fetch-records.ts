@@ -20,7 +20,7 @@ const maxOpeningMs = 1_000;
 
 /**
  * The partition errors that a ShareFetch response may contain. The Java client fails on any other error, such as a missing share
- * coordinator. After such an error, the broker therefore waits and retries the fetch itself.
+ * coordinator. So the broker does not return other errors, but waits and retries the fetch itself.
  */
 const fetchErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER_OR_FOLLOWER',
@@ -45,7 +45,10 @@ export interface FetchedPartition {
   acknowledgeError?: KafkaError | undefined;
 }
 
-/** @throws KafkaError UNKNOWN_TOPIC_ID, TOPIC_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER */
+/**
+ * Returns the partition that a share group member wants to read, if this broker leads it.
+ * @throws KafkaError UNKNOWN_TOPIC_ID, TOPIC_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER
+ */
 export function findSharePartition(
   { topicId, partition }: SessionPartition,
   { caller }: Context,

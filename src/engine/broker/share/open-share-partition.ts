@@ -71,7 +71,7 @@ export class OpenSharePartition {
     this.#nextResetCheckAt = options.clock.monotonic() + resetCheckIntervalMs;
     this.#size.moveTo(options.memory.size);
     this.#scheduleExpiry();
-    // An earlier leader may not have written all dead letters.
+    // Write any dead letters that an earlier leader has left unwritten.
     this.#writeDeadLettersLater();
   }
 
@@ -85,8 +85,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * The delivery config for the next fetch. While the memory for groups is used up, members get no new records. They can still acknowledge
-   * earlier records, and receive those records again.
+   * The delivery config for the next fetch. While the memory for groups is used up, members get no new records. Acknowledgements and
+   * redeliveries of earlier records still work.
    */
   get #fetchConfig(): DeliveryConfig {
     return this.#options.memory.hasRoom(rangeBytes, false) ? this.config : { ...this.config, maxRecordLocks: 0 };
@@ -99,8 +99,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * Estimates the bytes that a fetch has to read to get `maxRecords` records. A response contains only records that the member has locked,
-   * so reading more would waste time.
+   * Estimates how many bytes a fetch must read to get `maxRecords` records. Reading more would waste time, because the response contains
+   * only records that the member has locked.
    */
   readBytes(fetchOffset: bigint, maxRecords: number): number {
     return Math.ceil(this.#partition.readLength(fetchOffset, maxRecords) * this.#bytesPerRecord * readMargin);
@@ -146,8 +146,8 @@ export class OpenSharePartition {
   }
 
   /**
-   * Closes the partition if the group's offsets were reset. A reset is possible while HTTP clients wait for records, because they are not
-   * group members. The next write of the state would detect the reset too, but a partition without records to deliver writes nothing.
+   * Closes the partition if the group's offsets were reset. This can happen while HTTP clients wait for records, because they are not group
+   * members. A state write would also detect the reset, but an idle partition writes no state.
    */
   async checkForReset(): Promise<void> {
     const { clock, key, states, stateEpoch, onFenced } = this.#options;
@@ -218,7 +218,7 @@ export class OpenSharePartition {
   }
 
   #saveLater(): void {
-    // The state stays unsaved after an error, and is saved again later.
+    // Ignore a failed save. The state stays marked as unsaved, so a later save includes it.
     if (!this.#isClosed) this.#saves.run().catch(ignoreError);
   }
 

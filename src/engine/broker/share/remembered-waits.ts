@@ -4,9 +4,8 @@ import type { RetryWait } from '#coordinators';
 const defaultMaxRanges = 200_000;
 
 /**
- * Remembers the redelivery backoffs of released records after their partition was closed. The leader closes and reopens partitions very
- * often for HTTP workers, because they keep no session between claims. Without this class, each reopening would restart the backoffs, as a
- * failover does.
+ * Remembers the redelivery backoffs of released records while their share partition is closed. HTTP workers keep no session between claims,
+ * so the leader often closes and reopens their partitions. Without this class, the backoffs would restart each time.
  */
 export class RememberedWaits {
   readonly #maxRanges: number;

@@ -53,7 +53,7 @@ export class ShareCoordinatorService {
         const partition = partitions.replica(shareStateTopic.name, index);
         const { deleteBefore } = effects.at(-1)!;
         partition?.deleteRecordsBefore(deleteBefore, deletionTimeoutMs).catch((error: unknown) => {
-          // Another broker may have become the leader. The next run deletes these records.
+          // Only log the error, because another broker may have become the leader. The next cleanup deletes these records.
           logger.debug({ partition: partition.name, error: String(error) }, 'could not delete old records of share groups');
         });
       },

@@ -98,7 +98,7 @@ async function initializePartitions(
     }
   };
   const partitions = topics.flatMap((topic) => topic.partitions.map((partition) => [topic, partition] as const));
-  // Start with a different partition each time, so that partitions without a coordinator do not block the others.
+  // Start at a random partition, so that partitions without a coordinator cannot always block the others.
   const first = random.below(partitions.length);
   const work = clock.scheduler.forEach(rotate(partitions, first), initialize);
   await waitUpTo(clock, maxInitializationMs, work, caller.connection?.signal);

@@ -175,7 +175,7 @@ async function describePartition(
 ) {
   const unknown = { partitionIndex: partition, startOffset: -1n, leaderEpoch: 0, lag: -1n };
   try {
-    // As in Kafka, a topic that does not exist has no offsets.
+    // Return no error for a topic that does not exist. As in Kafka, such a topic just has no offsets.
     if (topic.error !== undefined && !isReadable(topic)) throw topic.error;
     if (!topic.initialized?.has(partition)) return { ...unknown, errorCode: 'NONE' as const, errorMessage: null };
     const key = { groupId, topicId: topic.topicId, partition };
@@ -206,8 +206,7 @@ function findTopic(operation: 'read' | 'describe', topic: string, caller: Caller
 }
 
 /**
- * Whether the client is authorized for the topic. If the client is authorized for no requested topic, the handlers ignore errors of the
- * group, as in Apache Kafka.
+ * Whether the client is authorized for the topic. If all requested topics are denied, the handlers ignore group errors, as in Apache Kafka.
  */
 function isReadable({ error }: FoundTopic): boolean {
   return error?.errorName !== 'TOPIC_AUTHORIZATION_FAILED';

@@ -20,9 +20,9 @@ export class SharePartitionChanges {
   }
 
   /**
-   * Waits for a partition that is being opened.
-   * @param until monotonic time at which this method stops waiting and returns undefined. In that case, {@link wait} also resolves when the
-   * partition is open
+   * Waits for a partition that is being opened. After a timeout, returns undefined, and makes {@link wait} resolve once the partition is
+   * open.
+   * @param until deadline, in monotonic time
    * @throws KafkaError if the partition cannot be opened
    */
   async openWithin(opening: Promise<OpenSharePartition>, until: number): Promise<OpenSharePartition | undefined> {

@@ -24,7 +24,7 @@ const deadLetterReadBytes = 256 * 1024;
 interface Opening {
   readonly leaderEpoch: number;
   readonly partition: Promise<OpenSharePartition>;
-  /** Set when the state was read. */
+  /** The resolved value of `partition`. Undefined until the state has been read. */
   opened?: OpenSharePartition;
 }
 

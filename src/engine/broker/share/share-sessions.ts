@@ -59,7 +59,7 @@ export interface ShareSessionListener {
 export class ShareSessions {
   readonly #options: ShareSessionsOptions;
   readonly #listener: ShareSessionListener;
-  /** The least recently used session comes first. */
+  /** The share sessions, least recently used first. */
   readonly #sessions = new Map<string, ShareSession>();
   /** Number of sessions that contain a partition of a group. */
   readonly #uses = new Map<string, number>();
@@ -130,7 +130,10 @@ export class ShareSessions {
     return this.#uses.has(`${partitionName(partition)}:${idKey(groupId)}`);
   }
 
-  /** The groups with a session that waits for records or may still have locks. HTTP workers have sessions, but are not group members. */
+  /**
+   * Returns the groups that have a share session which is waiting for records or may still hold locks. This includes the sessions of HTTP
+   * workers, which are not group members.
+   */
   groupsInUse(): string[] {
     const since = this.#options.clock.monotonic() - this.#options.maxLockMs();
     const groups = new Map<unknown, string>();

@@ -13,7 +13,7 @@ import { coordinatorKeyOf } from './share-coordinator-service.ts';
 
 const retryTimeoutMs = 5_000;
 const requestTimeoutMs = 5_000;
-/** Maximum time for a client request that needs many partitions. The default request timeout of Kafka clients is longer (30 s). */
+/** Timeout for a client request that involves many partitions. It is below the default request timeout of Kafka clients (30 s). */
 const clientTimeoutMs = 25_000;
 
 /** Errors of a request that can succeed later, on the same broker or on another one. */
@@ -30,7 +30,7 @@ export interface ShareStateClientOptions {
   readonly send: Cluster['send'];
 }
 
-/** Start offset, complete records and epochs of a share partition. */
+/** Summary of a share partition: its epochs, its start offset, and the number of records whose delivery is complete. */
 export type ShareStateSummary = Pick<StoredShareState, 'stateEpoch' | 'leaderEpoch' | 'startOffset' | 'deliveryCompleteCount'>;
 
 interface PartitionResult {
@@ -40,7 +40,8 @@ interface PartitionResult {
 }
 
 /**
- * Returns the timeout for the next request to another broker, so that all of them together stay within {@link clientTimeoutMs}.
+ * Returns the timeout for the next request to another broker. All such requests for one client request must finish within {@link
+ * clientTimeoutMs}.
  * @param startedAt monotonic time at which the client's request arrived
  * @throws KafkaError REQUEST_TIMED_OUT if no time is left
  */
@@ -52,9 +53,9 @@ export function nextTimeoutMs(clock: Clock, startedAt: number): number {
 }
 
 /**
- * Reads and writes the state of share groups. Sends each request to the partition's share coordinator, which may run on another broker.
- * Retries for up to 5 s while there is no share coordinator, and waits up to {@link clientTimeoutMs} for brokers that do not respond. If a
- * client request covers many partitions, pass its arrival time as `startedAt`. All its partitions then share these time limits.
+ * Reads and writes the state of share groups through the share coordinator, which may run on another broker. Retries for up to 5 s while
+ * there is no coordinator. Waits up to {@link clientTimeoutMs} for a broker that does not respond. To share these time limits among all
+ * partitions of a client request, pass the request's arrival time as `startedAt`.
  */
 export class ShareStateClient {
   readonly #options: ShareStateClientOptions;
@@ -89,7 +90,10 @@ export class ShareStateClient {
     await this.#send(key, writeShareGroupState, request);
   }
 
-  /** Reads the progress of a share group in one partition. Unlike a read by the partition leader, this call fences no leader. */
+  /**
+   * Reads the progress of a share group in one partition. Unlike a state read by the partition leader, this call does not fence earlier
+   * leaders.
+   */
   async summarize(key: SharePartitionKey, startedAt?: number): Promise<ShareStateSummary> {
     const { groupId, topicId, partition } = key;
     const request = { groupId, topics: [{ topicId, partitions: [{ partition, leaderEpoch: -1 }] }] };
@@ -102,7 +106,8 @@ export class ShareStateClient {
   }
 
   /**
-   * @throws KafkaError the error of the share coordinator; COORDINATOR_NOT_AVAILABLE if there is none until 5 s after `startedAt`;
+   * Sends a request to the share coordinator. Retries temporary errors until 5 s after `startedAt`.
+   * @throws KafkaError the error that the coordinator returns; COORDINATOR_NOT_AVAILABLE if no coordinator is reachable in time;
    * REQUEST_TIMED_OUT
    */
   async #send<A extends Api, Result extends PartitionResult>(

@@ -113,13 +113,13 @@ describe('share groups', () => {
       expect(broker.world.nowMs - startedAt).toBeCloseTo(4_000, -3);
     });
 
-    test('the backoff of a released record also ends while no member has a session', async () => {
+    test('the backoff of a released record expires even if no member has a share session', async () => {
       await broker.pass(4_000);
 
       expect(offsetsIn(await fetch('b', 0))).toEqual(['0-1 x2']);
     });
 
-    test('after a failover, the backoff starts again', async () => {
+    test('after a failover, the redelivery backoff of a released record starts again', async () => {
       broker.commitMetadata(newLeaderRecord(ordersId, 0, 1));
       const startedAt = broker.world.nowMs;
 
@@ -130,7 +130,7 @@ describe('share groups', () => {
     });
   });
 
-  test('a group counts as in use until its sessions have been idle for longer than a record lock can last', async () => {
+  test('a share group counts as in use until its sessions have been idle for longer than the maximum lock duration', async () => {
     await join('a');
     await fetch('a', 0);
     expect(broker.features.share.sessions.groupsInUse()).toEqual(['workers']);
@@ -193,7 +193,7 @@ describe('share groups', () => {
     { kind: 'renews locks', epoch: 2, options: { isRenewAck: true, maxRecords: 0, maxBytes: 0, minBytes: 0, maxWaitMs: 0 }, type: renew },
     { kind: 'ends the session', epoch: -1, options: {}, type: accept },
     { kind: 'forgets the partition', epoch: 2, options: { forgottenTopicsData: [{ topicId: ordersId, partitions: [0] }] }, type: release },
-  ])('a fetch that $kind confirms its acknowledgements', async ({ epoch, options, type }) => {
+  ])('a share fetch that $kind still returns the result of its acknowledgements', async ({ epoch, options, type }) => {
     await join('a');
     await fetch('a', 0);
     await broker.appendCommitted(buildBatch(['one']));
@@ -681,7 +681,7 @@ describe('share groups', () => {
     expect(memory.size.bytes).toBe(bytes);
   });
 
-  test('the state of a topic that was deleted while there was no share coordinator is deleted later', async () => {
+  test("if a topic is deleted while there is no share coordinator, the next share coordinator deletes the topic's state", async () => {
     const memory = new StateMemory();
     broker = await startBroker({ memory });
     await join('a');
@@ -745,10 +745,7 @@ describe('share groups', () => {
   test.each([
     { blocksOthers: false, waitMs: 30_000 },
     { blocksOthers: true, waitMs: 1_000 },
-  ])('a long poll ends after $waitMs ms (its request holds memory that other clients wait for: $blocksOthers)', async ({
-    blocksOthers,
-    waitMs,
-  }) => {
+  ])('a long poll ends after $waitMs ms (other clients are waiting for its memory: $blocksOthers)', async ({ blocksOthers, waitMs }) => {
     await join('a');
     broker.client.blocksOthers = blocksOthers;
     const startedAt = broker.world.nowMs;

@@ -63,9 +63,9 @@ export const handleMetadata = handler(
 );
 
 /**
- * Returns the brokers for a Metadata response: normally the unfenced brokers. If all brokers are fenced, for example after a power failure,
- * a response with topics lists this broker. Without any broker in such a response, librdkafka would drop all its brokers and bootstrap
- * servers, and never reconnect. A response without topics may list no broker, because librdkafka then retries the request.
+ * Returns the brokers for a Metadata response: normally the unfenced brokers. If all brokers are fenced, a response with topics lists this
+ * broker anyway. Otherwise, librdkafka would drop all its brokers and bootstrap servers, and never reconnect. A response without topics may
+ * list no broker, because librdkafka then retries the request.
  */
 function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: TopicDependencies) {
   const all = image().brokers.all();
@@ -74,8 +74,8 @@ function listedBrokers(topics: readonly TopicResponse[], { image, nodeId }: Topi
 }
 
 /**
- * Whether the client must ask another broker. True if this broker has lost its leader lease for a partition in the response, and leads no
- * other partition in the response.
+ * Whether the client must ask another broker. True if this broker leads no partition in the response, and has lost its leader lease for at
+ * least one of them.
  */
 function mustAskAnotherBroker(topics: readonly TopicResponse[], { nodeId, partitions: local }: TopicDependencies): boolean {
   return (
@@ -150,8 +150,8 @@ function describePartition(
   partition: PartitionImage,
   { image, partitions, deadBrokerDetector }: TopicDependencies,
 ): TopicResponse['partitions'][number] {
-  // Return no leader if this broker has lost its lease, so that clients ask the other replicas. If all other replicas are dead, still
-  // return this broker as leader, because consumers have nowhere else to read.
+  // Return no leader if this broker has lost its lease, so that clients ask the other replicas. The exception is when all other replicas
+  // are dead, because consumers can then read only from this broker.
   const mayBeReplaced =
     partitions.hasLostLease(topic.name, partition.partition) &&
     partition.replicas.filter((id) => id !== partition.leader && !deadBrokerDetector.isKnownToBeDead(id)).length > 0;

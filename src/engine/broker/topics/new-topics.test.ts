@@ -10,7 +10,7 @@ const topicCreation = {
 test.each([
   { what: 'a broker never opens its partitions', confirm: () => new Promise(() => {}), atMost: 3_000 },
   { what: 'the controller is unreachable', confirm: () => Promise.reject(new Error('the controller is unreachable')), atMost: 0 },
-])('later requests for a new topic do not wait again if $what', async ({ confirm, atMost }) => {
+])('only the first requests for a new topic wait until all brokers have it, even if $what', async ({ confirm, atMost }) => {
   const world = new SimulatedWorld({ seed: 'new topics' });
   const { clock } = world.node('broker').platform;
   const topics = new NewTopics({ clock, confirm });

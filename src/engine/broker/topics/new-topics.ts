@@ -45,8 +45,8 @@ export class NewTopics {
   }
 
   /**
-   * Waits until every live broker has opened the partitions of these topics, but at most {@link maxConfirmationWaitMs} after the first
-   * request for a topic. Also stops waiting if the controller cannot confirm that the partitions are open.
+   * Waits until every live broker has opened the partitions of these topics. The wait ends at the latest {@link maxConfirmationWaitMs}
+   * after the first request for a topic. It also ends if the controller cannot confirm that the partitions are open.
    * @returns undefined if none of the topics is new
    */
   waitUntilOnAllBrokers(names: readonly string[]): Promise<unknown> | undefined {

@@ -110,7 +110,7 @@ export class TopicCreator {
     const internal = allowed.flatMap((name) => coordinators.internalTopic(name) ?? []);
     const quota = quotas.mutations(true, caller);
     const partitions = configs.broker(image(), 'num.partitions');
-    // As in Kafka, the controller's value applies only if this broker has no value of its own.
+    // As in Kafka, send this broker's value if it is configured. Otherwise send -1, so that the controller uses its own value.
     const ownValue = (name: 'num.partitions' | 'default.replication.factor') =>
       configs.brokerConfigFallbacks(image(), name)[0]?.source === 'default' ? -1 : configs.broker(image(), name);
     const size = { numPartitions: ownValue('num.partitions'), replicationFactor: ownValue('default.replication.factor') };

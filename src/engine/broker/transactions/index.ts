@@ -15,7 +15,7 @@ import { handleWriteTxnMarkers } from './write-txn-markers.ts';
 /** Timeout for the requests between transaction coordinators and partition leaders. */
 const timeoutMs = 10_000;
 
-/** Handlers of producer ids and transactions. */
+/** Request handlers for InitProducerId and the transaction APIs. */
 export const transactionHandlers = [
   handleAddPartitionsToTxn,
   handleInitProducerId,

@@ -107,7 +107,7 @@ test('CONCURRENT_TRANSACTIONS is retried until the previous transaction has comp
   expect(checks).toBe(5);
 });
 
-test('the broker retries CONCURRENT_TRANSACTIONS only if it asks the coordinator to add the partition to the transaction (KIP-890)', async () => {
+test('the broker retries CONCURRENT_TRANSACTIONS when it adds a partition, but not when it only verifies one (KIP-890)', async () => {
   errorOf = () => 'CONCURRENT_TRANSACTIONS';
 
   expect(await broker.done(verificationError(transactionCheck()))).toBe('CONCURRENT_TRANSACTIONS');

@@ -109,7 +109,7 @@ describe('an EndTxn of transaction version 1 on an older connection (KAFKA-17754
     expect([await commitOn(newer, producer), await commitOn(older, producer)]).toEqual(['NONE', 'NONE']);
   });
 
-  test('succeeds at once if a new producer sends it', async () => {
+  test('succeeds without a retry if it comes from a new producer', async () => {
     await commitOn(newer, await startProducer());
 
     expect(await commitOn(older, await startProducer())).toBe('NONE');

@@ -100,8 +100,8 @@ export class DecisionBuilder {
   undoFailedAppend(error: KafkaError, scope: DecisionContext): readonly DeferredResponse[] {
     const builder = new DecisionBuilder(this.services, scope);
     for (const undo of this.#undo) undo(error, builder);
-    // Put the responses of the undo functions first, because only the first response to each request is sent. Also keep the original
-    // responses. Otherwise, requests that no undo function answers would stay pending forever.
+    // The responses of the undo functions come first, because only the first response to a request is sent. The original responses follow,
+    // so that every request gets a response.
     return [...builder.#deferredResponses, ...this.#deferredResponses];
   }
 }

@@ -42,9 +42,9 @@ export class GroupOffsets {
   }
 
   /**
-   * Whether an offset commit is an offset reset by an admin. A missing member id is not enough to tell, because consumers that assign their
-   * own partitions also commit without a member id. A commit without a member id counts as a reset only if the group has had members, or if
-   * an offset moves backwards.
+   * Whether an offset commit is an offset reset by an admin. A reset has no member id, but neither do the commits of consumers that assign
+   * their own partitions. So a commit without a member id counts as a reset only if the group has had members, or if an offset moves
+   * backwards.
    */
   isReset(groupId: string, { generationIdOrMemberEpoch }: OffsetCommitter, topics: readonly TopicToCommit[]): boolean {
     const group = generationIdOrMemberEpoch < 0 ? this.#groups.get(groupId) : undefined;

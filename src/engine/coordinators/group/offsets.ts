@@ -112,7 +112,7 @@ export class GroupOffsetStore {
       this.#size.add(-bytesOf(committed));
       if (byProducer.size === 0) this.#pending.delete(group, topic, partition);
       if (!isCommitted) continue;
-      // An offset that was committed without a transaction takes precedence if its record is newer than the pending offset.
+      // Do not overwrite an offset that was committed after this transaction wrote its pending offset.
       const current = this.get(group, topic, partition);
       if (current !== undefined && current.recordOffset > committed.recordOffset) continue;
       this.#setCommitted(group, topic, partition, committed);

@@ -352,7 +352,7 @@ describe('a request with thousands of records', () => {
   const addRecords = () => ({ records, response: 'done' });
   const countValues = ({ values }: KeyValueCore) => ({ records: [], response: values.size });
 
-  test('runs over many event loop iterations while other coordinators respond, and the next request sees all its records', async () => {
+  test('a long request does not block other coordinators, and the next request to its coordinator sees all its records', async () => {
     const { runtime, log, lead, pass, world } = startRuntime();
     lead();
     runtime.becomeLeader(1, 1, new MemoryLog());
@@ -370,7 +370,7 @@ describe('a request with thousands of records', () => {
   test.each([
     { turns: 2, appended: 0n, when: 'before' },
     { turns: 400, appended: 20_000n, when: 'after' },
-  ])('fails if the broker loses leadership $when the records were appended', async ({ turns, appended }) => {
+  ])('a request fails if the broker loses leadership $when the records were appended', async ({ turns, appended }) => {
     const { runtime, log, lead, pass, world, broken } = startRuntime();
     lead();
     await pass();

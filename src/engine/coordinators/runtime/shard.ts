@@ -180,8 +180,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   /**
-   * Reloads the coordinator's state from the log after an invariant violation, as in a failover. Do not stop the broker instead: the same
-   * record or a retried request could then stop each new coordinator, until no broker is left.
+   * Reloads the coordinator's state from the log after an invariant violation, as in a failover. Stopping the broker would be worse: the
+   * same record or a retried request could then stop every new coordinator, until no broker is left.
    */
   #reload(error: unknown): void {
     const { logger, name } = this.#options;
@@ -233,8 +233,8 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
   }
 
   #sendCommitted(): void {
-    // Check again whether this broker may acknowledge writes, because its process may have been suspended since the append. If it may not,
-    // the pending requests fail. Their effects still run, as they do after a timeout.
+    // Check again whether this broker may acknowledge writes, because its process may have been suspended since the append. If not, fail
+    // the pending requests. As after a timeout, their side effects still run.
     const { acknowledgementRefusal, highWatermark } = this.#options.log;
     if (acknowledgementRefusal !== undefined)
       this.#outbox.failTimedOutRequests(Number.POSITIVE_INFINITY, new KafkaError('COORDINATOR_NOT_AVAILABLE', acknowledgementRefusal));

@@ -13,8 +13,7 @@ export class StateSize {
   }
 
   /**
-   * Subtracts these bytes from the current parent total, and adds them to the new parent, `whole`. Pass undefined if this part of the state
-   * is no longer in use.
+   * Moves this size from its current parent total to the new parent, `whole`. Pass undefined if this part of the state is no longer in use.
    */
   moveTo(whole: StateSize | undefined): void {
     if (whole === this.#whole) return;

@@ -204,10 +204,9 @@ export class ShareCoordinator implements CoordinatorCore<ShareRecord, PruneEffec
   }
 
   /**
-   * Prunes the log: deletes the records that no share partition needs. Also rewrites old snapshots, because the log can be pruned only up
-   * to the oldest snapshot in use.
-   * If the topic of an old snapshot no longer exists, deletes the state instead. The topic may have been deleted while no share coordinator
-   * was running. Recent snapshots skip this check, because a new topic may not be in the metadata yet.
+   * Prunes the log: deletes the records that no share partition needs. Also rewrites old snapshots, because pruning stops at the oldest
+   * snapshot in use. If an old snapshot belongs to a deleted topic, deletes its state instead. Recent snapshots are not checked for deleted
+   * topics, because a new topic may not be in the metadata yet.
    */
   tick(scope: DecisionContext): ShareDecision<void> {
     const { pruneIntervalMs, coldSnapshotIntervalMs } = this.#config();

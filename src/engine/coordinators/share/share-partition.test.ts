@@ -170,7 +170,7 @@ describe('SharePartition', () => {
     expect(fetch()).toEqual([{ firstOffset: 0n, lastOffset: 0n, deliveryCount: 2 }]);
   });
 
-  test('a member whose lock has expired cannot acknowledge even completed records, unless they were deleted from the log', () => {
+  test('a member with an expired lock cannot acknowledge records that another member has completed, unless they were deleted', () => {
     const partition = newPartition();
     partition.acquire('a', 0n, [batch(0n, 1n)], limits, config, 0);
     partition.expireLocks(config, 30_000);
@@ -253,7 +253,7 @@ describe('SharePartition', () => {
     ]);
   });
 
-  test('after a failover, a batch that exceeds the lock limit is still delivered up to the last offset in the stored state', () => {
+  test('after a failover, a batch that exceeds the lock limit is delivered only up to the last offset in the stored state', () => {
     const few = { ...config, maxRecordLocks: 10 };
     const restored = new SharePartition({
       startOffset: 0n,

@@ -41,11 +41,10 @@ const unlocked = { memberId: '', lockedUntil: 0, isRejected: false };
 const releaseAtOnce = { type: 'release', delayMs: 0 } as const;
 
 /**
- * Tracks the records of one partition that a share group has not completed: which are available, and which member has acquired the others.
- * Runs on the partition's leader and does no I/O. The caller reads the log, stores the progress, and sends responses.
- * A record is delivered again only after its state is stored. Otherwise, a new leader could deliver the record with a lower delivery count.
- * A released record can have a retry backoff. During the backoff, the record is `available`, but no member can acquire it. The backoff is
- * never stored.
+ * Tracks the records of one partition that a share group has not completed. Each record is either available or acquired by a member. This
+ * class runs on the partition leader and does no I/O. The caller reads the log, stores the progress, and sends responses. A record is
+ * redelivered only after its state is stored, so that a new leader cannot deliver it with a lower delivery count. A released record can
+ * have a retry backoff, which is never stored. During the backoff, the record is `available`, but no member can acquire it.
  */
 export class SharePartition {
   readonly #ranges = new OffsetRanges<RecordRange>(
@@ -120,9 +119,7 @@ export class SharePartition {
     return !this.#hasUnsavedStart && [...this.#ranges].every(isIdle);
   }
 
-  /**
-   * The records that were delivered before and are available again, with the end of their retry backoff. Input for {@link restoreWaits}.
-   */
+  /** The records that are waiting for redelivery, with the time at which their retry backoff ends. {@link restoreWaits} takes this list. */
   get waits(): RetryWait[] {
     return [...this.#ranges]
       .filter(isRetry)

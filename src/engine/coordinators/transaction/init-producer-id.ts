@@ -21,7 +21,9 @@ export interface InitProducerIdOptions {
   readonly timeoutMs: number;
   /** Producer id and epoch in the request. Set if the producer requests its next epoch to recover from an error (KIP-360). */
   readonly currentProducer: ProducerIdAndEpoch | undefined;
-  /** A newly allocated producer id, if this request is repeated after {@link needsProducerId}. Undefined on the first attempt. */
+  /**
+   * A newly allocated producer id. Undefined on the first attempt. Set when the request is processed again after {@link needsProducerId}.
+   */
   readonly newProducerId: bigint | undefined;
 }
 

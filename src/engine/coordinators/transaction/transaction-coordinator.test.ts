@@ -171,7 +171,7 @@ describe('EndTxn requests to a transaction coordinator', () => {
     { clientVersion: 2, committed: false, next: at(1), complete: 'CompleteAbort' },
     { clientVersion: v1, committed: true, next: at(0), complete: 'CompleteCommit' },
     { clientVersion: v1, committed: false, next: at(0), complete: 'CompleteAbort' },
-  ])('a repeated EndTxn succeeds with the same result, and is rejected with the opposite result ($complete, transaction version $clientVersion, T1)', (given) => {
+  ])('a repeated EndTxn succeeds, but fails if it swaps commit and abort ($complete, transaction version $clientVersion, T1)', (given) => {
     const { clientVersion, committed, next, complete } = given;
     const coordinator = createCoordinatorWithProducer();
     coordinator.add(firstProducer, [0], clientVersion);

@@ -49,8 +49,8 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   /** For each transactional id, the id of the newest connection that has sent an EndTxn with transaction version 1. */
   readonly #newestConnections = new IdMap<string, number>();
   /**
-   * Connections that already got a retriable error for an EndTxn, because the producer had moved to a newer connection. Each connection
-   * gets this error only once. A retry on the same connection shows that the client simply uses several connections at once.
+   * Old connections on which an EndTxn has already been rejected with a retriable error. Each connection gets this error only once, because
+   * a retry on it shows that the client uses several connections at once.
    */
   readonly #askedConnections = new WeakSet<object>();
   #nextTimeoutCheck: number | undefined;
@@ -94,10 +94,9 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
   }
 
   /**
-   * Commits or aborts a transaction.
-   * With transaction version 1, a delayed EndTxn looks like an EndTxn for the next transaction (KAFKA-17754, T5). But the delayed request
-   * arrives on an old connection, because the producer has retried on a newer connection. So an EndTxn on an older connection gets a
-   * retriable error. If the client still uses that connection, it retries. Otherwise, the delayed request has no effect.
+   * Commits or aborts a transaction. With transaction version 1, a delayed EndTxn could end the next transaction (KAFKA-17754, T5). A
+   * delayed request arrives on an old connection, because the producer has since retried on a newer connection. So an EndTxn on an old
+   * connection gets a retriable error. Only a client that still uses this connection will retry.
    * @throws KafkaError see {@link endTxn}; COORDINATOR_LOAD_IN_PROGRESS, at most once per connection
    */
   endTxn(request: EndTxnOptions, { now }: DecisionContext): TransactionDecision<ProducerResponse> {
@@ -151,8 +150,8 @@ export class TransactionCoordinator implements CoordinatorCore<TransactionRecord
     this.stateSize.add(bytesOfTransaction(transaction) - bytesOfTransaction(this.#transactions.get(transactionalId)));
     if (transaction?.status === 'Ongoing') this.#ongoing.add(transactionalId);
     else this.#ongoing.delete(transactionalId);
-    // Forget which connection sent the last EndTxn. A new producer may use an older connection than the previous producer did. The new
-    // producer's EndTxn would then get a retriable error, and kafkajs does not retry EndTxn.
+    // Forget which connection sent the last EndTxn, because a new producer may use an older connection. Otherwise its EndTxn would get a
+    // retriable error, which kafkajs does not retry.
     if (transaction === null || transaction.status === 'Empty') this.#newestConnections.delete(transactionalId);
     if (transaction === null) this.#transactions.delete(transactionalId);
     else this.#transactions.set(transactionalId, transaction);

@@ -42,8 +42,8 @@ const builtInSelector = /^(org\.apache\.kafka\.common\.replica\.(Leader|RackAwar
 const firstDirectory: Substitution = { reason: 'a broker has one data directory', apply: (value) => splitList(String(value))[0] ?? '' };
 
 /**
- * Handles retention times that are not positive. Any negative time means no limit, as in Kafka. The value 0 is replaced with the default.
- * Kafka accepts 0 only if another config overrides it, as log.retention.ms overrides log.retention.hours.
+ * Replaces retention times that are not positive. A negative time means no limit, as in Kafka. 0 is replaced with the default. Kafka
+ * accepts 0 only in a config that is overridden, such as log.retention.hours when log.retention.ms is set.
  */
 const retentionTime: Substitution = {
   reason: 'the time must be positive, or -1 for no limit',

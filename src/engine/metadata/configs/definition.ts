@@ -30,12 +30,12 @@ export interface ConfigRule<Word extends string = string> {
 }
 
 /**
- * Replaces a config value that is valid in Kafka but unsupported here, and causes a warning. The replacement must not weaken security,
+ * Replaces a config value that is valid in Kafka but unsupported here. Each replacement causes a warning, and must not weaken security,
  * durability or retention.
  */
 export interface Substitution {
   readonly reason: string;
-  /** Returns the value to use, which is usually the given one. Returns undefined to use the default. */
+  /** Returns the value that takes effect, which is usually `value` itself. Returns undefined if the default takes effect. */
   apply(value: ConfigValue): ConfigValue | undefined;
 }
 
@@ -217,7 +217,7 @@ export function positiveIn(minimum = 1, maximum?: number): Substitution {
   return { reason, apply: (value) => (Number(value) > 0 ? apply(value) : undefined) };
 }
 
-/** Replaces every value with the default. */
+/** Creates a substitution that ignores the configured value and always uses the default. */
 export function alwaysDefault(reason: string): Substitution {
   return { reason, apply: () => undefined };
 }

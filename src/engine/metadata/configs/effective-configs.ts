@@ -20,8 +20,8 @@ const replicationFactorConfigs = [
 ] as const;
 
 /**
- * Defaults that apply with `test.timing.enable`. They speed up rebalances in groups whose members learn of a new assignment only with their
- * next heartbeat.
+ * Defaults that apply with `test.timing.enable`. They speed up rebalances in groups whose members receive new assignments only through
+ * heartbeats.
  */
 const testTimingDefaults: ReadonlyMap<string, string> = new Map<keyof BrokerValues, string>([
   ['group.consumer.heartbeat.interval.ms', '500'],
@@ -152,7 +152,7 @@ export class EffectiveConfigs {
 
   /**
    * The value of a topic config. If the topic does not exist, returns the value that a new topic would have.
-   * @param own the configs that are set for the topic, if a request is about to change them
+   * @param own the topic's config overrides. Pass them if a request is about to change them
    */
   topic<Name extends keyof TopicValues>(
     image: MetadataImage,

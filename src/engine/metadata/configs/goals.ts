@@ -12,14 +12,11 @@ export interface Goals {
   /** The data directory of each retired broker, oldest first. Empty for a node that was only a voter. */
   readonly retired: ReadonlyMap<number, string>;
   /**
-   * The data directory of each broker that an operator has removed from the voters. The controller does not make such a broker a voter
-   * again.
+   * The brokers that an operator has removed from the voters, each with its data directory. The controller does not make such a broker a
+   * voter again.
    */
   readonly removedVoters: ReadonlyMap<number, string>;
-  /**
-   * The lowest replication factor that the operator accepts as the result of a retirement. Undefined if a retirement must not lower any
-   * replication factor.
-   */
+  /** Retiring a broker may lower a replication factor down to this value. Undefined if the operator allows no reduction. */
   readonly minReplicas: number | undefined;
   readonly balance: boolean;
   /** Target replication factors, by topic id, so that a goal never applies to a later topic of the same name. */

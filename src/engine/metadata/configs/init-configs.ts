@@ -12,8 +12,8 @@ export const initConfigs = [
 export type InitConfigName = (typeof initConfigs)[number]['name'];
 
 /**
- * True for {@link initConfigs}. These configs must be kept as long as the users and ACLs that they list, even across a restore or the
- * `graduate` command.
+ * Whether a name is one of the {@link initConfigs}. These configs list users and ACLs, and must be kept as long as those exist. This also
+ * applies to a restore and to the `graduate` command.
  */
 export function isInitConfig(name: string): boolean {
   return initConfigs.some((config) => config.name === name);

@@ -145,7 +145,7 @@ const securityNames: readonly IgnoredSecurityConfigs[] = [
 
 const splitNames = (names: string) => names.split(/\s+/);
 
-/** The ignored configs that concern access, and are safe to ignore. */
+/** Names of the security configs that this broker can safely ignore. */
 export const ignoredSecurityConfigs: ReadonlySet<string> = new Set(securityNames.flatMap(({ names }) => splitNames(names)));
 
 /**

@@ -12,7 +12,10 @@ export function isManagedByRegistry(configs: ReadonlyMap<string, string>): boole
   return readConfig('topic', configs, managedByRegistry);
 }
 
-/** @param rule what the topic must not do, such as `cannot be deleted` */
+/**
+ * Creates the error for a forbidden change to the schema registry's topic.
+ * @param rule the restriction, for the error message, such as `cannot be deleted`
+ */
 export function registryTopicError(errorName: ErrorName, topic: string, rule: string): KafkaError {
   return new KafkaError(
     errorName,

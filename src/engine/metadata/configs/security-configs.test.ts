@@ -13,7 +13,7 @@ test('each ignored config that is related to access control has an explanation o
   expect([...ignoredConfigs.keys()].filter(concernsAccess).toSorted()).toEqual([...ignoredSecurityConfigs].toSorted());
 });
 
-test('each config that is related to access control is either enforced, or rejects values that would restrict access', () => {
+test('each access control config is either enforced, or cannot be set to a value that would restrict access', () => {
   const definitions = [brokerConfigs, topicConfigs, groupConfigs, ignoredTopicConfigs].flatMap((table) => [...table.values()]);
 
   const unchecked = definitions.filter(({ name, effect, rule }) => concernsAccess(name) && effect === 'inert' && rule === undefined);
@@ -44,6 +44,6 @@ test.each([
 test.each([
   ['ssl.trustmanager.algorithm', 'SunX509'],
   ['sasl.oauthbearer.jwt.validator.class', 'org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator'],
-])('%s=%s is accepted, because this broker makes the same check', (name, value) => {
+])("%s=%s is accepted, because this broker's built-in check is equivalent", (name, value) => {
   expect(checkBrokerProperties(new Map([[name, value]]), [])).toEqual([]);
 });

@@ -31,7 +31,7 @@ const clientQuotas: ReadonlyMap<string, number | undefined> = new Map([
 const ipQuotas: ReadonlyMap<string, number | undefined> = new Map([['connection_creation_rate', 2 ** 31 - 1]]);
 /** Kafka accepts numbers this close to a whole number, because the tools send each quota as a floating-point number. */
 const maxRoundingError = 1e-6;
-/** Matches host names. Rejects text that consists only of digits and dots, because that is a mistyped IP address. */
+/** Matches host names. Text with only digits and dots does not match, because it is a mistyped IP address. */
 const hostNamePattern = /^(?![\d.]+$)[\w.-]{1,255}$/;
 
 /**

@@ -113,7 +113,10 @@ export function reassignmentRecord(
   });
 }
 
-/** @throws KafkaError INVALID_REPLICA_ASSIGNMENT if none of the remaining replicas can lead the partition */
+/**
+ * Creates the record that reassigns a partition to the replicas in `target`.
+ * @throws KafkaError INVALID_REPLICA_ASSIGNMENT if the partition would keep no in-sync replica
+ */
 function setTargetReplicas(state: ControllerState, topic: TopicImage, partition: PartitionImage, target: readonly number[]) {
   const kept = [...target, ...originalReplicas(partition)];
   if (partition.leader !== -1 && !partition.isr.some((id) => kept.includes(id))) {

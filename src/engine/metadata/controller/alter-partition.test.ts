@@ -117,7 +117,7 @@ test('AlterPartition is rejected if the leader has restarted since it sent the r
   expect(alterPartition(cluster.controller, request, 3).response.errorCode).toBe('STALE_BROKER_EPOCH');
 });
 
-test('a partition that is in an AlterPartition request twice is changed once', () => {
+test('a partition that appears twice in an AlterPartition request is changed only once', () => {
   const cluster = createReplicatedCluster();
   const request = cluster.alterPartitionRequest('orders', [1, 2]);
   request.topics[0]!.partitions.push({ ...request.topics[0]!.partitions[0]! });

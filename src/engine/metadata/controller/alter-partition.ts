@@ -51,9 +51,9 @@ export function alterPartition(
 }
 
 /**
- * True if the response confirms an ISR to the partition leader. Before the controller sends such a response, it must commit a record, to
- * prove that it is still the controller. A deposed controller could otherwise confirm an ISR that the next controller has already changed
- * (R14, P4).
+ * True if the response confirms an ISR to the partition leader. Before sending such a response, the controller must commit a record to
+ * prove that it is still active. Otherwise, a deposed controller could confirm an ISR that the next controller has already changed (R14,
+ * P4).
  */
 function confirmsIsr({ errorCode }: Row): boolean {
   return errorCode === 'NONE' || errorCode === 'INELIGIBLE_REPLICA' || errorCode === 'INVALID_REQUEST';
@@ -76,8 +76,8 @@ function changeIsr(
   records: MetadataRecord[],
 ): Row {
   const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
-  // If a leader steps down in favor of a replica outside the ISR and ELR, treat all ISR and ELR members as unclean. The new leader has
-  // records that they lack.
+  // Treat all ISR and ELR members as unclean if the leader hands over to a replica outside both sets. That replica has records that the
+  // members lack.
   const eligible = [...partition.isr, ...partition.elr];
   const shorter = requested.lacksRecords ? partition.isr : [];
   const uncleanReplicas = target.isr.some((id) => eligible.includes(id)) ? shorter : eligible;
@@ -107,8 +107,8 @@ function changeIsr(
 }
 
 /**
- * Returns the error for an ISR change that must be rejected. If the request has a higher leader epoch or partition epoch than the metadata,
- * this node is no longer the active controller.
+ * Validates an ISR change. Returns the error, or undefined if the change is valid. The error is NOT_CONTROLLER if the request has a higher
+ * leader epoch or partition epoch than this node's metadata.
  */
 function findIsrChangeError(
   state: ControllerState,

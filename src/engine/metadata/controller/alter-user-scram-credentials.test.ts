@@ -27,7 +27,7 @@ test('AlterUserScramCredentials stores the keys of a credential, but not the sal
   expect(cluster.image.scramCredentials.get('alice', 'SCRAM-SHA-512')).toBeUndefined();
 });
 
-test('AlterUserScramCredentials changes at most one credential of a user, and still changes other users', () => {
+test('AlterUserScramCredentials rejects several changes to the same user, but still applies the changes to other users', () => {
   const cluster = new TestCluster();
   alter(cluster, [{ name: 'alice' }, { name: 'bob' }]);
 

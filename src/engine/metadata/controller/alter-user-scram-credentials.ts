@@ -82,8 +82,8 @@ function upsertionRecord(upsertion: Upsertion): MetadataRecord {
  * Credentials that were set one by one are independent, as in Kafka.
  */
 function endSharedPassword({ image }: ControllerState, upsertion: Upsertion): MetadataRecord[] {
-  // Keep the other credentials if the new password is for all mechanisms too. The client then replaces those credentials itself, and may be
-  // logged in with one of them.
+  // Keep the user's other credentials if the new password is also being set for all mechanisms. The client replaces those credentials
+  // itself, and its current login may depend on one of them.
   if (isSharedPassword(upsertion)) return [];
   return [...(image.scramCredentials.of(upsertion.name) ?? [])]
     .filter(([mechanism, credential]) => scramMechanismCodes[mechanism] !== upsertion.mechanism && isSharedPassword(credential))

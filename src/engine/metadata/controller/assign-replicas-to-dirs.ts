@@ -58,9 +58,9 @@ export function assignReplicasToDirs(
 }
 
 /**
- * Returns the partition changes for a data directory that a broker has reported for its replica. Returns undefined if this is the last
- * eligible leader replica, and it now has an empty log in a different directory. The metadata then keeps the old directory. An operator can
- * restore that directory, or accept data loss with an unclean election.
+ * Returns the partition changes to make when a broker reports the data directory of its replica. Returns undefined if the last eligible
+ * leader replica now has an empty log in a different directory. The metadata then keeps the old directory. An operator can restore that
+ * directory, or accept data loss with an unclean election.
  */
 function findPartitionTarget(broker: BrokerImage, partition: PartitionImage, directory: string): PartitionTarget | undefined {
   const directories = new Map([[broker.id, directory]]);

@@ -8,8 +8,8 @@ import type { JoiningBroker } from './fencing.ts';
 import type { ControllerState } from './state.ts';
 
 /**
- * The controller waits for other brokers to stop or start only if the cluster has at least this many partitions. With fewer partitions, the
- * wait would take longer than the partition changes that it saves.
+ * Minimum number of partitions for which the controller waits for other brokers to stop or start. In a smaller cluster, waiting would take
+ * longer than the partition changes that it avoids.
  */
 const minPartitions = 1000;
 /** Maximum time that a stopping broker waits for the others to stop too. */
@@ -23,7 +23,7 @@ export function findStoppingBrokers({ image, sessions }: ControllerState, now: n
   return unfenced.every(({ id, epoch }) => sessions.intentOf(id, epoch, now).stopping) ? unfenced : undefined;
 }
 
-/** Whether a controlled shutdown should wait, because the other brokers may request one too. */
+/** Whether to delay a broker's controlled shutdown, because the other brokers may be about to shut down too. */
 export function waitsForStoppingBrokers(state: ControllerState, { id }: BrokerImage, now: number): boolean {
   return now - state.sessions.stoppingSince(id)! < maxStopWaitMs && hasManyPartitions(state);
 }
@@ -40,9 +40,9 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
 }
 
 /**
- * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting. In
- * a cluster with few partitions, the controller waits only for brokers that may have records that the others lack. These are the last
- * leader of each partition, and the brokers that have registered again.
+ * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting.
+ * With few partitions, the controller waits only for the last leader of each partition, and for brokers that have registered again. These
+ * brokers may have records that the others lack.
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;

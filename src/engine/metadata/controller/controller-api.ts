@@ -28,8 +28,8 @@ export interface ControllerApi<A extends Api = Api> {
   readonly versions: string;
   readonly access: Access;
   /**
-   * Who may send the request. `client` means that clients send it to any broker, which forwards it to the controller (KIP-590). Requests
-   * that brokers send directly use a function instead. It returns the id of the only broker that may send the given request.
+   * Who may send the request. `client`: clients send it to any broker, which forwards it to the controller (KIP-590). A function: brokers
+   * send the request directly. The function returns the id of the only broker that is allowed to send it.
    */
   readonly sender: 'client' | ((request: RequestOf<A>) => number);
   /**
@@ -44,9 +44,9 @@ export interface ControllerApi<A extends Api = Api> {
    */
   readonly allBrokers?: {
     /**
-     * Returns the names of the request's topics, or a name for other metadata, such as {@link changedAcls}. Used if the request changes
-     * nothing, for example because it is a retry. The response then waits until all brokers have applied the last change to these topics or
-     * this metadata.
+     * Returns the names of the request's topics, or a name for other metadata, such as {@link changedAcls}. The names are needed if the
+     * request changes nothing, as with a retry. Its response then waits until all brokers have applied the last change with one of these
+     * names.
      */
     readonly names?: (request: RequestOf<A>) => readonly string[];
     /** Adds this error to every successful result in the response. Called if some brokers have not applied the change in time. */

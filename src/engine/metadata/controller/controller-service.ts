@@ -51,9 +51,8 @@ const maxBatchBytes = 8 * 1024 * 1024;
 /** Number of times that other changes can interrupt a large change. After that, other changes wait until the large change is appended. */
 const maxInterruptions = 3;
 /**
- * Number of attempts to prepare a change while yielding to the event loop. The next attempt does not yield, so nothing can interrupt it.
- * {@link maxInterruptions} is not enough, because it blocks only other changes. Events such as a broker's request to shut down can still
- * interrupt a change.
+ * Number of attempts to prepare a change that may yield to the event loop. After that, the change is prepared without yielding, so nothing
+ * can interrupt it. {@link maxInterruptions} limits only interruptions by other changes, not by events such as a broker's shutdown request.
  */
 const maxAttemptsWithPauses = 10;
 /** Timeout of requests that do not specify one. */
@@ -300,9 +299,9 @@ export class ControllerService {
   }
 
   /**
-   * Lets the controller decide on a change, and appends the resulting metadata records as one batch. Preparing the records can yield to the
-   * event loop. If an input of the decision changes in the meantime, the controller starts over. After {@link maxInterruptions} restarts,
-   * other changes must wait until this change is appended.
+   * Lets the controller decide on a change, and appends the resulting metadata records as one batch. Other work can run while the records
+   * are prepared. If that work changes an input of the decision, the controller starts over. After {@link maxInterruptions} restarts, other
+   * changes must wait for this change.
    * @param options.names what the decision changes; see {@link ActiveController.lastChanges}
    * @param options.dependsOn returns the inputs that are specific to this decision
    * @returns the offset of the last record; undefined if there are no records
@@ -369,9 +368,8 @@ export class ControllerService {
   }
 
   /**
-   * Makes a change that clients expect to see on every broker. Waits until the change is committed and every unfenced broker has applied
-   * it. If the request changes nothing, for example because the topic already exists, waits for the last change to the same topics or
-   * metadata instead.
+   * Makes a metadata change, and waits until it is committed and every unfenced broker has applied it. A request may change nothing, for
+   * example if the topic already exists. This method then waits for the previous change to the same topics or metadata.
    */
   async #changeOnAllBrokers<R>(
     act: (controller: Controller) => MaybeSteps<Decision<R>>,
@@ -534,8 +532,8 @@ function* prepareChange<R>(controller: Controller, act: (controller: Controller)
 }
 
 /**
- * Finds the metadata offset of the last change to any of the named topics or kinds of metadata. If this controller has not changed them,
- * returns the offset at which it took over, because the previous controller may have just changed them.
+ * Returns the metadata offset of the last change to any of the named topics or kinds of metadata. If this controller has not changed them,
+ * returns the offset at which it became active. The previous controller may have changed them just before that.
  */
 function findLastChange(names: readonly string[], { lastChanges, startOffset }: ActiveController): bigint | undefined {
   if (names.length === 0) return undefined;
@@ -557,7 +555,10 @@ function rejectContradictions<T>(step: () => T): T {
   }
 }
 
-/** Limits the timeout of a request. 0 means the default, because clients that send 0 still need to know whether the change took effect. */
+/**
+ * Caps the timeout of a request. A timeout of 0 becomes the default timeout, because the client still needs to know whether its change took
+ * effect.
+ */
 function limitTimeout(timeoutMs: number): number {
   return timeoutMs <= 0 ? defaultTimeoutMs : Math.min(timeoutMs, maxTimeoutMs);
 }

@@ -204,7 +204,8 @@ function* describeNewConfigs(state: ControllerState, topics: readonly NewTopic[]
     examples.set(keyOf(topic), topic);
     yield;
   }
-  // Apply only the first partition of each topic: configs can depend on its replication factor, but not on the number of partitions.
+  // Apply only the record for the first partition of each topic. Configs can depend on the replication factor, but not on the number of
+  // partitions.
   const records = [...examples.values()]
     .flatMap((topic) => topic.records)
     .filter(({ name, value }) => name !== 'PartitionRecord' || value.partitionId === 0);

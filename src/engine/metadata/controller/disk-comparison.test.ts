@@ -123,7 +123,7 @@ test('a new controller does not mark a second disk as slow', () => {
   expect(report(cluster, 60, [400, 400, 1])).toEqual([2]);
 });
 
-test('if two disks are slow at the same time, the second disk is marked when the first one recovers', () => {
+test('if two disks are slow, the second disk is marked as slow only after the first disk has recovered', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [800, 1, 1]);
   expect(report(cluster, 55, [800, 400, 1])).toEqual([1]);
@@ -131,7 +131,7 @@ test('if two disks are slow at the same time, the second disk is marked when the
   expect(report(cluster, 5, [1, 400, 1])).toEqual([2]);
 });
 
-test('if moving leaders off a slow disk slows down the next disk, then for an hour only much slower disks are marked', () => {
+test('if moving leaders off a slow disk makes another disk slow, only much slower disks are marked slow for the next hour', () => {
   const cluster = createReplicatedCluster();
   report(cluster, 15, [400, 1, 1]);
   report(cluster, 15, [1, 400, 1]);

@@ -1,6 +1,9 @@
 import type { BrokerImage, MetadataImage } from '../image/image.ts';
 
-/** A disk is slow if its fsyncs take at least this long, and also at least {@link slowRatio} times as long as on the other brokers. */
+/**
+ * A disk is slow if its fsyncs take at least this long. They must also take at least {@link slowRatio} times as long as on the other
+ * brokers.
+ */
 const slowFloorMs = 100;
 const slowRatio = 5;
 /**
@@ -53,19 +56,19 @@ interface Mark {
 }
 
 /**
- * Marks at most one broker as having a slow disk, based on the fsync times in heartbeats. Keeps the fsync times of a broker that is fenced,
+ * Compares the fsync times in heartbeats, and marks at most one broker as having a slow disk. A fenced broker's fsync times are kept,
  * because a very slow disk also hangs occasionally.
  */
 export class DiskComparison {
   readonly #reports = new Map<number, Report>();
   /**
-   * An fsync time that the controller blames on load instead of a bad disk. Set when moving the leaders off one slow disk has made the next
-   * disk slow. Expires at `until`.
+   * An fsync time that the controller attributes to load, not to a bad disk. The controller sets it if it has moved the leaders off a slow
+   * disk, and another disk has then become slow. Expires at `until`.
    */
   #load = { syncMs: 0, until: 0 };
   /**
-   * When each broker's slow-disk mark was last cleared. If a broker is marked again soon afterwards, the new mark lasts longer. Otherwise,
-   * a disk that is fast only without load would get its leaders back every minute.
+   * When each broker's slow-disk mark was last cleared. A broker that is soon marked again stays marked for longer. Otherwise, a broker
+   * whose disk is slow only under load would get its leaders back every minute.
    */
   readonly #clearedAt = new Map<number, number>();
 
@@ -103,19 +106,19 @@ export class DiskComparison {
   }
 
   /**
-   * Whether to unmark the slow broker when a second broker's disk is also slow. True if the marked broker has stopped reporting or has
-   * recovered, or if the second disk is much slower.
+   * Whether to clear a broker's slow-disk mark, now that a second broker's disk is also slow. True if the marked broker has stopped
+   * reporting or has recovered, or if the second disk is much slower.
    */
   #endsMark(marked: BrokerImage, secondMs: number, secondSince: number, now: number): boolean {
     const first = this.#recentReport(marked, now);
     if (first === undefined) return true;
     const isMuchSlower = first.worstMs > 0 && secondMs >= slowRatio * first.worstMs;
     if (!isMuchSlower && first.verdict !== 'normal') return false;
-    // If the second disk became slow just when the first disk recovered, the moved leaders have overloaded it. Remember this, because
-    // moving the leaders again would only slow down the next disk.
+    // If the second disk became slow just when the first disk recovered, the cause is the load of the moved leaders. Remember this load,
+    // because moving the leaders again would only slow down the next disk.
     const wereBothSlow = first.verdictSince - secondSince > confirmationMs.slow;
     if (!isMuchSlower && !wereBothSlow) this.#load = { syncMs: Math.max(secondMs, first.worstMs), until: now + memoryMs };
-    // Restart the confirmation period of the unmarked broker, so that its next heartbeat does not mark it as slow again.
+    // Restart the confirmation period for the broker that is no longer marked as slow. Otherwise, its next heartbeat could mark it again.
     this.#reports.set(marked.id, { ...first, verdictSince: now });
     return true;
   }

@@ -20,9 +20,9 @@ const [preferred, unclean] = [0, 1] as const;
 const maxRebalancedPartitions = 1000;
 
 /**
- * ElectLeaders: runs a preferred or an unclean leader election. If a partition has no leader, an unclean election elects any live replica,
- * which can lose records. A request without partitions applies to all partitions, and its response omits those that need no election. The
- * response to a preferred election waits until the current leaders have completed or cancelled their handovers.
+ * ElectLeaders: runs a preferred or an unclean leader election. An unclean election gives a leaderless partition any live replica as
+ * leader, which can lose records. A request without partitions applies to all partitions. Its response omits those that need no election. A
+ * preferred election responds only after the handovers have completed or were cancelled.
  */
 export function electLeaders(state: ControllerState, request: ElectLeadersRequest): Decision<ElectLeadersResponseInput> {
   const { electionType } = request;

@@ -120,7 +120,10 @@ function cordonChange({ image }: MetadataView, broker: BrokerImage, cordoned: re
     : [brokerRegistrationChange(broker, { cordonedLogDirs: [...cordoned] })];
 }
 
-/** Stores whether a broker has a slow disk. If so, other brokers take over as much of its work as they can. */
+/**
+ * Creates the records that mark or unmark a broker's disk as slow. If the disk is slow, other brokers take over as much of the broker's
+ * work as they can.
+ */
 export function* slowDiskRecords(view: MetadataView, broker: BrokerImage, hasSlowDisk: boolean): Steps<MetadataRecord[]> {
   if (!hasSlowDisk) return broker.hasSlowDisk ? [brokerRegistrationChange(broker, { hasSlowDisk: -1 })] : [];
   if (broker.hasSlowDisk) return yield* relieveSlowBroker(view, broker.id);

@@ -55,7 +55,7 @@ test('a delayed duplicate of the request that ended a handover elects no leader,
   expect(cluster.partition('orders').leader).toBe(1);
 });
 
-test('the next leader chosen by a reassignment is kept after a cancelled handover, but not after a cancelled reassignment', () => {
+test('cancelling a handover keeps the successor that a reassignment chose, but cancelling the reassignment clears it', () => {
   const cluster = createReplicatedCluster();
   cluster.reassign('orders', [3, 2]);
   cancel(cluster);

@@ -17,7 +17,7 @@ function replicasOf(cluster: TestCluster, topic: string) {
   return { replicas: [...replicas].sort(), addingReplicas, isr: [...isr].sort() };
 }
 
-test('when the last broker in --peers registers, it gets a replica of each topic that has replicas on all other brokers', () => {
+test('the last broker in --peers to register gets a replica of each topic that all other brokers already replicate', () => {
   const cluster = createClusterWithMissingBroker();
   expect(replicasOf(cluster, 'orders').replicas).toEqual([1, 2]);
 

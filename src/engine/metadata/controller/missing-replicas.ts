@@ -24,14 +24,13 @@ export function internalReplicationFactor({ configs, image }: MetadataView, topi
 }
 
 /**
- * Adds replicas to a broker in --peers when it registers for the first time. Topics that were created before then can have too few
- * replicas. A topic gets a replica on the new broker if it has replicas on all other brokers, but is still below the default replication
- * factor.
+ * Adds replicas on a broker from `--peers` that registers for the first time. Topics that were created without this broker can have too few
+ * replicas. A topic qualifies if it already has replicas on all other brokers, and is below the default replication factor.
  */
 export function* addMissingReplicas(state: ControllerState, added: BrokerImage): Steps<MetadataRecord[]> {
   const before = state.image.brokers.all().length;
-  // Count retired brokers too, so that no replicas are added after a retirement. After a retirement, the operator has already chosen the
-  // number of replicas.
+  // Count retired brokers too, so that no replicas are added after a retirement. By then, the operator has already chosen the number of
+  // replicas.
   if (before + readGoals(state.image).retired.size >= state.settings.expectedBrokers) return [];
   const view = applyToView(state, [brokerRecord(added)]);
   const factor = (topic: string) =>

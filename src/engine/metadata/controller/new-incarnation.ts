@@ -50,7 +50,7 @@ export function newIncarnationRecords(view: MetadataView, request: BrokerRegistr
 export function hasStaleDirectory(known: BrokerImage | undefined, request: BrokerRegistrationRequest): boolean {
   const storedEpoch = request.storedBrokerEpoch >= 0n ? request.storedBrokerEpoch : request.previousBrokerEpoch;
   if (known === undefined || storedEpoch < 0n) return false;
-  // A new disk has the stored broker epoch 0, but does not count as stale.
+  // Do not treat a new disk as stale, although its stored broker epoch is 0.
   if (storedEpoch === 0n && !request.logDirs.some((id) => known.directories.includes(id))) return false;
   // An old stored epoch alone does not prove that the directory is stale. A broker can crash after it has registered, but before it has
   // stored the new epoch.

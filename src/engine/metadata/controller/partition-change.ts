@@ -86,7 +86,7 @@ export function isDiskReplaced(
   return !isReservedDirectory(directory) && image.brokers.get(brokerId)?.directories.includes(directory) === false;
 }
 
-/** The replicas whose broker is fenced or unregistered, or whose log is corrupt or lost. Kafka reports the same ones as offline. */
+/** Returns the offline replicas, as Kafka defines them: the broker is fenced or unregistered, or the log is corrupt or lost. */
 export function findOfflineReplicas(image: MetadataImage, partition: PartitionImage): number[] {
   return partition.replicas.filter((id) => {
     const broker = image.brokers.get(id);

@@ -117,8 +117,8 @@ export function removeFailedReplicasFromIsrs(view: MetadataView, broker: BrokerI
 type FindTarget = (partition: PartitionImage, topic: TopicImage) => PartitionTarget | undefined;
 
 /**
- * Creates the change records of all partitions for which `targetOf` requests a change. Partitions of a topic that differ only in their id
- * and partition epoch share one calculation. This is much faster for topics with thousands of partitions.
+ * Creates a change record for each partition that `targetOf` wants to change. The change is calculated only once for partitions of a topic
+ * that differ only in id and partition epoch. This is much faster for topics with thousands of partitions.
  * @param targetOf returns the change for a partition. Except for `uncleanReplicas`, the result must not depend on the id or the epochs of
  * the partition
  */

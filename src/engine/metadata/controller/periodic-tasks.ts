@@ -70,7 +70,8 @@ export class PeriodicTasks {
     const now = clock.monotonic();
     controller.sessions.keep(nodeId, now);
     if (now - plannedFor > stallThresholdMs) controller.sessions.restartAllSessions(now);
-    // A broker that sends a heartbeat while the records are created must not be fenced.
+    // Fence the brokers whose sessions have expired. A broker is not fenced if its heartbeat arrives while the fencing records are being
+    // created.
     const done = await this.fence(
       () => controller.fenceExpiredBrokers(now),
       'session timeout',

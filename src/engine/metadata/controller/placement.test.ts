@@ -54,7 +54,7 @@ test('leaders go round-robin by broker id, and each partition spans as many live
   );
 });
 
-test('after placement, no follower can move to even out the replica counts without its partition losing a rack', () => {
+test("placement makes the replica counts as even as follower moves can, without reducing any partition's number of racks", () => {
   fc.assert(
     fc.property(placements, ({ brokers, live, old, placed }) => {
       const counts = countReplicas([...old, ...placed]);

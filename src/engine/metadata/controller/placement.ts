@@ -1,7 +1,7 @@
 /**
  * Replica placement for new partitions. First decides how many replicas each broker gets, and then assigns these replicas to partitions.
- * Simply choosing the emptiest broker for each partition could give uneven counts, because the need to span racks can leave no choice for
- * the last partitions.
+ * Choosing the emptiest broker for each partition could give uneven counts, because the rack constraint can force the last partitions onto
+ * certain brokers.
  */
 import assert from 'node:assert/strict';
 import { rotate } from '#text';
@@ -36,7 +36,7 @@ interface Candidate {
   readonly rack: Rack;
   /** Number of replicas of the topic on this broker, including those that must still be assigned. */
   replicas: number;
-  /** Number of replicas that must still be assigned to this broker. `dueFollowers` counts the followers among them. */
+  /** Number of replicas that must still be assigned to this broker. `dueFollowers` is the number of these replicas that are followers. */
   due: number;
   dueFollowers: number;
   /** Whether this broker has a replica of the partition that is being placed. */
@@ -125,8 +125,8 @@ function reserveReplica(broker: Candidate): void {
 }
 
 /**
- * Chooses the replicas of one partition, among the brokers that are still below their planned replica count. First chooses the brokers and
- * racks that need a replica of every remaining partition to reach that count. This ensures that the later partitions can always be placed.
+ * Chooses the replicas of one partition from the brokers that are below their planned replica count. Some brokers and racks can reach that
+ * count only if they get a replica of every remaining partition. They are chosen first, so that the later partitions can always be placed.
  * @param round the leader, and then the other live brokers
  * @param remaining number of partitions without replicas, including the current partition
  */

@@ -1,7 +1,10 @@
 import { readGoals } from '../configs/goals.ts';
 import type { MetadataImage, PartitionImage } from '../image/image.ts';
 
-/** Minimum size of an ISR after a replica with a slow disk is removed from it. This minimum applies even with min.insync.replicas=1. */
+/**
+ * A replica with a slow disk is removed from the ISR only if at least this many replicas remain. This applies even with
+ * min.insync.replicas=1.
+ */
 const minCopies = 2;
 
 export interface SlowReplica {
@@ -14,8 +17,8 @@ export interface SlowReplica {
 }
 
 /**
- * Whether a replica must be in the ISR although its disk is slow. The controller and the leader both follow this rule. During a partition
- * move, all replicas that the partition will keep are needed, because the move may wait for them to be in sync (O1).
+ * Whether a replica must be in the ISR although its disk is slow. The controller and the leader both apply this rule. During a
+ * reassignment, every target replica is needed, because the reassignment may wait until they are in sync (O1).
  */
 export function isSlowReplicaNeeded(image: MetadataImage, replica: SlowReplica): boolean {
   const { brokerId, topicId, partition, othersInSync, minInsyncReplicas } = replica;

@@ -65,8 +65,8 @@ export interface ControllerState {
   readonly sessions: BrokerSessions;
   readonly disks: DiskComparison;
   /**
-   * Number of replicas and preferred leaders of each broker in `image`. A request that creates partitions must copy these counts before it
-   * adds its new partitions.
+   * Number of replicas and preferred leaders of each broker in `image`. Copy these counts before adding the new partitions of a request to
+   * them.
    */
   readonly replicaCounts: ReplicaCounts;
   readonly random: Random;
@@ -110,8 +110,8 @@ export function canWriteQuicklyTo(topic: string, broker: BrokerImage | undefined
 }
 
 /**
- * Returns a function that checks whether a broker can lead new partitions and be in their ISR. The broker's disk must accept records,
- * unless the disks of all brokers are full.
+ * Returns a function that checks whether a broker can lead new partitions and be in their ISR. A broker whose disk rejects writes is
+ * excluded, unless this is true of all brokers.
  */
 export function canGetNewPartitions({ brokers }: MetadataImage): (brokerId: number) => boolean {
   const isSuitable = brokers.all().some(canWrite) ? canWrite : isActive;

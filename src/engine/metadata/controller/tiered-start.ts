@@ -21,7 +21,7 @@ export interface TieredStart {
 
 /**
  * Creates the record that marks a partition as tiered, or raises its log start offset. Returns undefined if the leader epoch has changed
- * since the cut, because the log may be shorter now. A partition that is not tiered yet also needs an unchanged partition epoch. Otherwise,
+ * since the cut, because the log may be shorter now. To mark a partition as tiered, the partition epoch must be unchanged too. Otherwise,
  * records that were deleted since the cut could reappear.
  */
 export function tieredStartRecord(image: MetadataImage, start: TieredStart): MetadataRecord | undefined {

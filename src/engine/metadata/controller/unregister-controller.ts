@@ -11,8 +11,8 @@ import { defineControllerApi } from './controller-api.ts';
 import type { ControllerState, Decision } from './state.ts';
 
 /**
- * UnregisterController: removes the registration that a controller of Apache Kafka has left in the metadata. Apache Kafka would check
- * feature upgrades against this registration. The voters of the metadata quorum do not change.
+ * UnregisterController: removes a controller registration that Apache Kafka has left in the metadata. Otherwise, Apache Kafka would still
+ * check feature upgrades against that registration. The voters of the metadata quorum do not change.
  * @throws KafkaError INVALID_REQUEST for the active controller, UNSUPPORTED_VERSION, CONTROLLER_ID_NOT_REGISTERED
  */
 export function unregisterController(

@@ -164,8 +164,8 @@ export function addedCopies({ layout }: DraftPartition, from: DraftBroker, to: D
 }
 
 /**
- * Returns how many more replicas or leaders of the partition's topic `to` has than `from`. The lower the result, the more a transfer from
- * `from` to `to` evens out the topic.
+ * Counts the replicas or leaders of the partition's topic on both brokers, and returns the count on `to` minus the count on `from`. The
+ * lower the result, the more a move from `from` to `to` balances the topic.
  */
 export function topicSkew({ topic }: DraftPartition, measure: keyof TopicCounts, from: DraftBroker, to: DraftBroker): number {
   return topic[measure][to.index]! - topic[measure][from.index]!;

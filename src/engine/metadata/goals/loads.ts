@@ -48,9 +48,9 @@ const toleratedCount = 5;
 const toleratedShare = 0.3;
 
 /**
- * Describes a clear imbalance of replicas or preferred leaders, such as "broker 1 has 60 replicas, but broker 4 has 0".
- * It ignores bytes, and brokers that are retiring or unavailable. It compares replicas only within a rack, because racks can differ in size.
- * @returns undefined for small differences, and after any completed balance
+ * Describes a clear imbalance of replicas or preferred leaders, such as "broker 1 has 60 replicas, but broker 4 has 0". Ignores partition
+ * sizes, and retiring or unavailable brokers. Compares replica counts only within a rack, because racks can differ in size.
+ * @returns undefined if the differences are small, as they always are after the cluster was balanced
  */
 export function explainImbalance(layout: Layout): string | undefined {
   const loads = brokerLoads(layout);

@@ -212,7 +212,7 @@ test('cancelling a goal reverts its running move, and no further move of the old
   expect([cluster.step(plan), cluster.replicas(), cluster.partition('orders').leader]).toEqual([0, ['1,2,4'], 4]);
 });
 
-test('cancelling a retirement reverts a move that would lower the replica count, even while a balance is running (O4)', () => {
+test('cancelling a retirement reverts a move that would lower the replica count, even during cluster balancing (O4)', () => {
   const cluster = fourBrokers().withTopic('orders', [1, 2, 3]);
   cluster.alter({ retire: [2, 3], allowFewerReplicas: true, balance: true });
   cluster.step();

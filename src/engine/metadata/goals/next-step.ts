@@ -24,9 +24,9 @@ export interface Step {
   readonly records: readonly MetadataRecord[];
   /** The progress of the plan before the records of this step are applied; undefined if the plan is no longer valid. */
   readonly progress: Progress | undefined;
-  /** The moves that the records start. */
+  /** The replica moves that this step starts. */
   readonly started: readonly OpenMove[];
-  /** Describes the goal that is reached with these records. */
+  /** Description of the goal that this step's records complete, if any. */
   readonly reached?: string | undefined;
 }
 
@@ -48,7 +48,7 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
   if (brokerId !== undefined) {
     const retired = new Map(goals.retired).set(brokerId, image.brokers.get(brokerId)?.directories[0] ?? '');
     const retiring = goals.retiring.filter((id) => id !== brokerId);
-    // Lower the targets of the unfinished replication factor goals now. The operator's consent to fewer replicas expires when the last
+    // Cap the pending replication factor goals at the current replica limit. The operator has allowed fewer replicas only until the last
     // retirement ends.
     const limit = retiring.length === 0 ? replicaLimit(image) : Number.POSITIVE_INFINITY;
     const replicationFactors = new Map([...goals.replicationFactors].map(([topicId, factor]) => [topicId, Math.min(factor, limit)]));
@@ -79,8 +79,8 @@ export function* nextStep(state: ControllerState, plan: Plan, withoutVote: reado
 }
 
 /**
- * Reverts the moves whose target broker has a full disk. That broker gets its space back and accepts records again, and the next plan can
- * choose another broker. Moves to a hung disk continue: such a disk is cordoned too, but still has free space.
+ * Reverts the moves whose target broker has a full disk. The broker then regains the space and accepts records again, and the next plan can
+ * choose another broker. Moves to a hung disk are not reverted, although such a disk is also cordoned.
  */
 function revertMovesToFullDisks(state: ControllerState, { layout }: Plan, { running }: Progress): MetadataRecord[] {
   const { image } = state;
@@ -115,7 +115,7 @@ function admitMoves({ running, ready }: Progress, bytesPerSecond: number): OpenM
   return admitted;
 }
 
-/** The replication factor goals that are still open. Omits goals that are reached, and goals whose topic was deleted. */
+/** Returns the replication factor goals that are not reached yet. Omits the goals of deleted topics. */
 function openReplicationFactors({ image }: ControllerState, { replicationFactors }: Goals): Map<string, number> {
   const limit = replicaLimit(image);
   const isOpen = ([topicId, factor]: [string, number]) =>

@@ -135,7 +135,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
     });
   });
 
-  test('an unavailable broker gets a replica only if no available broker gives the partition an equally good rack spread', () => {
+  test('an unavailable broker gets a replica only if it spreads the partition over racks better than any available broker', () => {
     forAll(layouts({ maxPartitions: 10, hasOutages: true }), (layout) => {
       const available = stayingOf(layout).flatMap(({ id, isAvailable }) => (isAvailable ? [id] : []));
 
@@ -150,7 +150,7 @@ describe.each(['nothing', 'counts', 'bytes'] as const)('balancing %s', (balancin
 });
 
 describe.each(['counts', 'bytes'] as const)('balancing %s', (balancing) => {
-  test('a balance spreads partitions over racks, and evens out leaders across brokers and replicas within each rack', () => {
+  test('balancing spreads each partition over racks, evens out leaders, and evens out replicas within each rack', () => {
     forAll(layouts({}), (layout) => {
       const result = applied(layout, plan(layout, balancing));
 

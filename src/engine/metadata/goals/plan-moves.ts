@@ -12,7 +12,7 @@ import { leaderMove, reordering, replicaMove, spread } from './spread-counts.ts'
  * @returns at most one move for each partition, in the order of the layout
  */
 export function* planMoves(layout: Layout, balancing: Balancing): Steps<Move[]> {
-  // Repeat until a round changes nothing. The last round does exactly what a new plan for the resulting layout would do. So the planner is
+  // Repeat until a round changes nothing. Planning again from the resulting layout then changes nothing either. So the planner is
   // idempotent, even if its heuristics miss improvements.
   let planned = layout.partitions;
   for (let hasChanged = true; hasChanged; ) {
@@ -63,8 +63,8 @@ function* repair(draft: Draft, isBalancing: boolean): Steps<void> {
     }
     yield;
   }
-  // Start with the partitions that have lost their preferred leader. At this point, any broker can still get one of their new replicas, and
-  // so become their leader.
+  // Start with the partitions that have lost their preferred leader. All brokers can still take a new replica at this point, so any broker
+  // can become the new leader.
   for (const needsLeader of [true, false]) {
     for (const partition of draft.partitions) {
       yield;

@@ -37,7 +37,7 @@ export interface Plan {
   readonly balancing: Balancing;
   /** The moves away from retiring brokers come first. */
   readonly moves: readonly Move[];
-  /** The partitions that the layout omits, because they need more brokers than will remain. */
+  /** The partitions that the plan cannot place, because they need more brokers than will remain. */
   readonly unplaceable: readonly PartitionLayout[];
   /** True if the plan has found nothing to balance. */
   readonly isBalanced: boolean;
@@ -55,8 +55,8 @@ export function requestedReplicationFactor(image: MetadataImage, topic: TopicIma
 }
 
 /**
- * The maximum number of replicas of a partition. If the operator has allowed retirements to lower replication factors to the number of
- * remaining brokers, returns that number. Otherwise, returns Infinity.
+ * Returns the maximum number of replicas of a partition, which is normally Infinity. If the operator has allowed a retirement to lower
+ * replication factors, the limit is the number of remaining brokers.
  */
 export function replicaLimit(image: MetadataImage): number {
   const staying = stayingBrokers(image).length;
@@ -64,8 +64,8 @@ export function replicaLimit(image: MetadataImage): number {
 }
 
 /**
- * Plans the moves for all goals. @param balancing used only if the cluster has a goal to balance, and every broker that is not retiring is
- * up
+ * Plans the replica moves for all goals.
+ * @param balancing how to balance the cluster. Applies only if balancing is a goal, and all brokers other than retiring brokers are up
  */
 export function* createPlan(view: MetadataView, disks: DiskUse, balancing: Exclude<Balancing, 'nothing'>): Steps<Plan> {
   const { image } = view;
@@ -78,8 +78,8 @@ export function* createPlan(view: MetadataView, disks: DiskUse, balancing: Exclu
   let isMoving = false;
   const freeBytes = new Map(disks.freeBytes);
   for (const topic of image.topics.all()) {
-    // A balance also raises the replication factor of internal topics. After a cluster has grown, these topics still have the replication
-    // factor from when it was small.
+    // Balancing also raises the replication factor of internal topics, because they may have been created when the cluster had fewer
+    // brokers.
     const mayGrow = canBalance && !goals.replicationFactors.has(topic.id);
     const atLeast = mayGrow ? Math.min(internalReplicationFactor(view, topic.name) ?? 0, staying.length) : 0;
     for (const partition of topic.partitions) {

@@ -76,8 +76,8 @@ export function* measureProgress(view: MetadataView, plan: Plan): Steps<Progress
     const partition = topic?.partitions[planned.partition];
     if (topic === undefined || partition === undefined) continue;
     if (targetReplicas(partition).join() !== planned.replicas.join()) {
-      // Reserve disk space for the new replicas, because the plan measured the disks before these replicas were added. Either the move has
-      // started, or someone else has changed the partition.
+      // The replicas have changed since the plan was made: either the move has started, or someone else has changed the partition. Reserve
+      // disk space for the new replicas, because the plan's disk measurements do not include them.
       reserve(
         partition.replicas.filter((id) => to.includes(id) && !planned.replicas.includes(id)),
         planned.bytes,
@@ -149,7 +149,7 @@ export function revertRecords(view: MetadataView, topic: TopicImage, partition: 
   return record === undefined ? [] : [record];
 }
 
-/** Finds what keeps the new replicas from copying the partition. */
+/** Finds the reason why the new replicas cannot copy the partition, if any. */
 function findCopyObstacle({ image }: MetadataView, move: OpenMove): Obstacle | undefined {
   const { leader, elr, lastKnownElr, isr, replicas } = move.partition;
   if (leader === -1) return obstacleOf('no-leader', [...elr, ...lastKnownElr, ...isr, ...replicas][0]!, move);

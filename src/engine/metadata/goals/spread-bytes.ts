@@ -13,8 +13,8 @@ import { compensate, negligibleBytes, reordering } from './spread-counts.ts';
 const startRatio = 1.08;
 const goalRatio = 1.04;
 /**
- * Minimum gain that makes a swap worth the copying, as a fraction of the size of the swap's large replica. If the average replica on the
- * fuller broker is larger, the fraction applies to that size instead.
+ * Minimum gain that makes a swap of two replicas worth the copying, as a fraction of a replica size. That size is the maximum of two
+ * values: the larger swapped replica, and the average replica on the fuller broker.
  */
 const minGainShare = 0.02;
 const maxCandidates = 4;

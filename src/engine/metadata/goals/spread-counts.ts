@@ -10,7 +10,10 @@ export interface Transfer {
   count(broker: DraftBroker): number;
   /** Chooses the partition whose replica or leadership `from` passes to `to`. Returns undefined if no partition is suitable. */
   pick(from: DraftBroker, to: DraftBroker): DraftPartition | undefined;
-  /** @returns false if the caller must undo the changes */
+  /**
+   * Passes the partition's replica or preferred leadership to the broker `to`.
+   * @returns false if the transfer has failed; the caller must then undo its changes
+   */
   apply(partition: DraftPartition, from: DraftBroker, to: DraftBroker): Steps<boolean>;
 }
 
@@ -18,8 +21,8 @@ export interface Transfer {
 export const negligibleBytes = 64 * 1024;
 
 /**
- * Creates a transfer that moves a replica. With `weighsBytes`, the transfer also considers replica sizes. It prefers the size that evens
- * out the bytes of the two brokers along with their replica counts.
+ * Creates a transfer that moves a replica. With `weighsBytes`, the transfer prefers a replica whose size also evens out the disk usage of
+ * the two brokers.
  */
 export function replicaMove(draft: Draft, { weighsBytes = false, movesLeaders = true }): Transfer {
   return {
@@ -100,12 +103,12 @@ export function leaderMove(draft: Draft): Transfer {
 }
 
 /**
- * Evens out the brokers' counts of replicas or leaders. Stops when no broker has a path of transfers to a broker whose count is at least
- * two lower.
+ * Evens out the number of replicas or leaders per broker. Stops when no chain of transfers leads from any broker to a broker whose count is
+ * lower by two or more.
  */
 export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
-  // Repeat until a pass makes no transfer, because only such a pass proves that no path is left. A pass skips the dead ends that it has
-  // found, but a later transfer in the same pass can reopen them.
+  // Repeat until a pass makes no transfer, which proves that no path is left. One pass is not enough: it skips known dead ends, but its own
+  // transfers can reopen them.
   for (let hasTransferred = true; hasTransferred; ) {
     hasTransferred = false;
     const paths = new Paths(draft, transfer);
@@ -119,8 +122,8 @@ export function* spread(draft: Draft, transfer: Transfer): Steps<void> {
 }
 
 /**
- * Evens out the counts again, after `giver` has passed a replica or a preferred leadership to `taker`.
- * @returns false if the counts cannot be made as even as before
+ * Evens out the brokers' counts after `giver` has passed a replica or a preferred leadership to `taker`.
+ * @returns false if the counts stay less even than they were before that transfer
  */
 export function* compensate(draft: Draft, transfer: Transfer, giver: DraftBroker, taker: DraftBroker): Steps<boolean> {
   if (transfer.count(taker) <= transfer.count(giver) + 1) return true;

@@ -45,7 +45,7 @@ export function chooseVoters({ members, leaderId, target, expectsThird }: Quorum
       chosen.some((other) => other.rack === rack),
       !isVoter,
       state !== 'up',
-      // Prefer the current leader, unless there will be only one voter. A single voter should have the lowest id, because operators usually
+      // Prefer the current leader, unless there will be only one voter. In that case, prefer the lowest id, because operators usually
       // remove the highest ids first.
       id !== leaderId || count === 1,
     ];
@@ -70,8 +70,8 @@ export function nextVoterChange(layout: QuorumLayout): VoterChange | undefined {
   const down = followers.find((voter) => !isUp(voter));
   const next = down ?? followers[0] ?? unwanted[0];
   const rest = voters.filter((voter) => voter !== next);
-  // Check that a majority stays up, even when removing a voter that counts as down. A fenced broker counts as down, but may still be
-  // voting.
+  // Remove a voter only if a majority of the remaining voters is up. Check this even if the voter counts as down, because a fenced broker
+  // may still be voting.
   const keepsMajority = rest.filter(isUp).length > rest.length / 2;
   if (next !== undefined && keepsMajority && (next === down || rest.length >= wanted.length)) return { type: 'remove', id: next.id };
   const missing = wanted.find((id) => !voters.some((voter) => voter.id === id));

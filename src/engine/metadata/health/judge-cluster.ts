@@ -20,7 +20,7 @@ export class AffectedPartitions {
     if (++this.count <= maxListedPartitions) this.first.push(`${topic}-${partition}`);
   }
 
-  /** Such as `4 partitions have no leader (a-0, a-1, a-2, ...)`. */
+  /** Describes the affected partitions, for example as `4 partitions have no leader (a-0, a-1, a-2, ...)`. */
   describe(what: string): string {
     const names = [...this.first, ...(this.count > this.first.length ? ['...'] : [])].join(', ');
     return `${pluralize(this.count, 'partition')} ${this.count === 1 ? 'has' : 'have'} ${what} (${names})`;
@@ -33,7 +33,10 @@ export class PartitionHealth {
   readonly belowMinIsr = new AffectedPartitions();
   readonly underReplicated = new AffectedPartitions();
 
-  /** @param readMinIsr this function is slow, so it is called only for an under-replicated partition */
+  /**
+   * Adds a partition to each list of unhealthy partitions that applies to it.
+   * @param readMinIsr returns min.insync.replicas. It is slow, so it is called only for an under-replicated partition
+   */
   add(
     topic: string,
     { partition, leader, isr }: { partition: number; leader: number; isr: readonly number[] },

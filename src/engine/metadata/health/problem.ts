@@ -54,7 +54,7 @@ export const problemKinds = Object.keys(kinds) as ProblemKind[];
 
 export interface Problem {
   readonly kind: ProblemKind;
-  /** Starts in lower case, and does not end with a period. */
+  /** Describes the problem. Starts in lower case, and does not end with a period. */
   readonly text: string;
   /** The consequences and the fix, in complete sentences. Undefined if `text` already contains them. */
   readonly advice?: string | undefined;

@@ -99,7 +99,7 @@ interface PatternIndex {
 const emptyIndex: PatternIndex = { byName: PersistentMap.empty(), lengths: new Map() };
 const noAcls: readonly AccessControlEntry[] = [];
 
-/** Identifies an ACL by its content, because the same ACL must not be created twice. */
+/** Returns a key that identifies an ACL by its content. The key is used to avoid creating the same ACL twice. */
 export function aclContentKey({
   resourceType,
   patternType,

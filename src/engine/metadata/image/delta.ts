@@ -65,7 +65,7 @@ export function idsInEitherImage(a: ComparedParts, b: ComparedParts): ChangedIds
   };
 }
 
-/** The parts of an image that are compared. The image also has other parts, whose changes no listener needs. */
+/** The parts of an image that are compared. No listener needs to know about changes to the other parts. */
 type ComparedParts = Pick<MetadataImage, 'topics' | 'brokers' | 'configs'>;
 
 /** Compares two images. @param touched ids of the topics, brokers and configs to compare */

@@ -215,7 +215,7 @@ export class ImageBuilder {
     return this.#delta;
   }
 
-  /** Completes the topics that the records have changed. */
+  /** Builds the final image of each topic that the applied records have changed. */
   #completeTopics(): void {
     const topics = Array.from(this.#openTopics.values(), ({ name, id, partitions, count }): TopicImage => {
       assert(count === partitions.length, `topic ${name} has ${count} partitions, numbered up to ${partitions.length - 1}`);

@@ -49,9 +49,9 @@ export class ClusterCertificates {
   }
 
   /**
-   * Accepts a connection as the connection of a broker, until the CA of its certificate is retired. Neither a login nor `super.users` can
-   * replace the certificate.
-   * @throws KafkaError SASL_AUTHENTICATION_FAILED unless a trusted CA has issued the certificate of the connection for this broker id
+   * Authenticates a connection as a broker by its certificate. The result is valid until the certificate's CA is retired. A login or an
+   * entry in `super.users` is not enough.
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED unless a trusted CA issued the certificate for this broker id
    */
   acceptBroker(brokerId: number, connection: ClientConnection): void {
     const x509 = connection.peerCertificate?.x509;
@@ -157,7 +157,7 @@ export class ClusterCertificates {
     return { brokerId: this.#options.brokerId, hosts: this.#options.hosts(), publicKey: this.#nextKey.publicKey };
   }
 
-  /** Trusts a CA as the newest CA of the cluster. */
+  /** Adds a CA to this broker's trusted CAs, as the newest CA. */
   async #trust({ certificates, secret }: Change, authorities: readonly Authority[]): Promise<void> {
     const x509 = parsed(() => new X509Certificate(certificates));
     const [key] = parsed(() => parseKeys(secret));
@@ -184,7 +184,7 @@ export class ClusterCertificates {
     await this.files.install(privateKey, { ...issued, chain: `${this.files.chain()[0]}${certificate}` });
   }
 
-  /** Returns the newest CA. @throws KafkaError INVALID_REQUEST if an older CA has issued the certificate of this broker */
+  /** Returns the newest CA. @throws KafkaError INVALID_REQUEST if this broker has no certificate from that CA yet */
   #requireNewest(authorities: readonly Authority[]): Authority {
     const newest = authorities.at(-1)!;
     if (this.files.issuerOf()?.id !== newest.id) throw invalidStep('this broker has no certificate of the new CA yet');

@@ -2,7 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { Random } from '#platform';
 import { deriveSecret } from './keys.ts';
 
-/** Positions in a token: the id of the CA, the id of the token, the expiry time in seconds, the number of joins, and the MAC. */
+/** Byte positions of the fields in a token: CA id, token id, expiry time in seconds, maximum number of joins, and MAC. */
 const layout = { authorityId: 0, id: 16, expiry: 24, maxJoins: 28, mac: 29, end: 45 } as const;
 const validityMs = 30 * 60_000;
 export const maxJoinsPerToken = 100;

@@ -10,7 +10,7 @@ import { brokerIdIn } from './names.ts';
 /** A certificate is replaced when it expires within this time. */
 const renewalPeriodMs = 90 * 86_400_000;
 
-/** The files in `<data directory>/security`. Only the user of the broker can read them. */
+/** The files in `<data directory>/security`. Only the operating system user that runs the broker can read them. */
 const fileNames = {
   /** The CAs that this broker trusts, oldest first. During a rotation, there are several. */
   authority: 'ca.pem',
@@ -201,8 +201,8 @@ export class SecurityFiles {
   }
 
   /**
-   * Replaces the trusted CAs, and deletes the keys of all other CAs. For a new broker, write all other files before this call, because this
-   * call makes {@link exists} true.
+   * Replaces the trusted CAs, and deletes the keys of all other CAs. For a new broker, call this after all other files are written, because
+   * {@link exists} returns true afterwards.
    */
   async trust(authorities: readonly Pick<Authority, 'certificate' | 'key'>[]): Promise<void> {
     const formerIds = this.#trustedIds();

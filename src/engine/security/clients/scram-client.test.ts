@@ -38,7 +38,7 @@ test.each([
   [serverFirst.replace('4096', '1'), '1 iterations'],
   [serverFirst.replace('4096', '4000000000'), '4000000000 iterations'],
   ['', 'invalid SCRAM message'],
-])('the broker message %j is rejected', async (message, reason) => {
+])("the SCRAM client rejects the broker's message %j", async (message, reason) => {
   await expect(send(startExample(), message)).rejects.toThrow(reason);
 });
 

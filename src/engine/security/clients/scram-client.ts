@@ -29,7 +29,7 @@ class ScramExchange implements SaslExchange {
   readonly #options: ScramClientOptions;
   readonly #nonce: string;
   readonly #clientFirst: string;
-  /** The signature that proves that the broker knows the user. Undefined until the client has sent its own proof. */
+  /** The expected server signature, which proves that the broker knows the user. Undefined until the client has sent its own proof. */
   #serverSignature: Buffer | undefined;
 
   constructor(options: ScramClientOptions) {

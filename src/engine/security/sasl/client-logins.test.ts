@@ -280,7 +280,7 @@ test.each([
   expect(await outcome).toMatchObject([{ status }]);
 });
 
-test('a program that cannot authenticate as a broker needs a new connection for each attempt', async () => {
+test('a failed login as a broker closes the connection, so each attempt needs a new connection', async () => {
   const refusal = new Error('the join token is not valid');
   const logins = createLogins({}, { ...noBrokers, hasSelectedMechanism: () => true, authenticate: () => Promise.reject(refusal) });
   const connection = connect();

@@ -85,8 +85,8 @@ export class ClientLogins {
   }
 
   /**
-   * Checks a request of a connection that is {@link ClientConnection.restricted}. Returns undefined if the request may be handled.
-   * Otherwise returns the response.
+   * Checks a request on a {@link ClientConnection.restricted} connection. Returns undefined to let the request through to its handler.
+   * Otherwise returns the response to send.
    */
   intercept(frame: Buffer, connection: ClientConnection): ResponseOrPromise | undefined {
     const login = this.#logins.get(connection);
@@ -154,7 +154,8 @@ export class ClientLogins {
     try {
       return { authBytes: await this.#authenticateBroker(bytes, connection), sessionLifetimeMs: 0n };
     } catch (error) {
-      // Close the connection to slow down guessing: each attempt then needs a new connection. Checking a join token takes a millisecond.
+      // Close the connection, so that each guess needs a new connection. Otherwise guessing would be fast, because checking a join token
+      // takes only a millisecond.
       connection.closeAfterResponses();
       if (error instanceof KafkaError && error.errorName === 'SASL_AUTHENTICATION_FAILED' && connection.listener.protocol !== 'PLAINTEXT')
         this.#options.audit.failedLogin({ host: connection.remote.host, mechanism: 'broker', reason: error.message });
@@ -337,7 +338,7 @@ export class ClientLogins {
       length.writeInt32BE(authBytes.length);
       return [length, authBytes];
     } catch (error) {
-      // Without a request header, there is no way to send an error.
+      // Close the connection. An error response is impossible, because this message has no request header.
       if (error instanceof KafkaError) return 'close';
       throw error;
     }

@@ -5,7 +5,7 @@ import { BoundedMap, getOrInsert } from '#util';
 
 /** Number of wrong passwords that cause no delay. */
 const burst = 10;
-/** After the burst, each wrong password delays the next check by this time. */
+/** Once the allowed burst of wrong passwords is used up, each further wrong password delays the next check by this time. */
 const intervalMs = 250;
 /**
  * Limits of a login queue that is throttled after wrong passwords. The maximum wait is below the shortest client timeout, which is 3 s in
@@ -53,9 +53,8 @@ export type PasswordCheck<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
  * Limits how fast passwords can be guessed, in brokers and gateways. Each user has one FIFO queue per source network. An attempt waits
- * before its password is checked, so the wait does not reveal whether the password is correct. For the same reason, callers may use a cache
- * of valid passwords only inside the check.
- * Queues are never evicted. Queues for invented user names still cannot accumulate, because a failed attempt keeps its queue for only
+ * before its password is checked, so the wait does not reveal whether the password is correct. For the same reason, callers must not
+ * consult a password cache before the wait. Queues are never evicted, but cannot accumulate: a failed attempt keeps its queue for only
  * {@link intervalMs}.
  */
 export class LoginLimiter {
@@ -80,8 +79,8 @@ export class LoginLimiter {
   async run<T>({ user, password, source, connection, isRenewal, signal }: LoginAttempt, check: PasswordCheck<T>): Promise<T | undefined> {
     const guess = password === undefined ? undefined : hash('sha256', `${user.length} ${user}${password}`);
     const isRepeated = connection !== undefined && guess !== undefined && this.#accepted.get(connection) === guess;
-    // Forget this connection's accepted password as soon as an attempt uses another password. Several clients may share one proxy
-    // connection. They could otherwise test guesses against the accepted password without waiting.
+    // Forget the password that was accepted on this connection as soon as an attempt uses a different password. Otherwise, other clients
+    // behind the same proxy connection could guess passwords without being throttled.
     if (connection !== undefined && !isRepeated) this.#accepted.delete(connection);
     let result: T | undefined;
     try {
@@ -130,7 +129,7 @@ class LoginQueue {
    */
   readonly #wrong = new BoundedMap<string, true>(burst);
   #running = 0;
-  /** Monotonic time at which the token bucket is full again after the failed attempts. */
+  /** Monotonic time at which the token bucket will be full again. Failed login attempts take tokens from it. */
   #fullAt = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -178,7 +177,7 @@ class LoginQueue {
     return promise.finally(() => signal?.removeEventListener('abort', leave));
   }
 
-  /** A queue is throttled while wrong passwords have taken more than half of its tokens. */
+  /** The limits of this queue. Stricter limits apply while wrong passwords have used up more than half of its token bucket. */
   get #limits(): typeof ordinaryLimits {
     return this.#fullAt - this.#clock.monotonic() > (burst / 2) * intervalMs ? throttledLimits : ordinaryLimits;
   }

@@ -73,7 +73,7 @@ export class LoginPolicy {
     return this.settings.mechanisms.some((mechanism) => mechanism !== 'OAUTHBEARER');
   }
 
-  /** Returns undefined unless an enabled mechanism accepts this user with this password. */
+  /** Verifies a user's password. Returns undefined if no enabled SASL mechanism accepts it. */
   async verifyPassword(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
     return password === '' ? undefined : this.#passwords.verify(user, password, schedule);
   }

@@ -28,7 +28,7 @@ test('waiting logins start round-robin across sources, and round-robin across th
   expect(starts).toEqual(['0: A x', '1: A x', '2: B z', '3: A y', '4: A x']);
 });
 
-test('one user name runs at most slotsPerUser logins at a time, and its logins start round-robin across sources', async () => {
+test('at most slotsPerUser logins of one user run at a time, and waiting logins start round-robin by source', async () => {
   const starts = await startsOf({ slots: 5, slotsPerUser: 1 }, ['A x', 'A x', 'A x', 'B x', 'A y']);
 
   expect(starts).toEqual(['0: A x', '0: A y', '1: A x', '2: B x', '3: A x']);

@@ -35,7 +35,8 @@ export interface LoginLimits {
   /** Called with the user name that the client has sent, as soon as the name is known. The name is not verified yet. */
   onUser(user: string): void;
   /**
-   * Runs the password check `check` when the login limits allow it. No code outside of `check` may depend on whether the password is right.
+   * Runs the password check `check` when the login limits allow it. Put all code that depends on whether the password is correct inside
+   * `check`.
    * @throws TooManyLoginsError
    */
   run(

@@ -61,11 +61,11 @@ test.each([
     error: 'Java classes cannot verify logins',
   },
   { settings: { 'plain.sasl.jaas.config': 'user_alice=secret' }, error: 'not a JAAS configuration' },
-])('a broker does not start with $settings', ({ settings, error }) => {
+])('a broker does not start with the invalid SASL settings $settings', ({ settings, error }) => {
   expect(() => read(settings)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: expect.stringContaining(error) }));
 });
 
-test('a listener with no expected issuer, audience or callback handler warns that it rejects tokens with either claim', () => {
+test('without an expected issuer, audience or callback handler, a listener warns that it rejects tokens with iss or aud', () => {
   const warnings: string[] = [];
 
   expect(read(signed, warnings).tokens).toMatchObject({ refusesClaims: true });

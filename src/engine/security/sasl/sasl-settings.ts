@@ -128,8 +128,8 @@ function readTokenSettings(listener: string, configs: ListenerConfigs, warn: War
     ...(scopes !== undefined && { required: { scopes: scopes.split(/\s+/), claim: option('ScopeClaimName') ?? 'scope' } }),
   };
   if (settings.keysUrl === undefined) return settings;
-  // Let the listener start even if neither an expected issuer nor an expected audience is set. Tokens that users sign themselves need
-  // neither claim. Kafka starts in this case too, unless it uses its callback handler for signed tokens.
+  // Start the listener even without an expected issuer or audience, because self-signed tokens need neither. Kafka also starts in this
+  // case, unless it uses its callback handler for signed tokens.
   const saysNothing = expectedClaims.every(({ isSet, waiver }) => !isSet(settings) && !configs.isSet(waiver, 'OAUTHBEARER'));
   if (saysNothing && handler !== 'signed tokens') {
     const names = expectedClaims.map(({ setting }) => setting).join(' and ');

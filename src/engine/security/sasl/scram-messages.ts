@@ -16,7 +16,10 @@ export interface ClientFinalMessage {
   readonly withoutProof: string;
 }
 
-/** Returns undefined if the message is invalid, or if it requires channel binding, which Kafka does not support. */
+/**
+ * Parses the first SCRAM message of a client. Returns undefined if the message is invalid, or if it requires channel binding, which Kafka
+ * does not support.
+ */
 export function parseClientFirst(bytes: Buffer): ClientFirstMessage | undefined {
   const text = bytes.toString();
   const [binding, authorization = '', userField, nonceField, ...extensions] = text.split(',');

@@ -87,7 +87,12 @@ test('a recorded exchange cannot be replayed', async () => {
   await expect(send(replayed, final)).rejects.toThrow(failure);
 });
 
-test.each(['abc', 'server', 'xabcserver', 'abcserverx'])('nonce %s in the last message is rejected (CVE-2024-56128)', async (nonce) => {
+test.each([
+  'abc',
+  'server',
+  'xabcserver',
+  'abcserverx',
+])('a client-final message with the wrong nonce %s is rejected (CVE-2024-56128)', async (nonce) => {
   const server = await createServer();
   const first = 'n,,n=user,r=abc';
   const serverFirst = await send(server, first);

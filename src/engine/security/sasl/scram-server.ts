@@ -97,7 +97,7 @@ export class ScramServer implements SaslServer {
 }
 
 const examples = new WeakMap<ScramCredentialsImage, ScramCredential>();
-/** Used if the cluster has no users. */
+/** A dummy credential, used if the cluster has no users. */
 const noCredential: ScramCredential = {
   salt: Buffer.alloc(scramSaltBytes),
   iterations: minScramIterations,
@@ -118,7 +118,7 @@ function createFakeCredential(user: string, mechanism: ScramMechanism, credentia
   const { salt, iterations, serverKey } = example;
   const random = sign(mechanism, serverKey, user);
   if (isSharedPassword(example)) return { salt: markAsSharedPassword(random).subarray(0, salt.length), iterations };
-  // Kafka's tools create salts that consist of digits and small letters.
+  // If the example salt has only digits and lowercase letters, use the same alphabet. Kafka's tools create such salts.
   const isText = /^[0-9a-z]+$/.test(salt.toString('latin1'));
   const bytes = isText ? Buffer.from(BigInt(`0x${random.toString('hex')}`).toString(36)) : random;
   return { salt: bytes.subarray(-salt.length), iterations };

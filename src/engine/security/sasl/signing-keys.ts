@@ -8,8 +8,8 @@ import { readProviderTls } from '../tls/key-stores.ts';
 
 const fetchTimeoutMs = 5_000;
 /**
- * Delays between requests for the signing keys. They limit the load, because any unauthenticated client can trigger a request with a token
- * that names an unknown key. The delay is short only while the broker has no keys, because all logins fail until it gets them.
+ * Delays between requests for the signing keys. The delays limit the load, because any client can trigger a request by sending a token with
+ * an unknown key. While the broker has no keys at all, the delay is short, because all logins fail.
  */
 const retryDelays = backoffs.external;
 /** How long logins wait for a scheduled refresh before they use the keys that the broker has. */
@@ -67,7 +67,8 @@ export class SigningKeys {
     const isFile = url.protocol === 'file:';
     const isDue = !isFile && clock.monotonic() >= this.#refreshAt;
     if (isFile) this.#readChangedFile();
-    // Only logins start a refresh, so an idle broker can have keys that the provider withdrew long ago.
+    // If the refresh is long overdue, wait until it completes. Only logins trigger a refresh, so an idle broker may still have keys that
+    // the provider withdrew long ago.
     const isOverdue = clock.monotonic() >= this.#refreshAt + refreshMs;
     if (isDue) await (isOverdue ? this.#startRefresh() : this.#startRefreshAndWaitBriefly());
     const known = this.#keys;
@@ -125,7 +126,10 @@ export class SigningKeys {
     }
   }
 
-  /** @throws Error if the text is not a key set */
+  /**
+   * Replaces the signing keys with the key set in `text`.
+   * @throws Error if the text is not a key set
+   */
   #replaceKeys(text: string): void {
     const { keys } = (JSON.parse(text) ?? {}) as { keys?: unknown };
     if (!Array.isArray(keys)) throw new Error('the JSON has no list "keys"');

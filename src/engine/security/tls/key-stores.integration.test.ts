@@ -67,7 +67,7 @@ test('PEM and PKCS12 files contain the same certificates and key', async () => {
   }
 });
 
-test('a PKCS12 truststore trusts its trusted entries and the certificates of its keys, but not their issuers, as in Java', async () => {
+test('as in Java, the trusted entries and key certificates in a PKCS12 truststore are trusted, but their issuers are not', async () => {
   // Written by keytool: the key `leaf` of the CA `ca`, the key `second`, and the trusted entry `third`.
   const location = join(import.meta.dirname, 'keys-and-trusted-entry.p12');
   const subjects = (pem: string) => pem.split(/(?=-----BEGIN)/).map((each) => new X509Certificate(each).subject);
@@ -157,7 +157,7 @@ test('a legacy key has different errors for a wrong password and for an unsuppor
   await expect(read(encryptWith('PBE-SHA1-RC4-128', 100_001))).rejects.toThrow('Convert the key with: openssl pkcs8');
 });
 
-test('the explanation of a wrong key password names the setting', async () => {
+test('the error for a wrong key password names the setting', async () => {
   const settings = {
     'ssl.keystore.key': readFileSync(path('encrypted.pem'), 'utf8'),
     'ssl.keystore.certificate.chain': broker.cert,

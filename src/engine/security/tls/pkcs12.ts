@@ -26,8 +26,8 @@ function useNativeKeyDerivation(): void {
 }
 
 /**
- * Implements the digest interface of node-forge with Node. Each digest hashes its input, and then the result again, `rounds` times in
- * total.
+ * Implements node-forge's digest interface with Node's crypto module. The digest hashes repeatedly, `rounds` times in total. Each round
+ * hashes the result of the previous round.
  */
 function toNativeDigest(digest: Digest, rounds: number): Digest {
   let input = '';
@@ -72,8 +72,8 @@ export interface Pkcs12Content {
   /** The certificate of the first private key, followed by the certificates of its issuers. */
   readonly chain: readonly string[];
   /**
-   * The certificates that Java trusts if the file is a truststore. These are the trusted entries and the certificate of each key, but not
-   * that certificate's issuers. In a file without keys, all certificates are trusted, because OpenSSL does not mark trusted entries.
+   * The certificates that Java trusts if the file is a truststore: the trusted entries, and each key's own certificate without its issuers.
+   * In a file without keys, all certificates are trusted, because OpenSSL does not mark trusted entries.
    */
   readonly trusted: readonly string[];
 }
@@ -115,7 +115,8 @@ function findChain(certificates: readonly StoredCertificate[], key: string): Sto
   while (next !== undefined) {
     const { x509 } = next;
     chain.push(next);
-    // A file can contain a certificate twice, and two CAs with the same subject.
+    // Skip certificates that are already in the chain, and verify the issuer's signature. A file can contain duplicates, or two CAs with
+    // the same subject.
     const others = certificates.filter((other) => chain.every(({ pem }) => pem !== other.pem));
     next = others.find((other) => x509.checkIssued(other.x509) && x509.verify(other.x509.publicKey));
   }

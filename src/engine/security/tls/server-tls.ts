@@ -77,7 +77,8 @@ const faults = new Map([
 export function explainTlsFault(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   const code = isError(error) && 'code' in error ? String(error.code) : '';
-  // A wrong password can also look like an invalid key to OpenSSL. About 1 in 256 wrong passwords yields a valid padding by chance.
+  // Mention the password too, because OpenSSL can report a wrong password as an invalid key. This happens for about 1 in 256 wrong
+  // passwords, which yield a valid padding by chance.
   const fault =
     faults.get(code) ??
     `ssl.keystore.location: the certificate or the private key is not valid (${code || String(error)}). If the key is encrypted, check ssl.key.password`;

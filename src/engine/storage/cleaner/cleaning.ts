@@ -98,7 +98,7 @@ export class Cleaning {
   async #buildOffsetMap(): Promise<{ keys: OffsetMap; mappedUpTo: bigint }> {
     const { from, to } = this.#section;
     const { dedupeBufferBytes, loadFactor } = this.#settings;
-    // The dirty section has at most one key per offset, so a smaller map may be enough.
+    // Limit the size of the map to the number of offsets in the dirty section, because each offset has at most one key.
     const slots = Math.min(Math.floor(dedupeBufferBytes / bytesPerKey), Math.ceil(Number(to - from) / loadFactor) + 2);
     const keys = new OffsetMap({ base: from, slots, loadFactor });
     const transactions = new TransactionTracker(this.#log.segments.abortedTransactions(from, to));

@@ -126,7 +126,7 @@ describe('other operations during a compaction', () => {
     });
   });
 
-  test('a truncation aborts a compaction of the same records, unless segments are being replaced: then the truncation fails', async () => {
+  test('a truncation aborts a compaction of the same records, but fails if the compaction is already replacing segments', async () => {
     let rejected = 0;
     await sweepMicrotasks(7, async (runPartly) => {
       const { world, log, directory } = await createDirtyLog();

@@ -24,8 +24,8 @@ export interface LogDirectoryOptions {
   /** Memory for compaction and for searches by timestamp. Default: no limit. */
   decompression?: DecompressionAccount;
   /**
-   * Whether this is a migration from or to Apache Kafka. In the first case, Kafka may have crashed while it used the directory. In the
-   * second case, Kafka opens the directory next. See {@link LogHost.savesRecentBatches}.
+   * Whether the directory is being migrated from or to Apache Kafka. When migrating from Kafka, the directory may have been left by a Kafka
+   * crash. When migrating to Kafka, Kafka is the next to open the directory. See {@link LogHost.savesRecentBatches}.
    */
   isMigration?: boolean;
   /** Whether retention and compaction wait until records are in a bucket; see `ReplicaLog.uploaded`. */

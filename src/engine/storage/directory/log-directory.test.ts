@@ -302,7 +302,7 @@ describe('opening and closing a data directory', () => {
     expect(await contentOf(restarted)).toEqual(['0:a', '1:b', '2:c', '3:d']);
   });
 
-  test('after a switch to flush=os on a full disk, earlier records count as flushed only once they would survive a broker kill', async () => {
+  test('after a switch to flush=os on a full disk, buffered records do not count as flushed until they are written to the file', async () => {
     const world = startWorld();
     const { log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);

@@ -85,7 +85,10 @@ const evictionCheckMs = 60_000;
  * space.
  */
 const tailExpiryMs = 30_000;
-/** Pause after saving an idle log, as a multiple of the time that the save took. So saving takes at most a quarter of the time. */
+/**
+ * How long to pause after saving an idle log, as a multiple of the duration of the save. With this factor, saving takes at most a quarter
+ * of the time.
+ */
 const idleSavePause = 3;
 
 /**
@@ -126,7 +129,7 @@ export class LogDirectory {
   readonly #replacementUpdate = new SingleFlight(() =>
     this.#health.runDiskOperation(() => forgetKeptEntriesOf(this.#replacements, this.#host.disk, this.path)),
   );
-  /** Partition directories that are being renamed because of a deletion, until the new name is on disk. By lowercase name. */
+  /** Pending renames of deleted partition directories, keyed by lowercase directory name. An entry stays until the new name is on disk. */
   readonly #renaming = new Map<string, Promise<void>>();
   readonly #removals: DelayedRemovals;
   readonly #checkpoints: DirectoryCheckpoints;
@@ -307,7 +310,7 @@ export class LogDirectory {
   /** Saves the epoch of a new registration for {@link lastBrokerEpoch}, in the background. */
   saveBrokerEpoch(brokerEpoch: bigint): void {
     if (this.#isClosing) return;
-    // An error takes the data directory offline.
+    // If this save fails, `runDiskOperation` takes the data directory offline.
     const save = async () => {
       this.#lastRun.forgetLostPartitions();
       await writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] });
@@ -360,10 +363,11 @@ export class LogDirectory {
   }
 
   /**
-   * Creates the empty log of a partition. The log has no files until its first records, so an unused partition does not exist after a
-   * restart. The broker then creates it again from the metadata.
-   * @throws KafkaError INVALID_TOPIC_EXCEPTION; TOPIC_ALREADY_EXISTS; KAFKA_STORAGE_ERROR, a {@link NoSpaceError} if the disk is full,
-   * a {@link PartitionNameError}
+   * Creates the empty log of a partition. No files are created until the first append. After a restart, the broker recreates an unused
+   * partition from the metadata.
+   * @throws KafkaError INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS or KAFKA_STORAGE_ERROR
+   * @throws {@link NoSpaceError} if the disk is full
+   * @throws {@link PartitionNameError} if the disk cannot store a partition with this name
    */
   async createPartition(topic: string, partition: number, topicId: string, config?: LogConfig): Promise<PartitionLog> {
     this.#health.assertOnline();
@@ -658,7 +662,7 @@ export class LogDirectory {
     const lastRun = new LastRun({ disk, path, recoveryPoints, isStrict, incarnationId, isMigration, isCopy: this.#lock.isCopyOfLocked });
     this.#lastRun = lastRun;
     await lastRun.startRecovery();
-    // Write the format file only after the run marker. The run marker must first record that the format file was missing.
+    // Write the format file after the run marker, because the marker must record whether the format file was missing.
     await writeFormatNumber(disk, path);
     quarantine.load();
     const repairs = new Repairs({ disk, logger, quarantine, lastRun });

@@ -47,7 +47,7 @@ export class OffsetCheckpoint {
     if (entry) this.#preserved.set(key, entry);
   }
 
-  /** Stops keeping the old entry of a corrupt partition, because its log was deleted or renamed. */
+  /** Stops preserving the checkpoint entry of a corrupt partition. Call this when the partition's log was deleted or renamed. */
   stopPreservingEntry(topic: string, partition: number): void {
     this.#preserved.delete(keyOf({ topic, partition }));
   }

@@ -18,9 +18,9 @@ import type { Repairs } from '../recovery/repairs.ts';
 import type { DirectoryCheckpoints } from './directory-checkpoints.ts';
 
 /**
- * Maximum number of bytes that recovery rewrites after a crash. Recovery rewrites the records above the recovery point, because they may
- * not be on disk. The limit matters for logs with flush=os, which may have many gigabytes of such records. All other logs together have at
- * most the size of the journal, plus about one second of writes.
+ * Maximum number of bytes that recovery rewrites after a crash. The records above the recovery point are rewritten, because they may not be
+ * on disk. Logs with flush=os can have many gigabytes of such records. In all other logs, these records total at most the journal size plus
+ * about one second of writes.
  */
 const maxRewrittenBytes = 1024 * 1024 * 1024;
 /**
@@ -65,7 +65,7 @@ export class PartitionLoader {
   readonly #options: PartitionLoaderOptions;
   /** Logs whose recovered state may not be on disk yet. */
   readonly #unsaved: PartitionLog[] = [];
-  /** Findings of recovery whose repair is deferred until the checkpoint files match the recovered logs. */
+  /** Problems that recovery has found, but not repaired yet. The repairs wait until the checkpoint files match the recovered logs. */
   readonly #deferred: { owner: Owner; findings: readonly Finding[] }[] = [];
   #rewrittenBytes = 0;
 

@@ -87,7 +87,7 @@ test('if the last segment of a log was overwritten, the recovery point is report
   expect(summary).toMatchObject({ damagedRanges: [], logEndOffset: 18n, formerEndOffset: 24n, isFormerEndExact: false });
 });
 
-test('a missing segment is reported as damage, also in a usable log that may have offset gaps', async () => {
+test('a missing segment is reported as damage, even if the log is usable and allows offset gaps', async () => {
   const world = startWorld();
   await writeLog(world);
   world.disk.remove(pathOf(6));

@@ -22,7 +22,7 @@ import type { FailedPartition } from './partition-loader.ts';
 
 const markerOffsets = ['logStartOffset', 'highWatermark', 'endOffset', 'purgedTombstonesBefore'] as const;
 const appendBytes = 1024 * 1024;
-/** An empty batch can cover at most 2^31 offsets. */
+/** Maximum number of offsets in one empty batch. It stays below 2^31, because the offset delta of a batch is an int32. */
 const maxEmptyOffsets = 2n ** 30n;
 
 /** What is known about a corrupt log without reading it. */
@@ -80,7 +80,7 @@ export function stateOfOpenLog({ logStartOffset, highWatermark, logEndOffset, co
   };
 }
 
-/** The state of a log that was corrupt at startup. */
+/** Reads the offsets of a log from the checkpoint files. Used for a log that was corrupt at startup. */
 export function stateInCheckpoints(checkpoints: DirectoryCheckpoints, { topic, partition }: SalvagedReplica): CorruptLogState {
   return {
     logStartOffset: checkpoints.logStartOffsets.find(topic, partition) ?? 0n,
@@ -186,8 +186,8 @@ async function scan(log: CorruptLog, visit: Visit = () => undefined): Promise<Sc
   const formerEndOffset = maxOffset(logEndOffset, maxOffset(log.endOffset, log.highWatermark));
   const hasItsEnd = formerEndOffset === logEndOffset && (log.isEndExact || !intact.isDamagedAtEnd);
   if (!hasItsEnd) openTransactionOffset ??= transactions.values().next().value?.currentTxnFirstOffset;
-  // Write the abort markers in the current leader epoch. No leader has written in that epoch, so followers truncate their own records at
-  // these offsets.
+  // Write the abort markers in the current leader epoch, in which no leader has written yet. The epoch mismatch makes followers truncate
+  // their own records at these offsets.
   for (const [index, id] of [...(hasItsEnd ? undecided : transactions).keys()].entries())
     await visit(abort(id, intact.endOffset + BigInt(index), log.leaderEpoch));
   const summary = {
@@ -286,7 +286,7 @@ export function readMarker(disk: Disk, directory: string): (CorruptLogState & Om
   }
 }
 
-/** Returns the partition that a directory belongs to, if the directory is left from an unfinished salvage. Otherwise returns undefined. */
+/** If a directory is left from an unfinished salvage, returns its partition as a failed partition. Otherwise returns undefined. */
 export function findUnsalvagedPartition(disk: Disk, directory: string): FailedPartition | undefined {
   const marker = readMarker(disk, directory);
   if (marker === undefined) return undefined;

@@ -76,7 +76,7 @@ export class BackgroundWrites {
     return !this.#isStopped && this.#bytes + bytes <= this.#options.maxBytes && this.#options.hasSpace();
   }
 
-  /** Call this after an append to a file. */
+  /** Schedules a background write. Call this after each append to a file. */
   added(file: PendingFile, bytes: number): void {
     this.#bytes += bytes;
     if (file.unwrittenBytes >= chunkBytes) {

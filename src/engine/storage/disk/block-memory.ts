@@ -25,8 +25,8 @@ export class BlockMemory {
   }
 
   /**
-   * Call this when a read has returned a part of this memory. The memory is then left to the garbage collector instead of being freed
-   * explicitly, because readers do not report when they are done.
+   * Marks this memory as shared with a reader. Only the garbage collector frees shared memory, because readers do not report when they are
+   * done.
    */
   share(): void {
     this.#isShared = true;

@@ -152,8 +152,8 @@ export class BufferedFile implements DiskFile {
   }
 
   /**
-   * Marks the parts of the file that were evicted from the page cache as unverified. Call this regularly, because an eviction goes
-   * unnoticed once another program has reloaded the part. Yields often, so that the caller can pause.
+   * Marks evicted parts of the file as unverified. Call this regularly: if another program loads a part back into the page cache, the
+   * eviction can no longer be detected. Yields often, so that the caller can pause.
    */
   *forgetAllEvicted(): Generator<void> {
     for (const { from, to } of this.#verifiedParts.ranges(this.#writtenTo(), lookedUpBytes)) {
@@ -172,7 +172,7 @@ export class BufferedFile implements DiskFile {
     this.#changes++;
     if (this.#unwritten.length > 0) {
       assert(size >= this.#size, `${this.path} has appended bytes that were not written before a truncation`);
-      // A failed write may have left bytes after those that are still in memory.
+      // Truncate the file only if it is too long. A failed write may have left extra bytes beyond the end of the buffered data.
       if (this.#file.size > size) this.#file.truncate(size);
       return;
     }
@@ -194,7 +194,8 @@ export class BufferedFile implements DiskFile {
   async writeAndSync(): Promise<void> {
     const hasUnwritten = this.#unwritten.length > 0;
     if (hasUnwritten && !this.#writes!.hasSpaceFor(this)) throw new NoSpaceError(this.path);
-    // If the rest of the file is on disk, a single write that syncs its own bytes is enough. This saves a switch to another thread.
+    // If the rest of the file is already durable, use one write-through (O_DSYNC) write instead of a write and an fsync. This saves a
+    // switch to another thread.
     if (hasUnwritten && this.#file.canWriteThrough && this.#changes === this.#syncedChanges && !this.#running)
       return this.#writeInBackground(true);
     await this.settle();
@@ -270,7 +271,7 @@ export class BufferedFile implements DiskFile {
     const end = position + length + maxReadAheadBytes;
     const pageStart = position - (position % maxPageBytes);
     if (length === 0 || !this.#verifiedParts.overlaps(pageStart, end) || this.#file.isInPageCache?.(position, length)) return;
-    // If the page at `position` is still cached, the bytes before `position` stay verified. Otherwise a sequential reader would invalidate
+    // Keep the bytes before `position` verified if the page at `position` is still cached. Otherwise, a sequential reader would invalidate
     // parts that slower readers still need.
     this.#verifiedParts.remove(this.#file.isInPageCache?.(position, 1) ? position : pageStart, end);
   }

@@ -52,7 +52,7 @@ export class DirectoryHealth {
    */
   handleDiskError(error: unknown, path: string): KafkaError {
     if (this.#failure) return this.#failure;
-    // This error was already handled here.
+    // A KafkaError means that this method has already handled the error.
     if (error instanceof KafkaError) return error;
     if (error instanceof DiskError && error.isDiskFull) {
       this.#options.full();

@@ -10,8 +10,8 @@ export function markDiskFailure(disk: Disk, directory: string): void {
   try {
     disk.open(`${directory}/${ownFiles.diskFailure}`, 'create').close();
   } catch {
-    // Ignore the error, because the disk may accept no more files. Without the marker, recovery rewrites the records in place instead of
-    // replacing the files.
+    // Ignore the error, because the disk may be unable to create files. If the marker is missing, recovery rewrites the records in place
+    // instead of replacing the files.
   }
 }
 

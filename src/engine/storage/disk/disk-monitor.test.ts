@@ -120,7 +120,7 @@ describe('disk monitor: free space', () => {
     return { world, lines, directory, log, state, append };
   }
 
-  test('when a disk fills up, the broker logs a warning, and later rejects records to reserve space for metadata and committed offsets', async () => {
+  test('as a disk fills up, the broker first warns, then rejects records to keep space for metadata and committed offsets', async () => {
     const { world, lines, directory, log, state, append } = await almostFull(15 * kib);
     expect(directory.monitor.state).toBe('low');
 

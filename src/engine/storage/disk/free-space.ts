@@ -17,14 +17,14 @@ const maxWarningBytes = 4096 * mebibyte;
  */
 const recoveryFactor = 1.25;
 /**
- * The disk counts as exhausted when the free space is below both limits: this share of the reserved space, and `maxExhaustedBytes`. In this
- * state, even writes of metadata may fail.
+ * The disk counts as exhausted when its free space is below both `maxExhaustedBytes` and this fraction of the reserved space. Even metadata
+ * writes may then fail.
  */
 const exhaustedShare = 1 / 16;
 const maxExhaustedBytes = mebibyte / 4;
 /**
- * How long the disk counts as full after a write has failed with ENOSPC, unless statfs reports more free space earlier. The disk may reject
- * writes although statfs reports free space, for example because of a quota or a lack of inodes.
+ * How long the disk counts as full after a write has failed with ENOSPC. The period ends early if statfs reports more free space. Writes
+ * can fail despite free space, for example because of a quota or a lack of inodes.
  */
 const fullAfterFailedWriteMs = 10_000;
 
@@ -77,7 +77,7 @@ export class FreeSpace {
   readonly #path: string;
   readonly #unwrittenBytes: () => number;
   #freeBytes: number | undefined;
-  /** Size of the records that were not in their log files yet at the last measurement. */
+  /** Size of the records that still had to be written to their log files when the free space was last measured. */
   #promisedBytes = 0;
   #totalBytes: number | undefined;
   #lastWriteFailure: { readonly at: number; readonly freeBytes: number; readonly level: SpaceLevel } | undefined;

@@ -2,8 +2,8 @@ import type { Clock } from '#platform';
 import { SyncSampler } from './sync-sampler.ts';
 
 /**
- * A gap between two readings of the clock counts as fsync time only up to this length. A longer gap usually means that the operating system
- * has suspended the broker, not that the disk is slow.
+ * Maximum time between two clock readings that is counted as fsync time. A longer gap usually means that the operating system has suspended
+ * the broker, not that the disk is slow.
  */
 const maxMeasuredGapMs = 1000;
 

@@ -11,7 +11,7 @@ const maxSampleAgeMs = 6000;
 const tickMs = 20;
 /**
  * Assumed number of parallel fsyncs: the default size of Node's thread pool. If only one thread runs fsyncs, their latency is
- * overestimated. That error is too small to make the disk count as slow.
+ * overestimated, but not by enough to mark the disk as slow.
  */
 const parallelSyncs = 4;
 /** Do not sample a long fsync while records arrive faster than 20 MB/s, because even a healthy disk needs time for that many bytes. */
@@ -23,7 +23,7 @@ export class SyncSampler {
   appendedBytes = 0;
   readonly #clock: Clock;
   readonly #samples: { readonly endedAt: number; readonly durationMs: number }[] = [];
-  /** Infinity during a sample. */
+  /** Monotonic time of the next sample; Infinity while a sample is running. */
   #nextSampleAt = Number.NEGATIVE_INFINITY;
   #completedSyncs = 0;
 
@@ -39,7 +39,8 @@ export class SyncSampler {
   }
 
   /**
-   * Milliseconds since the next sample became due. This grows while no fsync starts that could be measured. Negative if no sample is due.
+   * Milliseconds since the next sample became due. The value grows until an fsync starts and can be measured. Negative if no sample is due
+   * yet.
    */
   get idleMs(): number {
     return this.#clock.monotonic() - this.#nextSampleAt;
@@ -69,8 +70,8 @@ export class SyncSampler {
   }
 
   /**
-   * Counts a completed operation without measuring it. For an operation that is unsuitable as a sample, skip {@link start} and call this at
-   * the end.
+   * Counts a completed operation without measuring its duration. To exclude an operation from the samples, do not call {@link start}, and
+   * call this method when the operation ends.
    */
   readonly countSync = (): void => {
     this.#completedSyncs++;

@@ -234,7 +234,7 @@ describe('after a crash at any time, a log contains all flushed records and no g
     await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), play), { numRuns: 500 });
   });
 
-  test('recovery treats a batch without its last bytes as a lost write, even if the next batch is incomplete too', async () => {
+  test('recovery treats a batch whose last bytes are missing as a lost write, even if the next batch is incomplete too', async () => {
     const append = (records: number, size: number): Step => ({ act: 'append', records, size });
 
     await play([append(1, 9), append(2, 112), append(3, 176)], 49823644);

@@ -15,7 +15,11 @@ test.each([
   { bytes: large, busyLogs: 16, expected: false, because: 'it is large' },
   { bytes: large, busyLogs: 100, expected: true, because: 'too many logs would need their own fsync' },
   { bytes: 9000, busyLogs: 10_000, expected: false, because: 'it is very large' },
-])('an append of $bytes bytes with $busyLogs busy logs uses the journal: $expected, because $because', ({ bytes, busyLogs, expected }) => {
+])('an append of $bytes bytes with $busyLogs busy logs gets belongsInJournal = $expected, because $because', ({
+  bytes,
+  busyLogs,
+  expected,
+}) => {
   expect(durabilityOf().belongsInJournal(bytes, busyLogs)).toBe(expected);
 });
 
@@ -42,7 +46,7 @@ test('with isStrict, records count as durable only when the recovery point is sa
   expect(durability.flushedOffset).toBe(2n);
 });
 
-test('for any order of events, recovery would find all flushed records, and the requested disk operations flush the rest', () => {
+test('for any order of events, flushed records are recoverable, and the requested disk operations flush all other records', () => {
   const event = fc.constantFrom('small', 'small', 'large', 'start commit', 'commit', 'refuse', 'start sync', 'sync', 'truncate');
   fc.assert(
     fc.property(fc.array(event, { maxLength: 60, size: 'max' }), (events) => {

@@ -22,8 +22,8 @@ import assert from 'node:assert/strict';
 import { maxOffset, minOffset } from '#protocol';
 
 /**
- * If more logs than this get large appends, the journal accepts larger appends. The reason is that bypassing the journal costs one fsync
- * per log.
+ * If more than this number of logs get large appends, the journal raises its size limit for appends. Otherwise, each of these logs would
+ * bypass the journal and need its own fsync.
  */
 const maxLogsWithSmallFsyncs = 16;
 /** Appends larger than this multiple of `log.journal.max.append.bytes` always bypass the journal, however many logs are busy. */
@@ -45,7 +45,7 @@ export interface DurabilityOptions {
   /** `log.journal.max.append.bytes`; undefined if the log must not use the journal. */
   readonly maxJournalAppendBytes: number | undefined;
   /**
-   * Whether records count as durable only after a recovery point above them is saved. Recovery can then always distinguish corruption from
+   * If true, records count as durable only once the saved recovery point covers them. Recovery can then always distinguish corruption from
    * a torn write.
    */
   readonly needsRecoveryPoint: boolean;
@@ -62,12 +62,9 @@ export class Durability {
   #durableOffset: bigint;
   /** The running fsync covers the records below this offset. */
   #syncingOffset = 0n;
-  /** The fsynced journal frames end at this offset. */
+  /** The log offset up to which records were fsynced in the journal. */
   #journaledOffset = 0n;
-  /**
-   * The offset range that covers all records that are missing from the journal. This hole no longer matters once `syncedOffset` reaches its
-   * end.
-   */
+  /** One offset range that covers all records missing from the journal. The range is ignored once `syncedOffset` reaches its end. */
   #hole: { from: bigint; to: bigint };
   /**
    * Records below this offset may have been buffered in memory instead of being written to their log file at once; see {@link
@@ -123,25 +120,25 @@ export class Durability {
   }
 
   /**
-   * Whether an append should be made durable by the journal rather than by an fsync of the log file. The journal needs only one fsync for
-   * all logs, but records are then written twice. So large appends bypass the journal: an fsync costs only as much as writing some tens of
-   * kilobytes.
-   * @param busyLogs number of logs that currently get large appends. With many busy logs, the journal accepts larger appends, because each
-   * fsync of a log file would cover fewer appends
+   * Whether to make an append durable through the journal instead of an fsync of the log file. The journal needs only one fsync for all
+   * logs, but writes the records a second time. Large appends bypass the journal, because writing some tens of kilobytes costs as much as
+   * an fsync.
+   * @param busyLogs number of logs that currently get large appends. With many busy logs, each fsync covers fewer appends, so the journal
+   * accepts larger appends
    */
   belongsInJournal(bytes: number, busyLogs: number): boolean {
     const factor = Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
     return this.mayDeferWrites && bytes <= this.#maxJournalAppendBytes! * factor;
   }
 
-  /** Whether the log's own files should be fsynced now, although no flush needs it. */
+  /** Whether the log's files should be fsynced before any flush needs it, because many bytes were journaled since their last fsync. */
   get wantsEarlySync(): boolean {
     return this.#journaledBytesSinceSync >= earlySyncBytes;
   }
 
   /**
-   * Whether `offset` can be saved as the log start offset now. False if `offset` may be inside a batch that is durable only in the journal.
-   * Recovery could not restore that batch.
+   * Whether `offset` can be saved as the log start offset now. False if it may lie inside a batch that so far is durable only in the
+   * journal. Recovery could then not restore the batch.
    */
   mayStartAt(offset: bigint): boolean {
     return this.#deferredOffset <= this.#syncedOffset || offset <= this.#syncedOffset || offset >= this.#logEndOffset;
@@ -173,8 +170,8 @@ export class Durability {
   }
 
   /**
-   * Call this when the log's own files are fsynced. @param isTruncating whether a truncation is still not durable, because it started after
-   * this sync
+   * Call this after the log's own files have been fsynced.
+   * @param isTruncating true if a truncation started after this sync, and so is not durable yet
    */
   synced(isTruncating: boolean): void {
     this.#syncedOffset = maxOffset(this.#syncedOffset, this.#syncingOffset);

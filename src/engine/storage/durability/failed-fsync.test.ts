@@ -174,7 +174,7 @@ test('a failed fsync during recovery takes the data directory offline, and the n
   expect(await contentAfterPowerFailure(world)).toEqual(['0:a']);
 });
 
-test('after a disk error, the next start replaces the files that may not be on disk with copies, because ext4 may lose overwritten blocks', async () => {
+test('after a disk error, the next start replaces unsynced files with copies, because ext4 may lose overwritten blocks', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 }, { journalFileBytes: 0 });
   for (const text of ['a', 'b', 'c', 'd']) await produce(log, text);
@@ -198,7 +198,7 @@ test('after a disk error, the next start replaces the files that may not be on d
   expect(await contentAfterPowerFailure(world)).toEqual([...expected, '4:e']);
 });
 
-test('after a disk error, a start on a full disk rewrites the records in place, because there is no space to copy the files', async () => {
+test('after a disk error, a broker that starts on a full disk rewrites the records in place instead of copying the files', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 0 });
   await produce(log, 'a');
@@ -264,7 +264,7 @@ async function bytesWrittenByStart(world: World, options: Partial<LogDirectoryOp
   return bytes;
 }
 
-test('a start rewrites only the records that may not be on disk', async () => {
+test('recovery at startup rewrites only the records that may not be on disk', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world);
   for (let index = 0; index < 100; index++) log.append(batchOf([`record ${index}`]), producer);
@@ -284,7 +284,7 @@ test('a start rewrites only the records that may not be on disk', async () => {
   expect(await bytesWrittenByStart(world)).toBe(0);
 });
 
-test('after a disk error, the next start rewrites possibly unsynced records only once, and copies no other log files', async () => {
+test('after a disk error, the next start rewrites the possibly unsynced records once, and copies no other log files', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world);
   const idle = await directory.createPartition('orders', 1, topicId);

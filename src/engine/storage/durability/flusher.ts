@@ -12,7 +12,7 @@ const busyWindowAppends = 256;
 
 export interface FlusherOptions {
   readonly clock: Clock;
-  /** Undefined if each log fsyncs its own files. */
+  /** The shared journal. Undefined if each log fsyncs its own files. */
   readonly journal: Journal | undefined;
   /** `log.journal.max.append.bytes`. */
   readonly maxJournalAppendBytes: number;
@@ -181,7 +181,10 @@ export class LogFlusher implements JournaledLog {
     this.#flusher.options.journal?.forget(this, this.durability.logEndOffset, -1n);
   }
 
-  /** Resolves when all records and truncations before this call count as flushed. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
+  /**
+   * Flushes all earlier appends and truncations. Resolves when they count as flushed.
+   * @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError
+   */
   flush(): Promise<void> {
     const offset = this.durability.logEndOffset;
     if (this.durability.isFlushed(offset)) return Promise.resolve();
@@ -304,7 +307,7 @@ export class LogFlusher implements JournaledLog {
     }
     const isWanted = this.#flushes.length > 0 || (this.#listener !== undefined && !this.#waitsForSpace);
     const operation = isWanted ? this.durability.nextOperation : undefined;
-    // The journal reports its results with journaled() and notJournaled().
+    // Do not wait for the commit. The journal reports the result by calling journaled() or notJournaled().
     if (operation === 'commit journal') void flusher.options.journal!.commit();
     if ((operation === 'sync files' || this.#nextSync) && this.#sync === 'idle') {
       this.#sync = 'queued';

@@ -205,6 +205,6 @@ async function readAll(log: PartitionLog): Promise<Map<number, string>> {
   return found;
 }
 
-test('while background writes overlap with compaction, retention and deletions, no flushed record is lost, and no deleted one reappears', async () => {
+test('background writes during compaction, retention and deletions lose no flushed record and restore no deleted record', async () => {
   for (let seed = 1; seed <= 12; seed++) await new ChangesRun(seed).run();
 }, 60_000);

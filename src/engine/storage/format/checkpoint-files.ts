@@ -17,7 +17,7 @@ export interface PartitionOffset {
  */
 export interface Stamp {
   readonly topicId: string;
-  /** Upper bound for the leader epochs of the batches below the stamped offset; -1 if there is no such batch. */
+  /** No batch below the saved offset has a higher leader epoch than this. The value is -1 if there are no batches below that offset. */
   readonly epoch: number;
 }
 

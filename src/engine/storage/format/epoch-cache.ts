@@ -21,7 +21,7 @@ export class EpochCache {
     return this.#entries;
   }
 
-  /** Whether the entries differ from those in the checkpoint file. Recovery often rebuilds the same entries. */
+  /** Whether the entries differ from the checkpoint file. Compares their content, because recovery often rebuilds identical entries. */
   get hasUnsavedChanges(): boolean {
     if (!this.#hasChanged) return false;
     const saved = this.#saved;

@@ -48,8 +48,8 @@ export class NoSpaceError extends KafkaError {
 }
 
 /**
- * This disk cannot store a partition, because it rejects the name or cannot tell it from another partition's name. The disks of other
- * brokers may still accept the partition.
+ * Thrown if a disk cannot store a partition, because the file system rejects its name or confuses it with another partition's name. The
+ * disks of other brokers may still accept the partition.
  */
 export class PartitionNameError extends KafkaError {
   constructor(message: string) {

@@ -15,7 +15,7 @@ export const deletedSuffix = '.deleted';
  * of a truncation, not because of corruption.
  */
 export const truncatedSuffix = '.truncated';
-/** Suffix for the files of a new segment after a truncation, until the old segments are durably renamed. */
+/** Suffix for the files of a segment that is created after a truncation. It is removed once the old segments are durably renamed. */
 export const freshSuffix = '.fresh';
 /** Suffix for segments that the log cleaner is writing. Recovery deletes them, because they may be incomplete. */
 export const cleanedSuffix = '.cleaned';

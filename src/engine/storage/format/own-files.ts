@@ -25,7 +25,7 @@ export const ownFiles = {
   purgedTombstones: 'forgotten-deletions-checkpoint',
   /** Marks an unfinished salvage. This file is in the directory of the corrupt partition. */
   salvageMarker: 'salvage-in-progress',
-  /** In a `-stray` directory. */
+  /** The file in a `-stray` directory that says why the data was quarantined. */
   quarantineReason: 'reason.txt',
   /** Marks a `-stray` directory that may have the last copy of acknowledged records. The file contains the topic id of these records. */
   quarantineKeep: 'keep',
@@ -46,8 +46,8 @@ export const ownFiles = {
   /** Marks an unfinished restore. The file is created before the first write of the restore, and deleted after the last write. */
   unfinishedRestore: 'unfinished-restore.json',
   /**
-   * Written by the restore of a secure cluster. A broker that finds this file refuses to start without security, unless the operator asks
-   * for that.
+   * Marker file that is written when a secure cluster is restored. If it exists, a broker starts without security only at the operator's
+   * explicit request.
    */
   restoredSecureCluster: 'restored-secure-cluster',
 

@@ -76,7 +76,7 @@ export function readSnapshotStamp(disk: Disk, path: string): Stamp | undefined {
   }
 }
 
-/** The leader epoch in the stamp of a snapshot; -1 if it has none. */
+/** Reads the leader epoch from the stamp at the end of a producer snapshot; -1 if the snapshot has no stamp. */
 export function epochOfSnapshot(bytes: Buffer): number {
   return (bytes.length - headerBytes) % entryBytes === stampBytes ? bytes.readInt32BE(bytes.length - 4) : -1;
 }

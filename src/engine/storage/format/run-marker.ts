@@ -26,9 +26,9 @@ export interface RunMarker {
 }
 
 /**
- * Reads the run marker, a file that a running broker keeps in its data directory. A clean shutdown deletes the marker. So a marker found at
- * startup shows that this broker, and not Apache Kafka, has crashed in the directory. The marker also contains the broker epoch, from which
- * the controller can tell whether the directory is stale.
+ * Reads the run marker, a file that a running broker keeps in its data directory. A clean shutdown deletes the marker, and Apache Kafka
+ * never writes one. So a marker at startup means that this broker has crashed. The marker contains the broker epoch, which lets the
+ * controller detect a stale directory.
  * @returns undefined if there is no marker
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {

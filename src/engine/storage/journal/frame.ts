@@ -120,8 +120,8 @@ export function readFrameHeader(bytes: Buffer): { length: number; sequence: numb
 }
 
 /**
- * Returns the format number of a journal file that was written in another format. Returns undefined if the file has the current format, or
- * does not start with the magic bytes of a journal.
+ * Returns the format number of a journal file if it differs from the current format. Returns undefined for the current format, and for a
+ * file without the magic bytes of a journal.
  * @param read returns bytes of the file
  */
 export function otherFormatOf(read: (position: number, length: number) => Buffer): number | undefined {
@@ -137,7 +137,7 @@ export function otherFormatOf(read: (position: number, length: number) => Buffer
 /** Whether a frame was written completely. @param frame at least all bytes of the frame */
 export function isIntactFrame(frame: Buffer): boolean {
   if (frame.readUInt32BE(crcAt) !== checksumOf(frame)) return false;
-  // Iterate without an array. A frame can have 10,000 entries, and such an array would live long enough to reach V8's old generation.
+  // Do not collect the entries in an array. With 10,000 entries per frame, the array would live long enough to reach V8's old generation.
   for (const { records } of entriesOf(frame)) for (const batch of batchesIn(records)) if (!batch.isValidCrc()) return false;
   return true;
 }

@@ -1,12 +1,15 @@
 import type { Clock } from '#platform';
 
-/** Size of the buffer in which journal entries are collected. With 1,000 logs, each joined append then has a few kilobytes. */
+/**
+ * Size of the buffer that collects journal entries, so that the entries of one log can be joined into one append. With 1,000 logs, the
+ * buffer holds a few kilobytes per log.
+ */
 const capacityBytes = 4 * 1024 * 1024;
 /** Maximum size of a joined append. An append creates objects for all of its batches at once, so a larger append would need more memory. */
 const maxJoinedBytes = 32 * 1024;
 /**
- * Layout of a journal entry in the buffer: first the position of the next entry of the same log, or 0 if there is none. Then follows the
- * length of the entry's records.
+ * Each journal entry in the buffer has a header with two fields. The first is the position of the same log's next entry, or 0 if there is
+ * none. The second is the length of the entry's records.
  */
 const lengthAt = 4;
 const headerBytes = 8;

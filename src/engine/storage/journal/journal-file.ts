@@ -31,9 +31,9 @@ export class JournalFile {
   }
 
   /**
-   * Writes a frame at {@link position}, and makes it durable. Advances the position at once, and restores it after an error.
-   * @throws DiskError if the write has failed; the write may then be retried. A failed fsync throws a different error, and must not be
-   * retried
+   * Writes a frame at {@link position}, and makes it durable. Advances the position immediately, and resets it after an error. Do not retry
+   * after a failed fsync, which throws a different error than a failed write.
+   * @throws DiskError if the write has failed. The caller may retry in this case
    */
   async append(frame: Buffer): Promise<void> {
     const { position } = this;
@@ -50,8 +50,8 @@ export class JournalFile {
   }
 
   /**
-   * Durably erases the header of the first frame, so that recovery ignores the file. Otherwise, the file could bring back records that are
-   * truncated later. It could also look corrupt after a power failure during the write of a new first frame.
+   * Durably erases the header of the first frame, so that recovery ignores the file. This prevents recovery from restoring records that
+   * have since been truncated. It also keeps the file from looking corrupt if power fails while a new first frame is written.
    * @throws as {@link append}
    */
   async eraseHeader(): Promise<void> {

@@ -256,7 +256,7 @@ test('after the data directory was closed, the journal writes nothing', async ()
   }
 });
 
-test('a shutdown with a corrupt partition keeps the journal, because the log was not flushed', async () => {
+test('the journal is kept at shutdown if a corrupt partition could not be flushed', async () => {
   const world = startWorld();
   const { directory, log } = await journaledLog(world);
   await produce(log, 'b');
@@ -310,7 +310,7 @@ test.each([
   expect((frames - 1) * blockBytes).toBe(expectedBytes);
 });
 
-test('while the logs of the full journal file are being fsynced, the active file grows to its maximum size', async () => {
+test('the active journal file can grow to its maximum size while the logs in the previous journal file are being fsynced', async () => {
   const world = startWorld();
   let hangs = false;
   delaySyncs(world, '.log', async () => (hangs ? new Promise(() => {}) : undefined));
@@ -336,7 +336,7 @@ test('on a small volume, the journal switches files when the active file reaches
   expect(frames - 1).toBe(100);
 });
 
-test('a commit that still waits for a slow fsync does not write to the removed journal', async () => {
+test('if the journal is removed while a commit waits for a slow fsync, the commit does not write to the journal', async () => {
   const { disk, clock } = startWorld();
   disk.makeDirectory('/data');
   const slowSyncs = Promise.withResolvers<void>();

@@ -27,13 +27,13 @@ const maxFrameBytes = 8 * 1024 * 1024;
  */
 const shrinkDelayMs = 1000;
 /**
- * The journal switches files only after the active file has reached this fraction of `log.journal.file.bytes`: 64 MiB by default. On a
- * small volume, it may switch earlier.
+ * Minimum size of the active journal file before the journal switches files, as a fraction of `log.journal.file.bytes`. By default, this
+ * minimum is 64 MiB. On a small volume, the journal may switch earlier.
  */
 const minFileShare = 1 / 4;
 /**
- * Each log with records in the active journal file lets that file grow by this share of `log.journal.file.bytes` (1 MiB by default). So
- * with many logs, the journal switches files less often. A switch costs one fsync per log.
+ * How much the active journal file may grow for each log that has records in it, as a share of `log.journal.file.bytes`. By default, this
+ * is 1 MiB per log. With many logs, the journal thus switches files less often. A switch costs one fsync per log.
  */
 const fileSharePerLog = 1 / 256;
 
@@ -44,7 +44,7 @@ export interface JournalOptions {
   readonly directory: string;
   /** Maximum size of each file. */
   readonly fileBytes: number;
-  /** The value of `log.journal.file.bytes`. On a small volume, it is higher than `fileBytes`. */
+  /** The configured value of `log.journal.file.bytes`. On a small volume, `fileBytes` is reduced below this value. */
   readonly configuredBytes: number;
   /** Runs an fsync, and detects if the disk hangs. */
   readonly track: (sync: () => Promise<void>) => Promise<void>;
@@ -90,7 +90,7 @@ export class Journal {
   #active: JournalFile;
   #other: JournalFile;
   #sequence = 1;
-  /** Everything that was added since the last commit has started; see {@link Commit}. */
+  /** The logs that got records since the last commit started, each with its log end offset; see {@link Commit}. */
   #added = new Map<JournaledLog, bigint>();
   #addedDeletions = 0;
   #running: Commit | undefined;
@@ -168,8 +168,8 @@ export class Journal {
   }
 
   /**
-   * Resolves when the journal can no longer restore the records of deleted logs. Call this before a partition is created, because a
-   * partition with the same number and topic id may have been deleted earlier.
+   * Resolves when earlier log deletions are durable in the journal. Call this before creating a partition. Otherwise, the journal could
+   * restore records of a deleted partition with the same topic id and partition number.
    * @throws KafkaError as {@link commit}
    */
   commitDeletions(): Promise<void> {
@@ -183,7 +183,7 @@ export class Journal {
   syncEarly(log: JournaledLog): void {
     if (this.#isSyncingEarly) return;
     this.#isSyncingEarly = true;
-    // Ignore errors, because the journal repeats the fsync before it overwrites the records.
+    // Ignore errors. The journal fsyncs this log again before it overwrites the journal's copy of the log's records.
     const finish = () => void (this.#isSyncingEarly = false);
     log.syncFiles().then(finish, finish);
   }
@@ -268,7 +268,7 @@ export class Journal {
     const file = this.#active;
     [this.#frame, this.#writtenFrame] = [this.#writtenFrame, this.#frame];
     const frame = this.#writtenFrame.finish(this.#sequence);
-    // Add the logs before the write, because even a failed write may leave a complete frame on disk.
+    // Add the logs to `file.logs` before the write, because even a failed write may leave a complete frame on disk.
     for (const [log, to] of logs) if (to >= (file.logs.get(log) ?? 0n)) file.logs.set(log, to);
     try {
       await this.#measure(() => file.append(frame));
@@ -323,15 +323,15 @@ export class Journal {
     try {
       const sync = async ([log, to]: [JournaledLog, bigint]) => (log.syncedOffset < to ? log.syncFiles() : undefined);
       await clock.scheduler.forEach([...file.logs], sync, { parallel: parallelSyncs });
-      // Do not reuse the journal file until all its logs are fsynced. A closed log cannot be fsynced, so its records must stay until its
-      // deletion is durable. The deletion then removes the log from the map.
+      // Do not reuse the journal file until all its logs are fsynced. A closed log cannot be fsynced, so the journal keeps its records
+      // until the log is durably deleted. The deletion removes the log from `file.logs`.
       if ([...file.logs].every(([log, to]) => log.syncedOffset >= to)) {
         await this.#measure(() => file.eraseHeader());
         file.reuse();
         return;
       }
     } catch {
-      // The disk is full, or the data directory is offline.
+      // Ignore the error: the disk is full, or the data directory is offline.
     }
     if (!this.#failure) clock.after(backoffMs(backoffs.storage), () => void this.#syncLogsOf(file));
   }

@@ -11,7 +11,7 @@ export type JournaledPartition = Pick<JournalEntry, 'topicId' | 'partition'>;
 
 /** A log that could not be read at startup. */
 export interface FailedLog {
-  /** Undefined if the topic id could not be read either. */
+  /** The log's topic id; undefined if the id is unreadable too. */
   readonly topicId: string | undefined;
   readonly partition: number;
 }
@@ -21,7 +21,7 @@ export interface KeepOptions {
   readonly directory: string;
   /** The entries of all logs. */
   readonly entries: AsyncIterable<JournalEntry>;
-  /** Whether an entry belongs to a log that could be read. */
+  /** Whether a journal entry belongs to a readable log. */
   readonly isRestored: (entry: JournalEntry) => boolean;
 }
 

@@ -21,8 +21,8 @@ interface OpenJournalFile {
 }
 
 /**
- * Reads the entries of the journal after a crash, in the order in which they were written. Reading a file stops at its first invalid frame.
- * If the newer journal file does not continue the older file, recovery has quarantined it before this call.
+ * Reads the journal entries after a crash, in the order in which they were written. Each file is read up to its first invalid frame.
+ * Recovery has already quarantined the newer file if it does not continue the older file.
  */
 export async function* readJournal(disk: Disk, directory: string): AsyncGenerator<JournalEntry> {
   const files = openJournalFiles(disk, directory);

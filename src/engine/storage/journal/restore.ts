@@ -7,7 +7,7 @@ import { JoinedAppends } from './joined-appends.ts';
 import { type FailedLog, hasKeptEntries, type JournaledPartition, keepEntriesOf, readKeptEntries } from './kept-entries.ts';
 import { readJournal, removeJournal, shrinkJournal } from './read-journal.ts';
 
-/** A log that was recovered from its own files, and may lack records that only the journal contains. */
+/** A log that the journal can restore. The log has been recovered from its own files, but the journal may contain more of its records. */
 export interface RestorableLog {
   readonly name: string;
   readonly topicId: string;
@@ -69,8 +69,8 @@ export async function restoreFromJournal(options: RestoreOptions): Promise<void>
       const message = `The disk of ${directory} is full, so acknowledged records cannot be restored from the journal. ${advice}`;
       if (isLastAttempt) throw new LogDirectoryError(directory, message, { cause: error });
     }
-    // Shrink the journal files and retry. There is often enough space then, because the failed write has also caused the deletion of the
-    // ballast file (a file that reserves space).
+    // Shrink the journal files and retry. This often succeeds, because the ballast file, which reserves disk space, was also deleted after
+    // the failed write.
     await shrinkJournal(disk, directory);
   }
 }
@@ -99,8 +99,8 @@ interface Restoration {
   /** Log end offset before the restoration. */
   readonly start: bigint;
   /**
-   * One offset for each truncation of this log that the second pass has not reached yet. Each offset is the lowest target of that
-   * truncation and all later ones. Records at or above the first offset are not restored.
+   * The pending truncations of this log, which the second pass has not reached yet. Each element is the lowest target offset of one
+   * truncation and all later truncations. Records at or above the first element are not restored.
    */
   readonly truncatedTo: bigint[];
   /** Whether the records in the journal no longer belong to the log. */

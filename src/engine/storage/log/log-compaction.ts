@@ -37,7 +37,7 @@ export class LogCompaction {
   }
 
   /**
-   * The offsets below which compaction has removed tombstones, either from this log or from the leader's log before this replica fetched
+   * The offsets below which compaction has removed tombstones. This includes tombstones that the leader removed before this replica fetched
    * the records.
    */
   get purgedTombstones(): Pick<PurgedTombstones, 'endOffset' | 'latestPurgeAbove'> {
@@ -59,7 +59,7 @@ export class LogCompaction {
     return this.#checkpoints.cleanedOffsets.save();
   }
 
-  /** Saves that this broker or the leader has removed tombstones below the offset `before`. */
+  /** Durably records that compaction has removed tombstones below the offset `before`, on this broker or on the leader. */
   saveTombstonePurge(before: bigint): Promise<void> {
     this.#purgedTombstones.add(before);
     return this.#checkpoints.purgedTombstones.save();

@@ -13,10 +13,7 @@ interface Checkpoint {
   save(): Promise<void>;
 }
 
-/**
- * The checkpoint files that a log writes itself when needed, because they must reach the disk in the right order with the log's other
- * changes.
- */
+/** The checkpoint files that a log can write directly. The log must control when they reach the disk, relative to its other changes. */
 export interface LogCheckpoints {
   readonly recoveryPoints: Checkpoint;
   readonly logStartOffsets: Checkpoint;
@@ -40,9 +37,9 @@ export interface LogHost extends SegmentsHost {
   readonly damagedLogs: { add(log: { readonly name: string }): void };
   readonly quarantine: Pick<Quarantine, 'add'>;
   /**
-   * Whether the last producer snapshot of a log is taken before the producers' recent batches, instead of at the log end. Apache Kafka then
-   * replays these batches, and can detect a duplicate of any of them. A snapshot at the log end contains only the last batch of each
-   * producer.
+   * Whether the last producer snapshot of a log is taken before the producers' recent batches, instead of at the log end. A snapshot
+   * contains only the last batch of each producer. An earlier snapshot makes Apache Kafka replay all recent batches, so that it can detect
+   * their duplicates.
    */
   readonly savesRecentBatches: boolean;
   /** See LogDirectoryOptions.hasBucket. */

@@ -120,18 +120,24 @@ export interface ReplicaLog extends Log {
    */
   assertLastEpochAtMost(leaderEpoch: number): void;
   /**
-   * Whether the log start offset is only a guess. This is the case if recovery could not confirm that the earlier records were deleted on
-   * purpose. That recovery may have run on this broker or on a leader.
+   * Whether the log start offset is only a guess. It is a guess if log recovery, on this broker or on a leader, could not confirm that the
+   * earlier records were deleted on purpose.
    */
   readonly isStartGuessed: boolean;
-  /** Makes {@link isStartGuessed} true whenever the log starts at this offset. Durable when the promise resolves. @throws KafkaError */
+  /**
+   * Marks this offset as a guessed log start offset: {@link isStartGuessed} is true while the log starts there. The mark is durable when
+   * the promise resolves. @throws KafkaError
+   */
   markGuessedStart(offset: bigint): Promise<void>;
   /**
    * Marks the log as corrupt if its start offset is a guess ({@link isStartGuessed}) and is above `offset`.
    * @throws CorruptLogError
    */
   assertStartsAtMost(offset: bigint): void;
-  /** Copies at least the records of a range into a `-stray` directory. `to` is exclusive. Durable when the promise resolves. */
+  /**
+   * Copies the records of an offset range, and possibly more, into a `-stray` directory. `to` is exclusive. The copy is durable when the
+   * promise resolves.
+   */
   quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void>;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;

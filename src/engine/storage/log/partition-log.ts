@@ -68,8 +68,8 @@ export class PartitionLog implements ReplicaLog {
   readonly #host: LogHost;
   readonly #usesReserve: boolean;
   /**
-   * Callback for the first use of the log; undefined once the log is used and has its own `LogParts`. Unused logs share one `LogParts`,
-   * because thousands of separate instances would need too much memory.
+   * Called when the log is first used, and undefined afterwards. Until then, the log shares one `LogParts` with all other unused logs,
+   * because thousands of instances would need too much memory.
    */
   #used: PartitionLogOptions['used'] | undefined;
   /** The components of this log. An unused log shares them with other logs, so call {@link #ownParts} before changing them. */
@@ -82,10 +82,7 @@ export class PartitionLog implements ReplicaLog {
   /** Log end offset at the last call of {@link saveIfIdle}. */
   #lastSeenEnd = -1n;
   #onRecordsRemoved: (() => void) | undefined;
-  /**
-   * Log start offsets that are only guesses, because recovery has taken them from the first segment that it found. That recovery ran on
-   * this broker or on a leader.
-   */
+  /** Log start offsets that are only guesses: recovery, on this broker or on a leader, took them from the first segment that it found. */
   #guessedStarts: readonly bigint[] | undefined;
 
   /** @param recovered undefined for a new log */
@@ -179,8 +176,8 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * The last stable offset. After a restart, it equals the log start offset until the high watermark has reached the offset of the producer
-   * snapshot.
+   * The last stable offset. After a restart, it stays at the log start offset until the high watermark reaches the producer snapshot's
+   * offset.
    */
   get lastStableOffset(): bigint {
     const { producers, logStartOffset } = this;
@@ -266,8 +263,8 @@ export class PartitionLog implements ReplicaLog {
   restore(records: Buffer): void {
     const { tail } = this.#ownParts();
     this.#writeAll(records, splitBatches(records));
-    // Do not cache these batches, because there are no readers yet. Blocks that the cache evicts later would be garbage in V8's old
-    // generation.
+    // Do not cache these batches, because there are no readers yet. Caching them would only leave garbage in V8's old generation after
+    // their eviction.
     tail.clear();
   }
 
@@ -290,7 +287,7 @@ export class PartitionLog implements ReplicaLog {
 
   read<Request extends ReadRequest>(request: Request): LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>> {
     if (this.failure) throw this.failure;
-    // Use the reader that unused logs share only for offset 0. Any other offset may cause an error, whose message must name this log.
+    // Unused logs share one reader. Use that reader only for offset 0, because any other offset may cause an error that must name this log.
     const { reader } = request.fetchOffset === 0n ? this.#parts : this.#ownParts();
     return reader.read(request) as LogRead<RecordsFor<Request>> | Promise<LogRead<RecordsFor<Request>>>;
   }
@@ -302,7 +299,7 @@ export class PartitionLog implements ReplicaLog {
   truncateTo(offset: bigint): Promise<void> {
     if (offset < this.logEndOffset) return this.#truncate((segments) => segments.truncateTo(offset));
     this.#assertUsable();
-    // Remove leader epochs without records at the end of the log, because the leader may not know them.
+    // Remove the last leader epochs if they have no records, because the leader may not know these epochs.
     this.epochs.truncateFromEnd(offset);
     // Wait for an earlier truncation that may not be on disk yet.
     return this.segments.isTruncating ? this.syncFiles() : Promise.resolve();
@@ -330,7 +327,7 @@ export class PartitionLog implements ReplicaLog {
       await syncDividedBatch();
     } catch (error) {
       if (!(error instanceof NoSpaceError)) throw error;
-      // The newest records cannot be written to the log file. Delete earlier records first, which frees some space.
+      // The disk is too full to write the newest records to the log file. Delete earlier records first to free some space, then retry.
       await ignoreFullDisk(this.#raiseLogStart(flusher.syncedOffset < offset ? flusher.syncedOffset : offset));
       await syncDividedBatch();
     }
@@ -529,7 +526,7 @@ export class PartitionLog implements ReplicaLog {
   }
 
   #findDeletableEnd(uploadedOffset: bigint, needsSpace: boolean): bigint {
-    // Delete only below the last stable offset, because readers of the bucket must find the end of each transaction in the bucket.
+    // Delete local records only below the last stable offset. Readers of the bucket must be able to find the end of each transaction there.
     if (this.tiering === 'on') return minOffset(this.uploaded?.provenOffset ?? 0n, this.lastStableOffset);
     if (needsSpace) return this.#highWatermark;
     return this.tiering === 'starting' && this.uploaded !== undefined ? 0n : uploadedOffset;
@@ -633,7 +630,7 @@ export class PartitionLog implements ReplicaLog {
       if (aborted) segments.active.abortedTransactions.push(aborted);
     }
     flusher.appended(staged);
-    // Fsync the topic id here, because with flush.mode=os no flush makes it durable.
+    // With flush.mode=os, fsync the topic id of a new partition here, because no flush will do so later.
     if (!hasFiles && this.#config.flush === 'os') background(segments.syncPartition(), this.#host.logger, 'fsync a new partition', 'debug');
   }
 
@@ -642,10 +639,9 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /**
-   * Rejects a batch with a sequence number above 0 in a log that has never had a record. Such a batch has overtaken the producer's first
-   * batch. Accepting it would block that first batch forever (KAFKA-15591, I1).
-   * Unlike Kafka 4.5, this broker skips the check for a recreated topic. Producers continue their old sequence there, and librdkafka and
-   * kafkajs never recover from the error.
+   * Rejects a batch with a sequence number above 0 if the log has never had a record. Such a batch has overtaken the producer's first
+   * batch, which could then never be appended (KAFKA-15591, I1). Unlike Kafka 4.5, this broker skips the check for a recreated topic, where
+   * producers continue their old sequence. librdkafka and kafkajs would never recover from the error.
    */
   #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
     if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;

@@ -1,12 +1,12 @@
 /**
- * Remembers the offsets below which compaction has removed tombstones and transaction markers. A follower that has missed a removed
- * tombstone must copy the whole log again. Otherwise it would keep the deleted record forever. Removals are numbered, so that each causes
- * at most one such copy per follower.
+ * Remembers the offsets below which compaction has removed tombstones and transaction markers. If a tombstone was removed before a follower
+ * fetched it, the follower must copy the whole log again. Otherwise it would keep the deleted record forever. Removals are numbered, so a
+ * follower copies the log at most once per removal.
  */
 export class PurgedTombstones {
   /**
-   * The removals of tombstones, oldest first. A new removal replaces all earlier removals with the same or a lower offset. The list is
-   * therefore sorted by ascending number and by descending offset.
+   * The tombstone removals, oldest first. Each has a sequence number, and covers the offsets below `before`. A new removal replaces the
+   * earlier removals that it covers completely. So `number` ascends along the list, and `before` descends.
    */
   readonly #purges: { number: number; before: bigint }[] = [];
   #last = 0;
@@ -16,7 +16,7 @@ export class PurgedTombstones {
     if (before > 0n) this.add(before);
   }
 
-  /** Adds a removal of tombstones that had offsets below `before`. */
+  /** Notes that tombstones with offsets below `before` were removed. */
   add(before: bigint): void {
     while (this.#purges.length > 0 && this.#purges.at(-1)!.before <= before) this.#purges.pop();
     this.#purges.push({ number: ++this.#last, before });
@@ -27,7 +27,7 @@ export class PurgedTombstones {
     return this.#purges[0]?.before ?? 0n;
   }
 
-  /** Number of the latest removal that may include tombstones at or above `offset`; 0 if there was none. */
+  /** Sequence number of the latest compaction that may have removed tombstones at or above `offset`; 0 if there was none. */
   latestPurgeAbove(offset: bigint): number {
     return this.#purges.findLast(({ before }) => before > offset)?.number ?? 0;
   }

@@ -11,7 +11,7 @@ const jumpMs = 60_000;
 export class RetentionClock {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** Wall clock time when {@link Clock.elapsed} was zero, without jumps. */
+  /** The wall clock time at which {@link Clock.elapsed} was zero. Follows small corrections of the wall clock, but ignores jumps. */
   #startMs: number;
   #hasJumped = false;
 

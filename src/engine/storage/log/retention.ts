@@ -43,7 +43,7 @@ export function describeExpiredSegments(
     ? [`${retention.prefix}retention.ms`, retention.retentionMs]
     : [`${retention.prefix}retention.bytes`, retention.retentionBytes];
   const newestMs = expired.reduce((ms, segment) => Math.max(ms, segment.newestMs), Number.NEGATIVE_INFINITY);
-  // Producers can send any timestamp, even one that is not a valid date.
+  // Print the raw number if the timestamp is not a valid date, because producers can send any timestamp.
   const newestRecord = Math.abs(newestMs) > maxDateMs ? String(newestMs) : new Date(newestMs).toISOString();
   return { details: { [reason]: setting, segments: expired.length, newestRecord }, message: `deleting segments that exceed ${reason}` };
 }

@@ -27,7 +27,10 @@ export function reloadProducers(producers: ProducerStates, segments: Segments, n
   restoreRecentBatches(producers, list);
 }
 
-/** Resets the states to the newest intact snapshot up to an offset, or to the start of the first segment. */
+/**
+ * Resets the producer states to the newest intact snapshot at or below `upTo`. Without such a snapshot, they start empty at the first
+ * segment.
+ */
 export function loadSnapshot(producers: ProducerStates, segments: Segments, now: number, upTo?: bigint): void {
   producers.reset(segments.list[0]!.baseOffset, now);
   for (const { offset, bytes } of segments.snapshotsNewestFirst(upTo)) {

@@ -277,7 +277,7 @@ describe('producer states of transactional producers', () => {
   });
 });
 
-test('if a producer snapshot was taken before the recent batches, replaying the rest of the log restores those batches', () => {
+test('replaying the log after an older producer snapshot restores the recent batches of each producer', () => {
   const log = [0, 1, 2, 3, 4, 5, 6].map((baseSequence) => {
     const producer = { producerId: baseSequence === 1 ? 2n : 1n, producerEpoch: 0, baseSequence };
     return new RecordBatch(buildRecordBatch({ records: [{ value: 'x' }], baseOffset: BigInt(baseSequence), timestamp: 0, ...producer }));

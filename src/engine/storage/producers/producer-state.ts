@@ -63,8 +63,8 @@ export class ProducerStates {
    */
   #damaged: RecordBatch[] = [];
   /**
-   * End offset of the last damaged range that was skipped when the states were built. Producers without a batch after this offset must wait
-   * for the repair, because they may be retrying a damaged batch.
+   * End offset of the last damaged range that was skipped while building the producer states. A producer with no batch after this offset
+   * must wait for the repair, because it may be retrying a batch from the damaged range.
    */
   #unknownBelow: bigint | undefined;
   /**
@@ -225,9 +225,8 @@ export class ProducerStates {
   }
 
   /**
-   * Returns a producer snapshot for an offset before the recent batches of the producers. Apache Kafka replays the batches after a snapshot
-   * from the log, and can then detect a duplicate of any of them. A snapshot for the end of the log would contain only the last batch of
-   * each producer.
+   * Returns a producer snapshot for an offset before the producers' recent batches. Apache Kafka then replays these batches from the log,
+   * so it can detect their duplicates. A snapshot at the log end offset would contain only the last batch of each producer.
    */
   snapshotBeforeRecentBatches(): { readonly offset: bigint; readonly entries: ProducerSnapshotEntry[] } {
     let offset = this.endOffset;
@@ -346,8 +345,8 @@ export function toProducerBatch(batch: RecordBatch): ProducerBatch {
 
 /**
  * Adds a batch to the producer's recent batches, and keeps at most ten of them (I3). The last five batches from an earlier leader are
- * evicted last, because the Java producer may still retry them. It can send any number of batches to the new leader while it waits for
- * these five responses.
+ * evicted last, because the Java producer may still retry them. Before those retries, the producer can send any number of batches to the
+ * new leader.
  */
 function remember(state: ProducerState, batch: ProducerBatch): void {
   const { batches } = state;
@@ -361,7 +360,10 @@ function remember(state: ProducerState, batch: ProducerBatch): void {
   }
 }
 
-/** Whether a batch can no longer be in flight, because five later batches of its producer were appended in the same leader epoch. */
+/**
+ * Whether the producer has certainly received the response for a batch. This is true if five later batches of that producer were appended
+ * in the same leader epoch.
+ */
 function isAnswered({ leaderEpoch }: ProducerBatch, index: number, batches: readonly ProducerBatch[]): boolean {
   return leaderEpoch !== undefined && leaderEpoch === batches[index + maxInFlightBatches]?.leaderEpoch;
 }

@@ -105,7 +105,7 @@ test('verified batches are verified again after the page cache has reloaded them
 test.each([
   true,
   false,
-])('batches that are evicted while they are sent are read and verified (corrupt on the disk: %s)', async (isCorrupt) => {
+])('batches that leave the page cache during a send are read from disk and verified (corrupt on disk: %s)', async (isCorrupt) => {
   const { world, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   const batches = (await readFileRange(log, 0n, maxBytes, log.logEndOffset))!;
@@ -125,7 +125,7 @@ test.each([
   batches.close();
 });
 
-test('batches whose eviction from the page cache was noticed are verified again, even if another program reloads them', async () => {
+test('after a detected eviction from the page cache, batches are verified again, even if another program reloads them', async () => {
   const { world, directory, log } = await createRandomLog(1);
   const path = '/data/orders-0/00000000000000000000.log';
   await directory.forgetEvictedRecords();

@@ -98,7 +98,7 @@ export function findFileBatches(
 }
 
 /**
- * Finds where the batches to send end, using the offset index. The result is a batch boundary at or before `maxPosition`. All batches
+ * Uses the offset index to find the end of the batches to send. The result is a batch boundary at or before `maxPosition`. All batches
  * before this boundary end below `upTo`.
  */
 function findEnd(
@@ -113,8 +113,8 @@ function findEnd(
 }
 
 /**
- * Marks the records that the operating system has evicted from the page cache as unverified. They must be verified again before they are
- * sent, even if another program, such as a backup, reloads them from the disk.
+ * Marks records as unverified if the operating system has evicted them from the page cache. They must be verified again before they are
+ * sent, even if another program has since read them back into the cache.
  */
 export async function forgetEvictedRecords(segments: Segments, scheduler: Scheduler): Promise<void> {
   for (const segment of segments.list) {

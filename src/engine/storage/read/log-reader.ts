@@ -42,7 +42,7 @@ export interface ReadRequest {
   readonly listsAbortedTransactions?: boolean;
 }
 
-/** The type of the records that a read returns: a file range only if the request may accept one. */
+/** The type of the records that a read returns. It includes file ranges only if the request has the field `acceptsFileRange`. */
 export type RecordsFor<Request> = 'acceptsFileRange' extends keyof Request ? Buffer | FileBatches : Buffer;
 
 export interface LogRead<Records = Buffer> {
@@ -172,8 +172,9 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /**
-   * Makes a read_committed read stop before any transaction whose outcome is unknown, because its marker may be in a damaged range. @throws
-   * DamagedRangeError if the read starts within such a transaction
+   * Limits a read_committed read to the offsets before the first transaction with an unknown outcome. The outcome is unknown if the marker
+   * may be in a damaged range.
+   * @throws DamagedRangeError if the read starts within such a transaction
    */
   #limitToDecided(request: ReadRequest): ReadRequest {
     let { upTo } = request;
@@ -187,8 +188,8 @@ export class LogReader implements FileBatchesOwner {
   }
 
   /**
-   * Returns the result of a search by timestamp unchanged, unless damage makes it unreliable.
-   * @throws DamagedRangeError if an earlier match may be hidden in a damaged range that the time index does not cover
+   * Checks that log damage has not affected the result of a search by timestamp, and returns that result.
+   * @throws DamagedRangeError if an earlier match could be in a damaged range that the time index does not cover
    */
   #confirm(found: TimestampedOffset | undefined): TimestampedOffset | undefined {
     const { damagedRanges, logStartOffset } = this.#options.segments;
@@ -354,8 +355,8 @@ export class LogReader implements FileBatchesOwner {
         describeInvalidBatch(batch, expectedOffset, { gaps: true, checkCrc: true }) ?? this.#options.epochs.describeWrongEpoch(batch);
       if (fault === undefined && batch.baseOffset > expectedOffset) {
         const hasNextHeader = bytes.length - next >= recordBatchHeaderSize;
-        // Leave this batch to the next read, because the header of the following batch is needed to confirm its offsets. The next read
-        // includes that header.
+        // Stop before this batch, and let the next read return it. Confirming its offsets requires the header of the following batch, which
+        // the current read does not include.
         if (!hasNextHeader && end > 0 && position + next < (segment.damage.nextFrom(position)?.from ?? segment.size)) break;
         fault =
           describeOverlap(batch, expectedOffset, baseOffsetAt(bytes, next)) ??
@@ -428,8 +429,8 @@ class ReadProgress {
     if (part.length > 0) this.#parts.push(part);
     this.#bytes += part.length;
     const hasEnough = this.#bytes >= Math.min(minBytes, maxBytes);
-    // Stop if a read from a file has filled at least half of `maxBytes`. As in Kafka, such a read has ended at `maxBytes` or at the end of
-    // its segment. A further read would rarely add a batch.
+    // Stop if a file read has filled at least half of `maxBytes`, because another read would rarely add a batch. As in Kafka, a file read
+    // ends at `maxBytes` or at the end of its segment.
     const isFull = !fillsMaxBytes || this.#bytes >= (isFromFile ? maxBytes / 2 : maxBytes);
     if (part.length === 0 || (hasEnough && isFull)) {
       this.isComplete = true;
@@ -442,7 +443,7 @@ class ReadProgress {
   }
 }
 
-/** Verifies the batch before an offset gap. A corrupt length or last offset delta in that batch would also look like a gap. */
+/** Verifies the batch before an offset gap. If the length or last offset delta of that batch is corrupt, the gap may not be real. */
 async function verifySkipped(view: SegmentView, segment: ReadableSegment, from: number, to: number): Promise<void> {
   const batch = new RecordBatch(await readExactly(view, segment, from, to - from));
   const fault = describeInvalidBatch(batch, segment.baseOffset, { gaps: true, checkCrc: true });

@@ -77,7 +77,7 @@ test('a read-ahead does not read the files of a log that was closed before the r
   expect(countReads()).toBe(before);
 });
 
-test('a consumer that is faster than expected does not wait for the read ahead to start', async () => {
+test('a fetch that arrives before the scheduled read-ahead has started does not wait for that start', async () => {
   const { world, log } = await coldLog();
   world.clock.nextTurn = () => new Promise(() => {});
   await offsetsOf(log, 0n);

@@ -29,9 +29,9 @@ interface Entry extends FileRead {
 }
 
 /**
- * Reads the records that a consumer will probably request next, while the previous records are sent to the consumer. Otherwise a consumer
- * of old records would wait for the disk in each fetch. All logs of a data directory share the memory for read-aheads. A read-ahead has no
- * side effects. If it fails, or the log changes in the meantime, its result is dropped. The consumer's own read then reports any error.
+ * Prefetches the records that a consumer will probably request next. Otherwise, a consumer of old records would wait for the disk in each
+ * fetch. All logs of a data directory share the memory for read-aheads. A read-ahead is dropped if it fails or if the log changes. The
+ * consumer's own read then reports any error.
  */
 export class ReadAhead {
   readonly #clock: Clock;
@@ -45,8 +45,8 @@ export class ReadAhead {
   }
 
   /**
-   * Predicts the next read of a consumer, given that `read` has returned `bytes`. Returns undefined if the consumer does not seem to read
-   * sequentially.
+   * Predicts the next read of a consumer from its previous read (`read`) and the result of that read (`bytes`). Returns undefined if the
+   * consumer does not seem to read sequentially.
    */
   predict(read: FileRead, bytes: Buffer): FileRead | undefined {
     if (bytes.length < minSequentialBytes || bytes.length < read.maxBytes / 2 || read.maxBytes > this.#maxBytes) return undefined;

@@ -102,7 +102,7 @@ export class PartitionTail {
     return copy;
   }
 
-  /** The memory of the staged batches. A write that completes later must retain it. */
+  /** The memory block that holds the staged batches. An asynchronous write of these batches must retain the block. */
   get stagedMemory(): BlockMemory {
     return this.#blocks.at(-1)!.memory;
   }

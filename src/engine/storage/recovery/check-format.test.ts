@@ -75,7 +75,7 @@ test('if only the first frame of a journal has different magic bytes, the journa
   expect(directory.lastBrokerEpoch).toBe(0n);
 });
 
-test('a directory is rejected, and its lock released, if its format number increases just before it is locked', () => {
+test('a data directory is rejected and unlocked if its format is upgraded just before the lock is taken', () => {
   const { disk } = startWorld();
   disk.makeDirectory('/data');
   const lock = disk.lock.bind(disk);

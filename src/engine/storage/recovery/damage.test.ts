@@ -281,7 +281,7 @@ describe('failed disk operations', () => {
     expect(directory.state).toBe('online');
   });
 
-  test('a full disk still counts as full when the delayed deletion of its ballast file frees some space', async () => {
+  test('a full disk still counts as full after a delayed deletion of the ballast file (reserved space) frees some space', async () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     world.disk.setCapacity(1_000_000);
@@ -362,7 +362,7 @@ describe('failed disk operations', () => {
   test.each([
     { next: 'with a journal', options: {} },
     { next: 'with log.journal.file.bytes=0', options: { journalFileBytes: 0 } },
-  ])('after a kill, a start $next on a full disk keeps the old journal, and reports how many bytes it needs', async ({ options }) => {
+  ])('after a kill, starting $next on a full disk keeps the old journal and reports the bytes needed', async ({ options }) => {
     const world = startWorld();
     const { log } = await createLog(world, {}, { journalFileBytes: 1024 * 1024 });
     // The last record fills most of the journal file, so that its unused part is too small for the log file.
@@ -435,7 +435,7 @@ describe('failed disk operations', () => {
     }
   });
 
-  test('a read error marks offsets as damaged until they are readable again, but at startup it fails the partition', async () => {
+  test('a read error marks offsets as damaged until they are readable, but a read error at startup fails the partition', async () => {
     const world = await logOfKilledProcess();
     const directory = await openDirectory(world);
     const log = directory.partition('orders', 0)!;

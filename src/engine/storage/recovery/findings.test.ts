@@ -337,7 +337,7 @@ test.each([
   expect(verified.findings.some(({ kind }) => kind === 'staleLogStart')).toBe(stampEpoch === 0);
 });
 
-test('recovery keeps a saved log start offset even if the journal has truncated records of a higher leader epoch', async () => {
+test('recovery keeps a saved log start offset, even if the journal contains higher-epoch records that were later truncated', async () => {
   const stopped = new Stopped('orders');
   const log = await (await openDirectory(stopped.world)).createPartition('orders', 0, topicId, defaultLogConfig);
   log.appendAsFollower(batchAt(0));
@@ -393,7 +393,7 @@ test('an empty `.swap` file does not replace the segment that has the same base 
   expect(stopped.disk.readFile(`${item!.path}/${segment(2)}.from-byte-0`)).toEqual(Buffer.concat([batchAt(2), batchAt(3)]));
 });
 
-test('zeroed bytes before flushed segments count as lost records, even if the saved recovery point is too low', async () => {
+test('zeroed bytes that precede flushed segments are reported as lost records, even if the saved recovery point is too low', async () => {
   const stopped = await new Stopped('orders').create('kill');
   stopped.write(0, batchAt(0), Buffer.alloc(batchBytes));
   await stopped.setRecoveryPoint(0n);

@@ -8,9 +8,9 @@ import type { ByteRange } from './quarantine.ts';
 export interface Row {
   readonly found: string;
   readonly means: string;
-  /** What happens to the files of a finding. `fail` leaves all files of the partition unchanged, and takes its replica offline. */
+  /** What recovery does with the affected files. `fail` leaves all files of the partition unchanged, and takes its replica offline. */
   readonly action: 'keep' | 'delete' | 'quarantine' | 'fail';
-  /** What else recovery does. */
+  /** What recovery does in addition to `action`. */
   readonly besides?: string;
   /** Whether acknowledged records may be missing. The replica then leaves the ISR and the ELR. */
   readonly mayLoseRecords?: true;

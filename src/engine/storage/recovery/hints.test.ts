@@ -257,7 +257,7 @@ describe.each(['clean stop', 'kill -9'] as const)('with missing or older hint fi
     forEachSeed((seed) => new History(seed, kind).check(end)),
   );
 
-  test('the plain, compacted and transactional logs of Apache Kafka keep every record', { timeout }, () => {
+  test('recovery keeps every record of plain, compacted and transactional logs that Apache Kafka has written', { timeout }, () => {
     const name = end === 'clean stop' ? '2-stopped' : '3-killed';
     const files = readKafkaFiles(name);
     const hints = new Hints();

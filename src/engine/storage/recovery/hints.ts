@@ -10,7 +10,7 @@ const readBytes = 8192;
 
 /** The batches on both sides of an offset. */
 interface Neighbours {
-  /** The last batch that starts below the offset. */
+  /** The last batch whose base offset is below the given offset. */
   before?: { readonly epoch: number; readonly endOffset: bigint };
   /** Leader epoch of the first batch that ends at or above the offset. */
   epochAfter?: number;

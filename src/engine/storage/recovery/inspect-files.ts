@@ -48,8 +48,8 @@ export function inspectInterruptedChanges(files: PartitionFiles): Finding[] {
     const paths = names.filter(matches).map((name) => `${directory}/${name}`);
     if (paths.length > 0) findings.push({ kind, path: paths[0]!, detail: `found ${paths[0]}`, files: paths });
   };
-  // If any copy is still named '.cleaned', all original segments still exist. The log cleaner renames all its copies to '.swap' before it
-  // deletes an original.
+  // Ignore '.swap' files at or after the first '.cleaned' file. Their original segments still exist, because the log cleaner renames all
+  // copies to '.swap' before it deletes an original.
   const [firstCleaned] = offsetsOfFiles(names, `.log${cleanedSuffix}`);
   const swaps = offsetsOfFiles(names, `.log${swapSuffix}`).filter((offset) => firstCleaned === undefined || offset < firstCleaned);
   const complete = swaps.map((offset) => segmentFileName(offset, '.log') + swapSuffix);
@@ -61,8 +61,8 @@ export function inspectInterruptedChanges(files: PartitionFiles): Finding[] {
 }
 
 /**
- * Finds the files of segments that the last run has deleted. Remove them only when the matching checkpoints are durable. Until then, recovery
- * needs them to distinguish truncated records from lost ones.
+ * Finds the files of segments that the broker deleted in its last run. These files must be kept until the matching checkpoints are durable.
+ * Until then, recovery needs the files to tell truncated records from lost records.
  */
 export function inspectDeletedSegments({ directory, names }: PartitionFiles): Finding[] {
   const files = names
@@ -86,8 +86,8 @@ function inspectSwap({ disk, directory, names }: PartitionFiles, baseOffset: big
       ...derivedSuffixes.map((suffix) => segmentFileName(baseOffset, suffix)),
       ...replaced.map((offset) => segmentFileName(offset, '.log')),
     ];
-    // A compacted copy that this broker has written always ends at the base offset of a later segment. A copy that ends elsewhere may be
-    // incomplete.
+    // Trust the compacted copy only if it ends at the base offset of a later segment, as all copies that this broker writes do. A copy that
+    // ends elsewhere may be incomplete.
     const isConfirmed = nextOffset > baseOffset && segments.includes(nextOffset);
     const originals = isConfirmed ? files : [...files, segmentFileName(baseOffset, '.log')].filter((name) => names.includes(name));
     return {

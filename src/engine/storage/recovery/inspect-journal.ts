@@ -17,7 +17,10 @@ export class JournalContent {
   /** The leader epochs of these records, by partition. */
   readonly #epochs = new Map<string, EpochCache>();
 
-  /** Whether the journal has all records of a partition from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
+  /**
+   * Whether the journal has all records of a partition from `offset` up to `upTo`. If so, these records can be appended to a log that ends
+   * at `offset`.
+   */
   contains({ topicId, partition }: JournaledPartition, offset: bigint, upTo = offset + 1n): boolean {
     return this.#ranges.get(`${topicId}-${partition}`)?.some(({ from, to }) => from <= offset && upTo <= to) ?? false;
   }

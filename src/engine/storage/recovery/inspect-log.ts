@@ -35,13 +35,16 @@ import type { Ending } from './last-run.ts';
 
 const sectorBytes = 512;
 /**
- * Number of consecutive zero bytes that indicate a lost write. Fewer zero bytes are enough if they are at the end of a sector, or at the
- * end of the last write.
+ * Number of consecutive zero bytes that indicate a lost write. Lower thresholds apply at the end of a sector, and at the end of the last
+ * write.
  */
 const minLostZeros = 20;
 const minLostZerosAtSectorEnd = 1;
 const minLostZerosAtWriteEnd = 2;
-/** Maximum number of invalid bytes at the end of a log file that are searched for the zeros of a lost write. */
+/**
+ * Recovery searches the invalid end of a log file for zeros, which indicate a lost write. This is the maximum number of bytes that it
+ * searches.
+ */
 const maxTornBytes = 16 * 1024 * 1024;
 
 /** The input for inspecting a log: its partition directory, and what the data directory has recorded about the log. */
@@ -59,7 +62,9 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
   readonly logStart: PartitionOffset | undefined;
   /** Whether the checkpoint of the log cleaner has an entry for the log. */
   readonly hasCleanedOffset: boolean;
-  /** Whether the journal has all records of the log from `offset` up to `upTo`, so that it can continue a log that ends at `offset`. */
+  /**
+   * Whether the journal has all records of the log from `offset` up to `upTo`. If so, the journal can extend a log that ends at `offset`.
+   */
   readonly isInJournal: (offset: bigint, upTo?: bigint) => boolean;
   /** See JournalContent.epochBefore. */
   readonly journalEpochBefore: (offset: bigint) => number | undefined;
@@ -68,8 +73,8 @@ export interface LogEvidence extends PartitionFiles, Pick<SegmentOptions, 'index
 }
 
 /**
- * The state of a log after the actions of its findings are applied. Only the findings are valid if one of them makes the log unusable,
- * renames a segment or creates a segment.
+ * The state that a log will have after recovery has applied its findings. If a finding makes the log unusable, or renames or creates a
+ * segment, only the field `findings` is valid.
  */
 export interface InspectedLog {
   readonly findings: readonly Finding[];
@@ -114,8 +119,8 @@ class Inspection {
   /** The end offsets of the segments whose indexes match their checksum. */
   readonly #indexed = new Map<Segment, bigint>();
   /**
-   * The offset gaps that are valid only if the log was compacted. `segment` is the segment after the gap. It is undefined for a gap before
-   * the last batch.
+   * Offset gaps in the log. They are valid only if the log was compacted. `segment` is the segment after the gap, and is undefined if the
+   * gap precedes the last batch.
    */
   readonly #gaps: { from: bigint; to: bigint; previous: Segment; segment?: Segment }[] = [];
   /** The offsets of the snapshots that do not match their CRC. */
@@ -159,7 +164,7 @@ class Inspection {
       this.#add('shortenedLog', path, `${path} ends at offset ${logEndOffset}, but all records below offset ${recoveryPoint} were on disk`);
     }
     if (logEndOffset < logStartOffset) {
-      // A truncation was interrupted, or the page cache was lost.
+      // The log ends below its start offset, because a truncation was interrupted or the page cache was lost.
       this.#removeBelowLogStart(segments.length, logStartOffset);
       logEndOffset = logStartOffset;
       // Clear the leader epochs, because the lost records may have had higher epochs. If this replica kept a stale epoch and became leader,
@@ -217,7 +222,7 @@ class Inspection {
       this.#removeFrom(0, 'lostWrite', `offsets 0 to ${first - 1n} are missing in ${directory}, which was never flushed`);
       return 0n;
     }
-    // Use the highest of the saved start offsets, because each of them may be older than the last deletion of segments.
+    // Use the highest saved log start offset. Any of the saved offsets may be stale, if segments were deleted after it was saved.
     const starts = [saved, firstEpochStart, ...offsetsOfFiles(names, logStartSuffix)].filter((offset) => offset !== undefined);
     const expected = starts.reduce(maxOffset, 0n);
     // Accept any first segment of the metadata log (`isStrict`), because Raft itself compares the start of that log with its snapshots.
@@ -234,12 +239,13 @@ class Inspection {
     const create = { path: `${directory}/${segmentFileName(base, '.log')}`, bytes: Buffer.alloc(0) };
     const { location } = segments[0]!;
     this.#add('missingOffsets', location, `offsets ${expected} to ${first - 1n} are missing before ${location}`, isRange ? { create } : {});
-    // Keep the log start offset. Otherwise, if this replica leads, its followers would delete the missing records too.
+    // Do not raise the log start offset past the missing records. If this replica became the leader, its followers would delete their
+    // copies.
     return expected;
   }
 
   /**
-   * Loads the leader epochs and producer states up to the first segment that must be read.
+   * Loads the leader epochs and producer states as they were before the first segment that recovery must scan.
    * @returns the index of that segment
    */
   #useHints(logStartOffset: bigint): number {
@@ -268,7 +274,7 @@ class Inspection {
     return count;
   }
 
-  /** Reads the segments from an index on, up to the first lost or invalid bytes. @returns the log end offset */
+  /** Reads the segments, starting at index `from`. Stops at the first lost or invalid bytes. @returns the log end offset */
   #readSegments(from: number, logStartOffset: bigint): bigint {
     const segments = this.#segments;
     let end = from > 0 ? this.#indexed.get(segments[from - 1]!)! : (segments[0]?.baseOffset ?? logStartOffset);
@@ -336,7 +342,7 @@ class Inspection {
     return scanBatches(file, options, (batch: RecordBatch) => {
       if (next !== undefined && batch.lastOffset >= next) return false;
       segment.addToIndexes(batch);
-      // After a gap, a leader epoch starts at the beginning of the gap, as in an append.
+      // If there is an offset gap before this batch, start the batch's leader epoch at the beginning of the gap. An append does the same.
       this.#epochs.assign(batch.partitionLeaderEpoch, end);
       end = batch.lastOffset + 1n;
       this.#isSparse ||= batch.recordCount <= batch.lastOffsetDelta;
@@ -346,7 +352,7 @@ class Inspection {
     });
   }
 
-  /** Classifies missing offsets before a segment. @returns false if the log ends before them */
+  /** Classifies the gap of missing offsets before a segment. @returns false if the log ends before the gap */
   #continuesAfterGap(index: number, from: bigint): boolean {
     const { ending, recoveryPoint, isInJournal } = this.#evidence;
     const later = this.#segments.slice(index);
@@ -357,11 +363,12 @@ class Inspection {
       this.#removeFrom(index, 'interruptedTruncation', detail);
       return false;
     }
-    // Accept a gap that is too large for the relative offsets of an index. An append leaves a gap between segments only in this case.
+    // Accept a gap that is too large for an index's relative offsets. This is the only case in which an append leaves a gap between
+    // segments.
     const isTooLarge = (this.#indexed.get(segment) ?? segment.baseOffset) - from > maxRelativeOffset;
     if (isTooLarge) return true;
-    // End the log at the gap, which removes the later segments. If these segments have flushed records, do this only if the journal can
-    // restore all of those records.
+    // End the log at the gap by removing the later segments. If those segments contain flushed records, remove them only if the journal can
+    // restore all of these records.
     const isFlushed = this.#endsBelowRecoveryPoint(index - 1);
     if (isFlushed ? isInJournal(from, recoveryPoint) : (ending === 'crash' && isUnflushed) || isInJournal(from)) {
       this.#removeFrom(index, this.#kindOfLostWrite(later), detail);
@@ -379,16 +386,16 @@ class Inspection {
   }
 
   /**
-   * Whether an offset gap after this segment can be legitimate. Only compaction by Apache Kafka leaves such gaps, and this broker closes
-   * them at its first start in that directory.
+   * Whether an offset gap after this segment can be legitimate. Only Apache Kafka's compaction leaves such gaps. This broker closes them
+   * when it first starts with that directory.
    */
   #mayEndWithGap(segment: Segment): boolean {
     return this.#wasCompacted && !segment.hasProvisionalIndexes && this.#followsKafka;
   }
 
   /**
-   * Whether Apache Kafka was the last to write this log. This stays true if this broker has started since then, but could not read the log.
-   * That case is recognized by the newest producer snapshot: Kafka's snapshots have no stamp.
+   * Whether Apache Kafka was the last writer of this log. This broker may have run since then without being able to read the log. So also
+   * check the newest producer snapshot: if it has no stamp (topic id and leader epoch), Kafka wrote it.
    */
   get #followsKafka(): boolean {
     const { disk, directory, names, followsKafka } = this.#evidence;
@@ -495,15 +502,15 @@ class Inspection {
     saved.truncateFromStart(startOffset);
     const last = saved.epochOf(endOffset) ?? -1;
     const fitsOwn = own !== undefined && (own <= last || hasFlippedHighBit(own, last));
-    // The checkpoint is reliable below the recovery point, because the leader epochs are saved before the recovery point.
+    // Trust the leader epoch checkpoint below the recovery point, because the epochs are saved before the recovery point advances.
     const isConfirmed = after === undefined ? fitsOwn || this.#endsBelowRecoveryPoint(index) : after === last;
     if ((saved.entries[0]?.epoch ?? -1) >= before && isConfirmed) return saved.entries.filter((entry) => entry.startOffset < endOffset);
     return own !== undefined && own >= before && (own === after || (head && own === before)) ? [{ epoch: own, startOffset }] : undefined;
   }
 
   /**
-   * Whether a segment was completely flushed, because the next segment starts at or below the recovery point. Always false after an
-   * interrupted truncation.
+   * Whether a segment is known to be completely flushed. That is the case if the next segment starts at or below the recovery point. Always
+   * false after an interrupted truncation.
    */
   #endsBelowRecoveryPoint(index: number): boolean {
     const next = this.#segments[index + 1];
@@ -525,7 +532,7 @@ class Inspection {
     if (saved === epoch) return undefined;
     const next = this.#epochAt(index, position + sizeInBytes, { checkCrc: true });
     if (next === undefined) {
-      // The checkpoint is reliable below the recovery point, because the leader epochs are saved before the recovery point.
+      // Trust the leader epoch checkpoint below the recovery point, because the epochs are saved before the recovery point advances.
       const isFlipped = baseOffset < (this.#evidence.recoveryPoint ?? 0n) && saved !== undefined && hasFlippedHighBit(epoch, saved);
       return isFlipped ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
     }
@@ -533,8 +540,8 @@ class Inspection {
   }
 
   /**
-   * Detects a flipped bit that has lowered the leader epoch in the first batch of an epoch. The expected epoch comes from the leader epoch
-   * checkpoint. That checkpoint may be stale, so the next batch must confirm it.
+   * Detects a bit flip that has lowered the leader epoch in the first batch of an epoch. Takes the expected epoch from the leader epoch
+   * checkpoint. The checkpoint may be stale, so the next batch must have the expected epoch too.
    */
   #describeLoweredEpoch(batch: RecordBatch, index: number, position: number): string | undefined {
     const { baseOffset, partitionLeaderEpoch: epoch } = batch;
@@ -572,8 +579,8 @@ class Inspection {
   }
 
   /**
-   * Returns the kind of finding for a lost write. If a later segment has indexes, the lost records had been flushed, because only a flush
-   * writes indexes. This check works even if the recovery point is stale.
+   * Classifies a lost write as `shortenedLog` or `lostWrite`. Only a flush writes indexes. So if a later segment has indexes, the lost
+   * records had been flushed. This check works even if the recovery point is stale.
    */
   #kindOfLostWrite(later: readonly Segment[]): FindingKind {
     return !this.#evidence.isStrict && later.some((each) => each.size > 0 && this.#indexed.has(each)) ? 'shortenedLog' : 'lostWrite';
@@ -597,8 +604,8 @@ class Inspection {
         this.#add('missingOffsets', path, detail, { isDamagedRange: segment !== undefined && previous.damage.missing !== undefined });
       } else if (segment) {
         previous.damage.remove((range) => range === previous.damage.missing);
-        // Close the gap, because the next start would mistake it for damage. Do not close it by renaming an empty last segment, because the
-        // file name is the only record of that segment's offset.
+        // Close the offset gap, because the next start would mistake it for damage. Never close the gap by renaming an empty last segment,
+        // because its base offset is stored only in its file name.
         const canRename = (segment.size > 0 || segment !== this.#segments.at(-1)) && segment.endOffset - from <= maxRelativeOffset;
         const start = `${directory}/${segmentFileName(from, '.log')}`;
         const bytes = buildEmptyBatch({
@@ -705,7 +712,7 @@ function isZeroHeader(file: DiskFile, position: number): boolean {
 
 /**
  * Whether the bytes contain a run of zeros that suggests a lost write. A crash leaves such zeros in disk sectors that were never written.
- * @param bytes start with an invalid batch. The end of this batch counts as a possible end of a write
+ * @param bytes the file content from the start of an invalid batch. A write may have ended at the end of this batch
  * @param position file position of the first byte
  */
 function hasZeroedSectors(bytes: Buffer, position: number): boolean {

@@ -31,7 +31,7 @@ export interface IntactBatch {
 /** A batch with a correct CRC. Its base offset and leader epoch may still be corrupt, because the CRC does not cover them. */
 interface Candidate {
   readonly batch: RecordBatch;
-  /** Base offset of its segment. */
+  /** Base offset of the segment that contains the batch. */
   readonly segment: bigint;
   /** Base offset of the next segment. */
   readonly limit: bigint | undefined;
@@ -82,7 +82,7 @@ export class IntactBatches {
 
   *#keepIfPlausible(candidate: Candidate, next: RecordBatch | undefined): Generator<IntactBatch> {
     if (this.#isPlausible(candidate, next)) {
-      // A gap before the base offset of this segment means that a segment is missing, because compaction leaves no gap between segments.
+      // Treat an offset gap before this segment as a missing segment, because compaction leaves no gaps between segments.
       this.isDamagedAtEnd ||= this.endOffset < candidate.segment;
       yield this.#keep(candidate.batch);
       return;
@@ -150,8 +150,8 @@ async function* readBatches(file: DiskFile, baseOffset: bigint): AsyncGenerator<
     const end = position + (batch?.sizeInBytes ?? 0);
     const isValid = batch?.isValidCrc() === true;
     yield isValid ? batch : undefined;
-    // Prefer the length field to skip a damaged batch, because a search could mistake a record's value for a batch. Trust the length if it
-    // leads to a batch with the next offset.
+    // Skip a damaged batch by its length field if a batch with the next offset follows there. Search only otherwise, because a search could
+    // mistake a record's value for a batch.
     const isLengthCorrect = isValid || (batch !== undefined && (await batchAt(end))?.baseOffset === batch.lastOffset + 1n);
     position = isLengthCorrect ? end : (findValidBatchAfter(file, position + 1, file.size, baseOffset) ?? file.size);
   }

@@ -97,7 +97,7 @@ describe('a data directory that Apache Kafka wrote', () => {
     expect(log.producers.all).toMatchObject(expectedProducers);
   });
 
-  test("rebuilt indexes, producer snapshots and checkpoints are byte for byte the same as Kafka's, except for the stamp", async () => {
+  test("rebuilt indexes, producer snapshots and checkpoints equal Kafka's, except for the topic id and epoch added to snapshots", async () => {
     const world = await copyKafkaDirectory((name) => !name.endsWith('.log') && name !== 'partition.metadata');
     const directory = await open(world);
 

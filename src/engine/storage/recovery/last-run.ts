@@ -28,12 +28,14 @@ export interface LastRunOptions {
   readonly isMigration?: boolean | undefined;
 }
 
-/** How the last run in a data directory has ended, and what the controller must know about it. The constructor only reads. */
+/**
+ * Determines how the broker's last run in a data directory ended, and what to report to the controller. The constructor changes no files.
+ */
 export class LastRun {
   readonly ending: Ending;
   /**
-   * Whether files show that Apache Kafka has used the directory since the last complete recovery. A missing file of this program does not
-   * prove that, because the file may have been lost.
+   * Whether the files show that Apache Kafka has used the directory since the last complete recovery. The mere absence of one of our own
+   * files is no proof, because the file may have been lost.
    */
   readonly followsKafka: boolean;
   readonly findings: Finding[] = [];
@@ -49,7 +51,8 @@ export class LastRun {
     const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
     const running = readRunMarker(disk, path);
-    // A clean shutdown deletes these files before it writes its marker.
+    // A run marker or a journal file indicates a crash, because a clean shutdown deletes these files before it writes the clean shutdown
+    // marker.
     const hasCrashed = running !== undefined || ownFiles.journal.some((name) => names.includes(name));
     // This program saves the recovery point of the metadata log with each flush. So a checkpoint file without an entry for the metadata log
     // was either emptied, or written by Apache Kafka.
@@ -59,8 +62,8 @@ export class LastRun {
     const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
     this.followsKafka = isUsedByOther || running?.isRecovering === true;
     this.#marker = {
-      // A directory without partitions or markers counts as outdated, not as unknown. It may be a copy from before the broker's first
-      // registration.
+      // Treat a directory without partitions or markers as outdated, instead of giving it an unknown broker epoch (-1). The directory may
+      // be a copy from before the broker's first registration.
       brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
       // Store that recovery is running. If this recovery is interrupted, the next start must be just as cautious.
@@ -80,7 +83,7 @@ export class LastRun {
     if (missing.length > 0) this.findings.push({ kind: 'missingPartition', path, detail, partitions: missing });
   }
 
-  /** The broker epoch and the incarnations that the next registration reports. */
+  /** The broker epoch and incarnation ids to send in this broker's next registration. */
   get marker(): RunMarker {
     return this.#marker;
   }
@@ -91,8 +94,8 @@ export class LastRun {
   }
 
   /**
-   * The broker epoch for the clean shutdown marker, if this run has not registered with the controller. After an unclean previous run, it
-   * is -1, so that the unclean shutdown is still reported. An outdated directory stays marked as outdated.
+   * The broker epoch to write into the clean shutdown marker if this run never registered with the controller. It is -1 if the previous run
+   * ended uncleanly, so that the next registration still reports that shutdown. An outdated directory stays marked as outdated.
    */
   get epochWithoutRegistration(): bigint {
     const { brokerEpoch } = this.#marker;

@@ -249,7 +249,7 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     { evidence: "Kafka's snapshot", leave: snapshotOfKafka },
     { evidence: 'the missing format file', leave: (bench: Bench) => bench.remove(/kafka-lite-format/) },
     { evidence: 'a crash before adopt', leave: (bench: Bench) => bench.remove(/cleanshutdown/), isMigration: true },
-  ])('a log that Kafka has compacted counts as intact given $evidence, and later damage is still found', async ({
+  ])('given $evidence, recovery accepts a log that Kafka has compacted, and still detects later damage', async ({
     leave,
     isMigration = false,
   }) => {

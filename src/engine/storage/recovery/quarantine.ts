@@ -11,7 +11,7 @@ export const defaultQuarantineBytes = 1024 * 1024 * 1024;
 export const journalOwner = { topic: '__journal', partition: 0 };
 
 const copiedAtOnce = 1024 * 1024;
-/** The id of a directory starts with the time in milliseconds, as this many hexadecimal digits. */
+/** Number of hexadecimal digits in the timestamp (in milliseconds) at the start of a quarantine directory's id. */
 const timeDigits = 12;
 
 /** One `-stray` directory. */
@@ -58,12 +58,11 @@ export interface QuarantineOptions {
 }
 
 /**
- * Keeps bytes that the broker cannot use, so that an operator can inspect them: invalid bytes at the end of a log, segments after lost
- * records, corrupt partitions, and journal frames. Each incident gets a directory `orders-3.<id>-stray` in the data directory. Apache Kafka
- * can start with such directories.
- * Above the size limit, the oldest directories are removed, except for those passed to `keep`. A single directory that is larger than the
- * limit stays until the newer directories together exceed the limit. It may be the only copy of a large log, so one small torn write must
- * not evict it.
+ * Keeps bytes that the broker cannot use, so that an operator can inspect them. Examples are invalid bytes at the end of a log, segments
+ * after lost records, corrupt partitions, and journal frames. Each incident gets a directory such as `orders-3.<id>-stray` in the data
+ * directory. Apache Kafka tolerates such directories. Above the size limit, the oldest directories are removed, except for those passed to
+ * `keep`. A directory that alone exceeds the limit may be the only copy of a large log. So it stays until the newer directories also exceed
+ * the limit.
  */
 export class Quarantine {
   /** Bytes that were quarantined since the broker started. */
@@ -88,9 +87,9 @@ export class Quarantine {
   }
 
   /**
-   * Moves whole files, and copies parts of files, into a new quarantine directory. The result is durable when the promise resolves.
-   * @param content.files are moved in this order, after the byte ranges have been copied. The caller must shorten or overwrite the files
-   * from which ranges were copied
+   * Moves whole files, and copies byte ranges of files, into a new quarantine directory. The result is durable when the promise resolves.
+   * The caller must then shorten or overwrite the source files of the byte ranges.
+   * @param content.files the files to move, in order. They are moved after the byte ranges were copied
    * @returns undefined if the disk is full. Some of the files may have been moved
    * @throws DiskError, FailedWriteError
    */
@@ -108,7 +107,7 @@ export class Quarantine {
       for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
       // The directory must be on disk before files are moved into it.
       await this.#sync(this.#options.path);
-      // The suffix keeps Apache Kafka from loading the files, and from truncating them.
+      // Add a suffix, so that Apache Kafka neither loads nor truncates the files.
       for (; moved < files.length; moved++) disk.rename(files[moved]!, `${path}/${baseName(files[moved]!)}.from-byte-0`);
     } catch (error) {
       if (moved === 0) disk.removeDirectory(path);
@@ -128,7 +127,7 @@ export class Quarantine {
   /** Returns an unused name for a directory. To quarantine a whole partition, durably rename its directory, then call {@link added}. */
   nameFor({ topic, partition }: Owner): string {
     const { clock, random } = this.#options;
-    // Use a later time than the newest directory has, so that the ids stay in order even if the clock is set back.
+    // Use a timestamp after that of the newest directory, so that the ids stay in order even if the clock is set back.
     const timeMs = Math.max(Math.trunc(clock.now()), (this.#items.at(-1)?.timeMs ?? 0) + 1);
     return strayPartitionDirectoryName(topic, partition, timeMs.toString(16).padStart(timeDigits, '0') + random.bytes(2).toString('hex'));
   }
@@ -190,7 +189,7 @@ function readItem(disk: Disk, path: string): QuarantineItem | undefined {
       else content.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
-    // A partition may have been quarantined because its directory cannot be read.
+    // Ignore a disk error, because an unreadable directory may be the reason why the partition was quarantined.
     if (!(error instanceof DiskError)) throw error;
   }
   return { path, partition: name.partition, timeMs, ...content };

@@ -100,8 +100,8 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // A power failure could bring a removed file back. The file would then conflict with newer records, or with a compacted segment that
-    // has replaced it. Sync the directory to prevent this.
+    // Sync the directory, so that a power failure cannot bring a removed file back. That file would conflict with newer records, or with
+    // the compacted segment that has replaced it.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

@@ -27,7 +27,7 @@ export async function rewriteRecords(segment: Segment, from: bigint, { disk, cop
   }
 }
 
-/** Passes all batches that end at or above `from` to `write`. Batches that are next to each other need only one write. */
+/** Calls `write` for all batches that end at or above offset `from`. Adjacent batches are combined into one write. */
 function rewriteBatches(
   segment: Segment,
   span: { from: number; to: number },

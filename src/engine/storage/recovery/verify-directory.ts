@@ -117,7 +117,7 @@ function sizeOfSegments(disk: Disk, directory: string): number {
   }
 }
 
-/** Returns a view of a partition directory as it would be after recovery had repaired these findings. */
+/** Returns a read-only view of a partition directory that simulates the repairs for these findings. */
 function after(findings: readonly Finding[], { disk, directory, names }: PartitionFiles): PartitionFiles {
   const sources = new Map(findings.flatMap(({ rename }) => (rename ? [[rename.to, rename.from] as const] : [])));
   const removed = new Set([...findings.flatMap(({ files = [] }) => files), ...sources.values()]);

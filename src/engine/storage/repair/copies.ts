@@ -14,7 +14,7 @@ import { buildFiller, isFiller } from './filler.ts';
  */
 export interface Copy extends OffsetRange {
   readonly records: Buffer;
-  /** Below this offset, these batches may lack tombstones and transaction markers, because the log cleaner may have removed them. */
+  /** The log cleaner may have removed tombstones and transaction markers below this offset, so these batches may lack them. */
   readonly purgedOffset: bigint;
 }
 
@@ -38,7 +38,7 @@ export interface LocalLog {
 }
 
 /**
- * A {@link Copy} can be intact and have the right leader epochs, but still be unsafe for a repair. This text tells the operator why.
+ * The reason why a {@link Copy} is unsafe for a repair, although it is intact and has the right leader epochs. The operator sees this text.
  */
 export type Refusal =
   | 'tombstones or transaction markers were purged, so deleted keys or aborted records could return'
@@ -87,7 +87,8 @@ function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): bo
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;
   const { crc, baseOffset } = new RecordBatch(head);
   const hasSameStart = head.subarray(recordBatchHeaderSize).equals(batch.buffer.subarray(recordBatchHeaderSize, head.length));
-  // The damage may have changed the CRC, the base offset or the first bytes of the records. So two matches out of three are enough.
+  // Compare the CRC, the base offset and the first bytes of the records. Two matches are enough, because the damage may have changed one of
+  // the three.
   return Number(crc === batch.crc) + Number(baseOffset === batch.baseOffset) + Number(hasSameStart) >= 2;
 }
 

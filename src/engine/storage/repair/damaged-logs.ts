@@ -18,8 +18,8 @@ export class DamagedLogs {
   readonly #cleaner: LogCleaner;
   readonly #reported: Set<PartitionLog>;
   /**
-   * A replica that needs a repair asks for the same offsets every few seconds. Each time, {@link searchFiles} could read a whole segment.
-   * To avoid that, this map remembers the searches that found nothing.
+   * Cache of the {@link searchFiles} calls that found nothing. Such a search can read a whole segment, and a damaged replica requests the
+   * same offsets every few seconds.
    */
   readonly #failedSearches = new BoundedMap<string, true>(maxRememberedSearches);
 
@@ -33,8 +33,8 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // A log may reject some producers until the first repair attempt. This log will get no further attempt, for example because
-      // retention has deleted the damaged range. So stop rejecting those producers.
+      // Stop rejecting the producers that were waiting for the first repair attempt. This log will get no more repair attempts, for example
+      // because retention has deleted the damaged range.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
@@ -47,7 +47,8 @@ export class DamagedLogs {
    * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
    */
   checkAgain(log: PartitionLog): void {
-    // If `undecidedFrom` is set, the producer states were rebuilt without the range. Only a repair corrects them, so keep that range.
+    // Keep a damaged range whose `undecidedFrom` is set. The producer states were rebuilt without its batches, and only a repair corrects
+    // those states.
     for (const segment of log.segments.list)
       segment.damage.remove((range) => range.undecidedFrom === undefined && new DamageScan(segment, log.damageScan).startsIntact(range));
   }

@@ -22,8 +22,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // The offsets in a gap between two segments may be lost. But the requesting replica treats any gap in a response as the result of
-    // compaction. So start the response after the gap.
+    // If the fetch offset is in a gap between two segments, start the response after the gap. The records of the gap may be lost. If the
+    // response contained the gap, the requesting replica would assume that compaction had removed them.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;

@@ -259,7 +259,7 @@ describe.each(endings)('a log that loses a segment in the middle during %s (S14,
   });
 });
 
-test('a transaction stays committed if its damaged commit marker is given up as lost, but the transaction index is intact', async () => {
+test('a transaction stays committed after the loss of its commit marker is accepted, if the transaction index is intact', async () => {
   const bench = await new Bench().write([data(4n, 'kept'), marker(4n, 'COMMIT'), data(4n, 'aborted'), marker(4n, 'ABORT')]);
   await bench.damage(1);
   await bench.findUnreadable();
@@ -270,7 +270,7 @@ test('a transaction stays committed if its damaged commit marker is given up as 
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
-test('giving up a damaged range does not commit a transaction whose abort marker is in a later damaged range (S15)', async () => {
+test('accepting the loss of a damaged range does not commit a transaction whose abort marker is in a later range (S15)', async () => {
   const later = [marker(4n, 'ABORT'), data(4n, 'next'), marker(4n, 'COMMIT')];
   const bench = await new Bench().write([data(4n, 'aborted'), ...plain().slice(0, 5), ...later]);
   for (const index of [1, 2, 6]) await bench.damage(index);
@@ -294,7 +294,7 @@ test('an abort marker with garbage in its header is not mistaken for a data batc
   expect(await bench.readCommitted()).toEqual(['2:next']);
 });
 
-test('giving up a damaged batch aborts no transaction if it is too large to be a marker, even if its header is destroyed', async () => {
+test('giving up a damaged batch that is too large to be a marker aborts no transaction, even if its header is destroyed', async () => {
   const bench = await new Bench().write([data(4n, 'kept'), batchOf(['x'.repeat(100)]), marker(4n, 'COMMIT')]);
   await bench.damage(1, (bytes) => bytes.fill('A', 0, 70));
   await bench.restart('a kill');
@@ -304,7 +304,7 @@ test('giving up a damaged batch aborts no transaction if it is too large to be a
   expect(await bench.readCommitted()).toEqual(['0:kept']);
 });
 
-test('a marker whose first header bytes are destroyed can be given up as lost while other transactions are open', async () => {
+test('a transaction marker with a destroyed header can be declared lost while other transactions are open', async () => {
   const bench = await new Bench().write([data(5n, 'kept'), data(4n, 'aborted'), marker(4n, 'ABORT'), marker(5n, 'COMMIT')]);
   await bench.damage(2, (bytes) => bytes.fill('x', 0, 20));
   await bench.restart('a kill');
@@ -351,7 +351,7 @@ test.each([
   }
 });
 
-test("if a broker starts with a destroyed batch header, the producer's retry of that batch is rejected until the repair", async () => {
+test('after a start with a destroyed batch header, the broker rejects retries of that batch until the log is repaired', async () => {
   const at = (producerId: bigint, baseSequence: number) => batchOf(['value'], { producerId, producerEpoch: 0, baseSequence });
   const bench = await new Bench().write([at(4n, 0), at(4n, 1), at(5n, 0)]);
   await bench.damage(1, (bytes) => bytes.fill('x', 0, 61));
@@ -365,7 +365,7 @@ test("if a broker starts with a destroyed batch header, the producer's retry of 
   expect(append(at(4n, 1))).toMatchObject({ firstOffset: 1n, duplicate: true });
 });
 
-test("after a start with a producer's last batch damaged, its next batch is accepted, but a retry fails until the repair", async () => {
+test("if a producer's last batch is damaged at startup, its next batch is accepted, but a retry fails until the repair", async () => {
   const at = (baseSequence: number) => batchOf(['value'], { producerId: 4n, producerEpoch: 0, baseSequence });
   const bench = await new Bench().write([at(0), at(1)]);
   await bench.damage(1);

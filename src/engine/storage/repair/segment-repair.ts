@@ -150,8 +150,8 @@ export class SegmentRepair {
     for (const patch of patches) {
       const { kind, startOffset } = patch;
       if (!compaction.hasGaps && hasOffsetGaps(patch)) await compaction.allowOffsetGaps();
-      // An `equivalent` patch may contain old values that the local cleaner had already removed. The cleaner must remove them again before
-      // it purges their tombstones (S10). So mark the log as dirty from the start of the patch.
+      // Mark the log as dirty from the start of an `equivalent` patch. Such a patch may bring back old values that the local cleaner had
+      // already removed. The cleaner must remove these values again before it purges their tombstones (S10).
       if (kind === 'equivalent' && (compaction.cleanedOffset ?? 0n) > startOffset) await compaction.saveCleanedOffset(startOffset);
     }
   }
@@ -236,8 +236,8 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // Readers use the old segment until the copy replaces it, and that step may fail. These readers must also know which transaction
-    // outcomes are unknown. So set `undecidedFrom` in the old segment too.
+    // Set `undecidedFrom` in the old segment too, so that its readers know which transaction outcomes are unknown. The old segment stays in
+    // use until the repaired copy replaces it, and that step may fail.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -305,9 +305,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the latest producer states that are unaffected by damage.
-   * A replay of the log may have skipped a damaged range with an abort marker in it. The aborted transaction can then look committed.
-   * So if any range was skipped, returns the states from before the first skipped range.
+   * Returns the latest producer states that are unaffected by damage. If the log replay has skipped damaged ranges, these are the states
+   * before the first skipped range. A skipped range may contain an abort marker, so an aborted transaction could look committed.
    */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
@@ -334,7 +333,7 @@ export class SegmentRepair {
     return types;
   }
 
-  /** Saves the damaged bytes in a quarantine directory. A range needs no saving if `patches` has exact copies of all its batches. */
+  /** Saves the damaged bytes in a quarantine directory. Skips a damaged range if `patches` contains exact copies of all its batches. */
   async #quarantine(patches: readonly Patch[]): Promise<void> {
     const { location: path, damage } = this.#segment;
     const originals = patches.filter(({ kind }) => kind === 'original');
@@ -352,8 +351,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the leader epochs for the batches that a repair creates. The segment may begin below the log start offset. The log's epoch
-   * cache does not cover those offsets, so they get `previousEpoch`.
+   * Returns the leader epochs for the batches that a repair creates. Offsets below the log start offset get `previousEpoch`, because the
+   * log's epoch cache does not cover them.
    */
   #epochsAfter(previousEpoch: number): EpochCache {
     const { epochs } = this.#log;

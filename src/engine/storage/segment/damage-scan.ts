@@ -90,8 +90,8 @@ export class DamageScan {
   }
 
   /**
-   * Returns the starting point for a scan: an intact batch, found by searching the offset index backwards from `from`. A scan must not
-   * start inside a damaged range, because the range's start offset is derived from the preceding intact batch.
+   * Returns the intact batch at which a scan starts. Searches the offset index backwards from `from`. A scan must not start inside a
+   * damaged range, because it derives the range's start offset from the preceding batch.
    */
   *#findStart(from: number): Generator<undefined, Boundary> {
     const { offsetIndex, baseOffset, damage } = this.#segment;

@@ -34,9 +34,8 @@ export interface DamagedRange extends OffsetRange {
   /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * When the broker rebuilds the indexes or the producer states, it skips damaged ranges. So it may miss commit or abort markers.
-   * This field is the first offset whose transaction outcome is unknown as a result. It is at or before the start of the range.
-   * It is set only on a skipped range, which is called *undecided*.
+   * The first offset whose transaction outcome is unknown, at or before the start of this range. Set only if the broker skipped this range
+   * while rebuilding the indexes or producer states, and so may have missed transaction markers. Such a range is called *undecided*.
    */
   undecidedFrom?: bigint | undefined;
 }

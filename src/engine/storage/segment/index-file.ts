@@ -4,7 +4,10 @@ import { copyToKeep, firstIndexWhere } from '#util';
 
 const maxEntriesPerPage = 512;
 const minEntriesPerPage = 2;
-/** The number of entries in an index page is the cache size divided by this number. So even a small cache holds many pages. */
+/**
+ * Divide the cache size by this number to get the entries per index page. A small cache thus gets small pages, and still holds many of
+ * them.
+ */
 const cacheBytesPerPageEntry = 2048;
 /**
  * Estimated memory overhead of a cached page, for its JavaScript objects. For a small segment, this overhead is much larger than the page
@@ -48,11 +51,10 @@ export class IndexCache {
 }
 
 /**
- * The sorted entries of one index file, divided into pages. Memory holds the first entry and the CRC of each page, and the page that is being
- * filled. A full page is written to the file, and searches load it through the {@link IndexCache}.
- *
- * A page that cannot be read, or that has changed, counts as having only its first entry. The index is then sparser, but never wrong. The
- * next start rebuilds it.
+ * The sorted entries of one index file, divided into pages. Memory holds the page that is being filled, and the first entry and CRC of
+ * every page. Full pages are written to the file, and loaded through the {@link IndexCache} for searches.
+ * If a page is unreadable or has changed, only its first entry is used. The index is then sparser, but never wrong. The next start rebuilds
+ * it.
  */
 export class IndexFile {
   readonly #entryBytes: number;
@@ -279,7 +281,7 @@ export class IndexFile {
   }
 }
 
-/** Copies an entry into a buffer, and returns the buffer, or a larger copy if it was too small. */
+/** Copies an entry into `buffer`, and returns that buffer. If the buffer is too small, uses and returns a larger copy instead. */
 function putEntry(buffer: Buffer, at: number, entry: Buffer, maxBytes: number): Buffer {
   let target = buffer;
   if (at + entry.length > buffer.length) {

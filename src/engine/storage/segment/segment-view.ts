@@ -27,9 +27,9 @@ export interface ReadableSegment {
 export class StaleViewError extends Error {}
 
 /**
- * The segments of a log from some offset on, as they were when the view was created. The list never changes. Only the last segment can
- * grow. Wrap the whole read, and each disk operation in it, in {@link wait}. If the view becomes stale, the caller then gets neither the
- * result nor the error of the operation. So the caller cannot mistake a deleted file for corruption.
+ * A snapshot of a log's segment list, from some offset on. Only the last segment can still grow. Wrap the whole read, and each disk
+ * operation in it, in {@link wait}. If the view becomes stale, `wait` discards the operation's result or error, so that a deleted file is
+ * not mistaken for corruption.
  */
 export class SegmentView<Item extends ReadableSegment = ReadableSegment> {
   readonly segments: readonly Item[];

@@ -27,7 +27,7 @@ import { TimeIndex, timeIndexEntryBytes } from './time-index.ts';
 export const maxRelativeOffset = 0x7fffffffn;
 
 const noBytes = Buffer.alloc(0);
-/** Number of bytes per read when only the first and the last batches of a segment are read. */
+/** Read size in bytes for scanning only the start and the end of a segment. */
 const endBytes = 8192;
 
 export interface SegmentOptions {
@@ -75,8 +75,8 @@ export class Segment implements ReadableSegment {
    */
   hasProvisionalIndexes = false;
   /**
-   * The parts of the log file that are known to be intact: this process has verified or written them. A part is forgotten when it is read
-   * from the disk again.
+   * The parts of the log file that are known to be intact, because this process has verified or written them. A part loses this status when
+   * it is read from the disk again.
    */
   readonly verifiedParts = new VerifiedParts();
   /** Whether the next append must create a new segment, because a truncation or a failed write may have left bytes after the last batch. */
@@ -430,8 +430,8 @@ export class Segment implements ReadableSegment {
   }
 
   /**
-   * Content of the `.checksum` file for provisional indexes, which were built while batches were damaged. This content matches no index
-   * file. It only shows that this program has written the segment.
+   * Content of the `.checksum` file if the indexes are provisional, that is, were built while batches were damaged. It is not a valid
+   * checksum of any index. It only shows that this program has written the segment.
    */
   get #provisionalChecksum(): Buffer {
     return Buffer.from(`provisional ${this.size}\n`);

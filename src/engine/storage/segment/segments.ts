@@ -127,7 +127,7 @@ export class Segments {
     this.#logStartOffset = recovered?.logStartOffset ?? 0n;
     this.#savedLogStartOffset = this.#logStartOffset;
     this.#logEndOffset = recovered?.logEndOffset ?? 0n;
-    // An empty log may never have been synced.
+    // Treat an empty log as unsynced, because it may never have been synced.
     this.#isPartitionUnsynced = this.#logEndOffset === 0n;
     this.#isActiveFileUnsynced = (recovered?.syncedOffset ?? 0n) < this.#logEndOffset;
     this.#logStartEpoch = this.#epochBefore(this.#logEndOffset);
@@ -159,8 +159,8 @@ export class Segments {
   }
 
   /**
-   * Upper bound for the leader epochs of the deleted records below the log start offset. Recovery uses this bound to tell the deleted
-   * records from newer records at the same offsets.
+   * Upper bound for the leader epochs of the records that were deleted below the log start offset. Recovery uses this bound to distinguish
+   * those records from newer records with the same offsets.
    */
   get logStartEpoch(): number {
     return this.#logStartEpoch;
@@ -296,7 +296,7 @@ export class Segments {
   /** Returns the producer snapshot for {@link localLogStartOffset}; undefined if there is no intact one. */
   readStartSnapshot(): Buffer | undefined {
     const offset = this.localLogStartOffset;
-    // The directory of a closed log may have been renamed.
+    // Do not read the file if the log is closed, because its directory may have been renamed.
     const bytes = !this.#isClosed && this.#snapshots.has(offset) ? this.#run(() => this.#snapshots.read(offset)) : undefined;
     return bytes && decodeProducerSnapshot(bytes) && bytes;
   }
@@ -331,9 +331,10 @@ export class Segments {
   }
 
   /**
-   * Checks whether the next batches need a new segment. They do if the active segment is full or too old, or cannot index their offsets.
-   * @returns the base offset for {@link roll}; undefined if the batches fit. This is normally the log end offset, even before an offset
-   * gap, so that recovery can detect lost records. If the gap is too large for an index entry, it is the base offset of the first batch
+   * Checks whether the next batches need a new segment, because the active segment is full, too old, or cannot index their offsets. A new
+   * segment normally starts at the log end offset, so that recovery can detect lost records. It starts at the first batch only if the
+   * offset gap is too large for an index entry.
+   * @returns the base offset for {@link roll}; undefined if the batches fit into the active segment
    */
   baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
     const { active, config } = this;
@@ -393,10 +394,10 @@ export class Segments {
   }
 
   /**
-   * Removes the batch that contains `offset`, and all later batches. Empties the log if that batch starts below the log start offset. New
-   * batches go into a new segment, because a crash could bring back old data in the shortened file.
-   * @returns the offset below which no records were removed. It is above the new log end offset if an offset gap precedes the removed
-   * batches. The gap is removed too, because recovery would mistake a gap at the end of a segment for lost records
+   * Removes the batch that contains `offset`, and all later batches. Empties the log if that batch starts below the log start offset. An
+   * offset gap before the removed batches is removed too, because recovery would mistake it for lost records. New batches go into a new
+   * segment, because a crash could bring back old data in the shortened file.
+   * @returns the offset below which no records were removed. If a gap was removed, this offset is above the new log end offset
    * @throws CorruptLogError
    */
   truncateTo(offset: bigint): bigint {
@@ -513,8 +514,8 @@ export class Segments {
   }
 
   /**
-   * After a repair, makes the next {@link sync} replace the provisional checksums of indexes with real ones. The next start then does not
-   * have to read these segments.
+   * Call this after a repair. The next {@link sync} then replaces the provisional index checksums with real checksums, so that the next
+   * start need not read these segments.
    */
   confirmIndexes(): void {
     if (this.#isClosed || this.#list.some(({ damage }) => damage.hasUnreplayed)) return;
@@ -568,7 +569,7 @@ export class Segments {
       if (!isComplete) return;
       for (const segment of inactive) if (!segment.hasUnsavedIndexes && this.#unsynced.delete(segment)) segment.release();
     } catch (error) {
-      // If the disk is full, the next sync must repeat everything.
+      // Mark the file and the directory as unsynced again, so that the next sync retries both after a full disk.
       this.#isActiveFileUnsynced = true;
       this.#isDirectoryUnsynced = true;
       throw this.#host.health.handleDiskError(error, this.#directory);
@@ -611,7 +612,10 @@ export class Segments {
     this.#assertOrder();
   }
 
-  /** Tells recovery that the records below an offset may have been lost, not deleted. Durable when the promise resolves. */
+  /**
+   * Writes a marker file for recovery: the records below `offset` may have been lost rather than deleted. The marker is durable when the
+   * promise resolves.
+   */
   markGuessedStart(offset: bigint): Promise<void> {
     this.createFiles();
     this.#run(() => this.#host.disk.open(`${this.#directory}/${segmentFileName(offset, guessedStartSuffix)}`, 'create').close());
@@ -619,8 +623,8 @@ export class Segments {
   }
 
   /**
-   * Writes a marker file that tells recovery that the segments below an offset were deleted, not lost. The checkpoints are not enough,
-   * because they may be stale, or may not fit on the disk.
+   * Writes a marker file, so that recovery knows that the segments below `offset` were deleted on purpose. The checkpoint files are not
+   * enough, because they may be stale or may not fit on the disk.
    */
   #markLogStart(offset: bigint): void {
     const { disk, health } = this.#host;
@@ -659,8 +663,8 @@ export class Segments {
   }
 
   /**
-   * @param isFresh true while a truncation is not durable. The file names then end with `.fresh`, and recovery ignores the segment. Otherwise,
-   * a crash could leave truncated records that are followed by new records
+   * @param isFresh true while a truncation is not durable yet. The files then get the suffix `.fresh`, so that recovery ignores them.
+   * Otherwise, after a crash, the log could contain both the truncated records and the new ones
    */
   #createSegment(baseOffset: bigint, now: number, isFresh: boolean): Segment {
     const segment = this.#newSegment(baseOffset, now);
@@ -718,7 +722,7 @@ export class Segments {
   #truncate(count: number, offset: bigint, shortenLast: () => void): void {
     this.createFiles();
     const next = this.#run(() => {
-      // An earlier truncation may have created a segment with the same name.
+      // An earlier truncation may have created a segment with the same name. Rename that segment first, to free the name.
       const previous = this.#list.find((segment) => segment.isFresh && segment.baseOffset === offset);
       previous?.rename(truncatedSuffix);
       try {
@@ -803,8 +807,8 @@ export class Segments {
   }
 
   /**
-   * Carries out the pending truncations on disk. New segments get their final names only after the old ones are durably renamed.
-   * @returns a function to call when the shortened files are fsynced
+   * Carries out the pending truncations on disk. New segments get their final names only after the renaming of the old segments is durable.
+   * @returns a function to call after the shortened files have been fsynced
    */
   async #writeTruncation(logFiles: readonly BufferedFile[], saveTruncation: () => Promise<void>): Promise<() => void> {
     const toShorten = new Map(this.#toShorten);
@@ -862,7 +866,7 @@ export class Segments {
     // Wait for all fsyncs, even if one has failed, because a file must not be closed during an fsync.
     const outcomes = await monitor.trackSync(() => Promise.allSettled(files.map(sync)));
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? outcome.reason : []));
-    // A full disk must not hide a failed fsync.
+    // If there are several errors, prefer a failed fsync. A disk-full error must not hide that failure.
     if (errors.length > 0) throw errors.find((error) => error instanceof FailedWriteError) ?? errors[0];
   }
 

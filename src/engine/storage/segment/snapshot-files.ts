@@ -55,7 +55,7 @@ export class SnapshotFiles {
     }
   }
 
-  /** Renames snapshots to `.deleted`. @returns the new paths */
+  /** Renames the matching snapshot files with the suffix `.deleted`. @returns the new paths */
   markAsDeleted(matches: (offset: bigint) => boolean): string[] {
     return this.offsets.filter(matches).flatMap((offset) => {
       const path = this.#pathOf(offset);

@@ -31,8 +31,8 @@ export interface DeclaredAccessOptions {
   image(): Pick<MetadataImage, 'configs' | 'scramCredentials' | 'acls'>;
   warn(message: string): void;
   /**
-   * True for a test cluster, which always creates the users and ACLs in its options, even if someone has removed them. Such a cluster
-   * neither reads nor writes the list of applied declarations.
+   * True for a test cluster, which recreates its declared users and ACLs even if someone has removed them. Such a cluster does not read or
+   * write the list of applied declarations.
    */
   readonly undoesRemovals?: boolean | undefined;
 }
@@ -55,8 +55,8 @@ export async function findDeclaredUserState(
 }
 
 /**
- * Creates the declared users that the cluster has never had. If the password of a user was changed, the change stays, because the declared
- * password may have leaked.
+ * Creates each declared user that has never existed in the cluster. A changed password is not reset, because the declared password may have
+ * leaked.
  * @returns the state of each user afterwards
  * @throws KafkaError, NetworkError
  */
@@ -70,8 +70,8 @@ export async function addDeclaredUsers(
     const { name } = user;
     const state = await findDeclaredUserState(user, options);
     if (state === 'removed' || state === 'other password') return state;
-    // Add a missing SCRAM mechanism only if the user is not yet recorded as applied. In that case, a crash has interrupted the creation of
-    // the user. Otherwise, an administrator has removed the mechanism.
+    // Add a missing SCRAM mechanism only if the user is not yet recorded as applied, because then a crash has interrupted the user's
+    // creation. If the user is recorded, an administrator has removed the mechanism.
     for (const [password, mechanisms] of passwordsOf(user)) {
       const isIncomplete = mechanisms.some((mechanism) => image().scramCredentials.get(name, mechanism) === undefined);
       if (isIncomplete && !isRecordedIn(image(), 'cluster.init.users', options)(name))
@@ -129,8 +129,8 @@ function isRecordedIn(
 }
 
 /**
- * Records users or ACLs as applied. Call this only after creating them. Otherwise, a crash in between would make a user look removed.
- * Appends to the config value instead of replacing it, because brokers start concurrently.
+ * Records declared users or ACLs as applied. Call this only after creating them, or a crash could make them look as if an administrator had
+ * removed them. Appends to the config value instead of replacing it, because brokers start concurrently.
  */
 async function record(cluster: Cluster, name: InitConfigName, keys: readonly string[], options: DeclaredAccessOptions): Promise<void> {
   const isRecorded = isRecordedIn(options.image(), name, options);

@@ -15,8 +15,7 @@ export interface User {
 
 /**
  * Returns the existing users among `names`, sorted by name.
- * @param names empty for all users. The request also accepts null for all users, but Apache Kafka 4.3 never responds to null if the caller
- * lacks DESCRIBE
+ * @param names empty for all users. Null is not used for this, because Apache Kafka 4.3 then never responds to a caller without DESCRIBE
  */
 export async function findUsers(cluster: Cluster, names: readonly string[]): Promise<User[]> {
   const users = [...new Set(names)].map((name) => ({ name }));

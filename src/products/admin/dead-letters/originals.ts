@@ -54,8 +54,8 @@ export function readSpan(cluster: Cluster, topic: KnownTopic, partition: number,
 
 /**
  * Returns a function that chooses the partition for a copy of a record; see {@link keptPartition}. The function reads the original record
- * at the source partition and offset. It cannot rely on the copy alone: the user may have edited the key, or read the record in another
- * cluster. If compaction has removed the original, the function uses a later record with the same key.
+ * from its source partition. The copy alone is not reliable: its key may have been edited, or it may come from another cluster. If
+ * compaction has removed the original, a later record with the same key is used instead.
  */
 export function createPartitionFinder(cluster: Cluster, topic: KnownTopic) {
   const lastReads = new BoundedMap<number, Span & { readonly byKey: ReadonlyMap<string | undefined, LogRecord> }>(100);
@@ -89,10 +89,10 @@ export class Originals {
   }
 
   /**
-   * Returns the original record of a dead letter, without the headers that were added to the dead letter. A dead letter of a share group
-   * may have no value, for example without errors.deadletterqueue.copy.record.enable. The record is then read from its original topic, so
-   * that no tombstone is written by mistake.
-   * @returns the reason if the dead letter cannot be resent
+   * Returns the original record of a dead letter, without the dead-letter headers. A share group's dead letter may lack the value, for
+   * example if errors.deadletterqueue.copy.record.enable is off. The record is then read from its original topic, so that it is not resent
+   * as a tombstone.
+   * @returns the original record, or the reason why it cannot be resent
    * @throws KafkaError, NetworkError
    */
   async of(letter: LogRecord): Promise<Original | Refusal> {
@@ -113,8 +113,8 @@ export class Originals {
       return { topic, partition, record: { key: letter.key, value: letter.value, headers } };
     }
     if (origin.offset === undefined) return unconfirmed;
-    // Compare the value with the original record, because a malicious worker can subscribe its group to any topic. With this check, such a
-    // worker can at most get a real record resent, but never a forged record.
+    // Check that the dead letter has the same value as the original record. A malicious worker can subscribe its group to any topic, so the
+    // subscription proves nothing. With this check, only real records are resent, never forged records.
     const span = { from: origin.offset, until: origin.offset + 1n };
     const batches = kept === undefined ? [] : await readSpan(this.#cluster, topic, kept, span).catch(withoutEvidence);
     const source = batches.flatMap(({ records }) => records)[0];
@@ -152,7 +152,7 @@ export class Originals {
   }
 }
 
-/** For `catch`: returns no data after a permanent Kafka error, such as a denied read. Rethrows all other errors. */
+/** Error handler for `catch`. Returns an empty array for a permanent Kafka error, such as a denied read. Rethrows all other errors. */
 function withoutEvidence(error: unknown): never[] {
   if (!(error instanceof KafkaError) || isRetriableFailure(error)) throw error;
   return [];

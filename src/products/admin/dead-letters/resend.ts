@@ -17,9 +17,12 @@ import { OffsetSet, type Span } from './offset-set.ts';
 import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
 
 const maxBatchBytes = 256 * 1024;
-/** Slightly below the default of offset.metadata.max.bytes, so that the metadata has room for one more offset range. */
+/**
+ * Maximum length of the metadata of a committed offset. It is slightly below the default of offset.metadata.max.bytes, to leave room for
+ * one more offset range.
+ */
 const maxMetadataLength = 4_000;
-/** Errors that a single dead letter can cause, with its contents or with the topic in its headers. */
+/** Errors caused by a single dead letter: either its content is invalid, or the topic name in its headers is invalid. */
 const recordErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'INVALID_RECORD',
   'INVALID_TOPIC_EXCEPTION',
@@ -60,8 +63,8 @@ export interface ResendResult {
 }
 
 /**
- * A record to resend. `span` has the offsets of the dead-letter topic to mark as done after the write: the offset of the dead letter, and
- * any gap before it.
+ * A record to resend. After the write, the offsets in `span` are marked as done in the dead-letter topic. They are the dead letter's
+ * offset, and any gap before it.
  */
 interface Pending extends Original {
   readonly span: Span;
@@ -114,7 +117,7 @@ class Resend {
   readonly #isDryRun: boolean;
   readonly #originals: Originals;
   readonly #writers = new BoundedMap<string, PartitionWriter>(1_000);
-  /** Number of dead letters that may still be read. */
+  /** Number of dead letters that this resend may still read before it reaches its limit. */
   #allowance: number;
 
   constructor(
@@ -213,7 +216,10 @@ class Resend {
     return writer;
   }
 
-  /** @throws KafkaError OFFSET_METADATA_TOO_LARGE if the progress after the next write may not fit into a committed offset */
+  /**
+   * Checks that the resend progress will still fit into the metadata of a committed offset after the next write.
+   * @throws KafkaError OFFSET_METADATA_TOO_LARGE if it may not fit
+   */
   #checkRoom(partition: number, done: OffsetSet): void {
     if (done.toCommit().metadata.length > maxMetadataLength)
       throw new KafkaError(

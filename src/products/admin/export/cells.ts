@@ -37,7 +37,7 @@ export interface RowEncoder {
   finish(): Buffer;
 }
 
-/** The keys and indexes on the way to a value. */
+/** The path to a nested value, as object keys and array indexes. */
 export type ValuePath = (string | number)[];
 
 /** Most query engines do not support decimals with more digits. */
@@ -50,7 +50,7 @@ const maxDecimalDigits = 38;
 export function toColumnType(type: ValueType): ValueType {
   if (type.kind === 'null') return jsonType;
   if (type.kind === 'decimal') return type.precision > maxDecimalDigits ? { kind: 'string' } : type;
-  // Use at least microseconds, because Parquet stores a time in milliseconds with a different physical type.
+  // Use at least microsecond precision, because Parquet uses a different physical type for millisecond times.
   if (type.kind === 'time') return { kind: 'time', digits: Math.max(type.digits, 6) };
   if ('items' in type) return { kind: type.kind, items: toColumnType(type.items) };
   if (type.kind !== 'struct') return type;

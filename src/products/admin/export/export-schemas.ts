@@ -34,7 +34,7 @@ export class ExportSchemas {
 
   /**
    * Finds the types of the key and the value. Merges all schema versions of the topic's subjects, latest first, and then the schemas of
-   * `firstRecords`. These records also show which Protobuf messages the topic has.
+   * `firstRecords`. For Protobuf, `firstRecords` also determine which message types are used.
    */
   async findTypes(firstRecords: readonly ExportedRecord[]): Promise<PartTypes> {
     const find = async (part: RecordPart) => {

@@ -35,8 +35,8 @@ export class ParquetEncoder implements RowEncoder {
   }
 
   finish(): Buffer {
-    // Add the legacy annotation `converted_type`, because DuckDB needs it. Add it only at the end. Otherwise the writer would encode the
-    // JSON text a second time.
+    // Add the legacy annotation `converted_type`, because DuckDB needs it. Add it only after all rows are written. Otherwise the writer
+    // would encode the JSON text a second time.
     for (const element of this.#writer.schema) if (element.logical_type?.type === 'JSON') element.converted_type = 'JSON';
     void this.#writer.finish();
     return this.#takeBytes();

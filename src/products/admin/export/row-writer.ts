@@ -19,11 +19,11 @@ export interface RowWriterOptions {
 /** Turns records into rows, and writes the rows in groups, so that memory use is bounded. Await each call before the next one. */
 export class RowWriter {
   count = 0;
-  /** The number of rows with an error, and the first of them. */
+  /** The number of rows with an error. `firstError` describes the first such row. */
   errors = 0;
   firstError: { readonly partition: number; readonly offset: bigint; readonly message: string } | undefined;
   readonly #options: RowWriterOptions;
-  /** Undefined while the first records are collected. */
+  /** The table and its row encoder. Undefined while the first records are still being collected in `#firstRecords`. */
   #output: { readonly table: Table; readonly encoder: RowEncoder } | undefined;
   #firstRecords: ExportedRecord[] = [];
   #rows: StructCell[] = [];

@@ -140,8 +140,8 @@ class PartColumn {
   }
 
   /**
-   * Whether the merged column type can hold values of `type`. The decoded JSON alone does not show this: a string from another schema could
-   * be mistaken for base64 bytes.
+   * Whether the merged column type can hold values of `type`. Compares the types, because the decoded JSON is ambiguous: a plain string can
+   * look like bytes in base64.
    */
   #covers(type: ValueType | undefined): boolean {
     const merged = this.#merged;

@@ -11,7 +11,9 @@ import { findTopics } from '../list-topics.ts';
 import { transactionAsJson } from '../transactions/transaction-json.ts';
 import { findTopicGroups } from './topic-groups.ts';
 
-/** Start offsets and groups are omitted if they are not available quickly. */
+/**
+ * Timeout for looking up the start offsets of a transaction and the groups that it blocks. After a timeout, the result omits these details.
+ */
 const requestTimeoutMs = 3_000;
 /** Maximum number of topics whose consumer groups are looked up. Each topic costs one request to every coordinator. */
 const maxTopicsWithGroups = 10;

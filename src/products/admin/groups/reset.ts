@@ -53,7 +53,8 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
   const places = new Map<string, TopicPartition>();
   const wholeTopics = new Set<string>();
   for (const { topic, partitions } of scope) {
-    // List the partitions of each topic only once. Otherwise, a short scope that repeats a large topic would take millions of steps.
+    // List the partitions of each topic only once. Otherwise, a small request that repeats the name of a large topic could take millions of
+    // steps.
     if (partitions === 'all' && wholeTopics.has(topic)) continue;
     if (partitions === 'all') wholeTopics.add(topic);
     await cluster.clock.scheduler.pause();
@@ -135,7 +136,8 @@ export async function applyOffsetReset(cluster: Cluster, groupId: string, plan: 
 
 /**
  * Commits offsets for a group that has no members.
- * @throws KafkaError NON_EMPTY_GROUP with the member ids; the first error of a partition; NetworkError
+ * @throws KafkaError NON_EMPTY_GROUP with the member ids if the group has members, or the error of the first rejected partition
+ * @throws NetworkError
  */
 export async function commitAsNonMember(cluster: Cluster, groupId: string, offsets: Parameters<typeof commitOffsets>[2]): Promise<void> {
   try {

@@ -7,7 +7,7 @@ import type { BrokerReachability, InspectedCluster, OpenGoals } from './inspect-
 import { quorumFindings } from './quorum-findings.ts';
 
 const maxListedNames = 5;
-/** In a cluster with fewer brokers, one replica per broker is enough. */
+/** Topics with fewer replicas than this are reported. If the cluster has fewer brokers than this, one replica per broker is enough. */
 const expectedReplicas = 3;
 
 /**
@@ -71,7 +71,7 @@ function partitionFindings({ partitions, partitionCount, controller, mayDescribe
   ];
 }
 
-/** Notes topics with few replicas. They may lose records if a disk fails, and may reject writes if a broker stops. */
+/** Reports topics with a low replication factor. Such topics may lose records if a disk fails, and may reject writes if a broker stops. */
 function replicationFactorFindings({ replicationFactors, brokers, lacksGoals }: InspectedCluster): Finding[] {
   const expected = Math.min(brokers.length, expectedReplicas);
   const topics = [...replicationFactors].flatMap(([topic, replicas]) => (replicas < expected ? topic : []));

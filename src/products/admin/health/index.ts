@@ -22,7 +22,7 @@ export type { Finding };
 
 const backupTimeoutMs = 3_000;
 
-/** Reads what the Kafka protocol does not report. Each result is undefined if the broker does not respond. */
+/** Probes for broker information that the Kafka protocol does not provide. Each result is undefined if the broker does not respond. */
 export interface BrokerProbes {
   /** The `Date` header of an HTTP response. */
   readDate(broker: Address): Promise<string | undefined>;
@@ -53,8 +53,8 @@ export async function checkHealth(cluster: Cluster, probes: BrokerProbes, comman
     ...peers,
     ...others.flat(),
   ];
-  // Omit lagging groups from the health report, because `groupFindings` reports them with all causes of their lag. That function applies
-  // the same rule, but only to groups that this user may describe.
+  // Omit lagging groups here, because `groupFindings` reports them with the causes of their lag. That function uses the same rule for lag,
+  // but covers only the groups that this user may describe.
   const { problems } = verdict ?? judgeFromOutside(inspected);
   return withVerdict(
     findings,
@@ -77,7 +77,9 @@ async function probeFindings({ clock }: Cluster, brokers: readonly BrokerReachab
   ];
 }
 
-/** Describes a backup that is not stale. Empty without a bucket, and in Apache Kafka. */
+/**
+ * Returns the health finding about the backup. Returns no finding if the backup is stale or disabled, or if the cluster runs Apache Kafka.
+ */
 async function backupFindings(cluster: Cluster): Promise<Finding[]> {
   const status = await ifAvailable(() => readBackupStatus(new ClusterWithTimeouts(cluster, 0, backupTimeoutMs)));
   if (status === undefined || status.state === 'off' || status.state === 'stale') return [];

@@ -99,7 +99,8 @@ export async function inspectCluster(cluster: Cluster, { lacksController = false
   const quorum = mayDescribe ? quorumOrDenied : undefined;
   const hasController = (quorum?.leader ?? -1) >= 0;
   const goals = hasController ? await ifAvailable(() => readGoalProgress(new ClusterWithTimeouts(cluster, 0, brokerTimeoutMs))) : undefined;
-  // Use the replicas from before each move, because Metadata also lists the replicas that the move is still adding.
+  // Count the replicas that each partition had before its running move. A Metadata response also lists the replicas that the move is still
+  // adding.
   const replicasBeforeMove = new Map(goals?.runningMoves.map((move) => [nameOf(move), move.from.length]));
   const all = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr }) => {

@@ -19,8 +19,8 @@ export interface DamagePlan {
   /** Why the leader has not repaired the ranges. */
   readonly obstacles: readonly string[];
   /**
-   * Whether the leader would accept the loss of the damaged ranges. False if the leader has found intact batches for a repair, or cannot
-   * yet read a live replica or the bucket.
+   * Whether the leader would accept the loss of the damaged ranges. False if it has found intact batches for a repair. Also false while it
+   * cannot read from a live replica or from the bucket.
    */
   readonly canGiveUp: boolean;
   readonly election?: undefined;

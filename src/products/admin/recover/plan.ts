@@ -13,10 +13,13 @@ export type Evidence = { readonly endOffset: bigint } & (
   | { readonly source: 'group'; readonly group: string }
 );
 
-/** The offsets at the end of a partition that an election loses. New records reuse them. */
+/** The offsets at the end of a partition that are lost in an election. New records reuse these offsets. */
 export interface LostTail {
   readonly startOffset: bigint;
-  /** Proof of the highest offset that is known to have existed. Null if no record at or after `startOffset` is known to have existed. */
+  /**
+   * The highest end offset that the partition is known to have reached, and the source of this information. Null if nothing shows that
+   * records existed at or after `startOffset`.
+   */
   readonly evidence: Evidence | null;
   /** True if it is certain that the partition had no records beyond the end offset in `evidence`. */
   readonly isEndExact: boolean;
@@ -91,12 +94,12 @@ function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
     evidence.push(found);
     startOffset = minOffset(startOffset, lostFrom);
   }
-  // Use a group's committed offset as proof of lost records only if no replica has the complete log. A client can commit any offset, so
-  // this proof is weak.
+  // Treat a group's committed offset as a sign of lost records only if no replica has the complete log. The sign is unreliable, because a
+  // client can commit any offset.
   if (complete === undefined && furthestGroup !== null && furthestGroup.offset > leader.logEndOffset)
     evidence.push({ source: 'group', group: furthestGroup.group, endOffset: furthestGroup.offset });
 
-  // The current leader epoch has no leader, so the epoch before it belongs to the last leader.
+  // The current leader epoch has no leader, so the last leader's epoch is `leaderEpoch - 1`.
   const followsLastLeader = hasCommittedRecords(leader) || lastEpochOf(leader) >= partition.leaderEpoch - 1;
   const confirmedEnd = maxOffset(leader.highWatermark, complete?.logEndOffset ?? 0n);
   const unconfirmed = followsLastLeader || confirmedEnd >= startOffset ? null : { startOffset: confirmedEnd, endOffset: startOffset };

@@ -59,8 +59,8 @@ export async function restorePartition(
       end = endOffset;
     }
   };
-  // Start reading early enough to include all open transactions, because `point.read` adds the markers that end them. If some of these
-  // markers are already appended, read from the beginning. Those markers affect the offsets of the remaining markers.
+  // Start reading early enough to include all open transactions, because `point.read` adds the markers that end them. If the partition
+  // already has some of these markers, read from the beginning. The offsets of the remaining markers depend on the earlier markers.
   const isWithinMarkers = end > stored.endOffset && state.lastStableOffset < end;
   const startOffset = isWithinMarkers ? stored.startOffset : maxOffset(stored.startOffset, state.lastStableOffset);
   let doneBytes = Math.floor(stored.bytes * shareBelow(stored, startOffset));
@@ -75,7 +75,7 @@ export async function restorePartition(
     doneBytes += bytes;
     onBytes(bytes);
   }
-  // Fill up to the stored end offset with an empty batch, because compaction or retention may have removed the last records.
+  // Append an empty batch to reach the end offset in the backup. Compaction or retention may have removed the last records.
   if (end < stored.endOffset) await send([emptyBatch(stored.endOffset - 1n, stored.endOffset)]);
   onBytes(stored.bytes - doneBytes);
   return oldestMs;

@@ -45,9 +45,8 @@ export function setRestoreId(cluster: Cluster, name: string, restoreId: string |
 }
 
 /**
- * Reserves a topic for this restore, so that it contains only restored records and producers cannot write to it. An existing topic is
- * accepted if it has never had records, because clients often recreate a deleted topic at once. Such a topic keeps its replicas and its own
- * settings.
+ * Reserves a topic for this restore, so that producers cannot write to it. Also accepts an existing topic that has never had records,
+ * because clients often recreate a deleted topic at once. Such a topic keeps its replicas and its own settings.
  * @throws TopicInUseError; KafkaError; NetworkError
  */
 export async function reserveTopic(cluster: Cluster, layout: TopicLayout, restoreId: string): Promise<KnownTopic> {

@@ -26,7 +26,7 @@ const omittedSettings: ReadonlySet<string> = new Set([
 export interface TopicRestoreOptions {
   /** The name of the topic in the restore point. */
   readonly topic: string;
-  /** The name in the cluster. Default: the same name. */
+  /** Name of the restored topic in the cluster. Default: its name in the backup. */
   readonly as?: string | undefined;
   /** Whether to restore the committed offsets of groups. Default: true. */
   readonly restoresOffsets?: boolean | undefined;

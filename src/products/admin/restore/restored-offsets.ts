@@ -36,7 +36,8 @@ export async function readStoredOffsets(
   for (const partition of point.partitions().filter((each) => each.topic === '__consumer_offsets')) {
     const latest = new Map<string, Commit>();
     const pending = new Map<bigint, Commit[]>();
-    // The later record in the log wins. So a transaction does not overwrite an offset that was committed while the transaction was open.
+    // The commit that comes later in the log wins. So a transaction does not overwrite an offset that was committed after the transaction's
+    // own offset record.
     const apply = (commit: Commit) => {
       if (commit.recordOffset > (latest.get(commit.key)?.recordOffset ?? -1n)) latest.set(commit.key, commit);
     };

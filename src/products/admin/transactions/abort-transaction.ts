@@ -46,7 +46,8 @@ export async function planAbort(cluster: Cluster, transactionalId: string): Prom
  * @throws KafkaError as {@link planAbort} does; INVALID_TXN_STATE if the transaction has ended by itself in the meantime
  */
 export async function abortTransaction(cluster: Cluster, transactionalId: string): Promise<DescribedTransaction> {
-  // Check first, because InitProducerId would create an unknown transactional id, and would fence a producer that has no open transaction.
+  // Check that a transaction is open before sending InitProducerId. Otherwise, that request could create a new transactional id, or fence a
+  // producer needlessly.
   const described = await planAbort(cluster, transactionalId);
   const name = JSON.stringify(transactionalId);
   const errorCode = await withRetry(cluster, 'write', async () => {
@@ -88,8 +89,8 @@ export interface TransactionStart extends TopicPartition {
 }
 
 /**
- * Returns the producer that must be fenced before its hanging transaction is aborted. An unfenced producer could start a new transaction in
- * the partition just before the abort marker is written. The marker would then abort part of that new transaction.
+ * Returns the producer to fence before aborting its hanging transaction. Without fencing, the producer could start a new transaction just
+ * before the abort marker is written. The marker would then abort part of the new transaction.
  */
 export function producerToFence({ described, producerEpoch }: AttributedTransaction): DescribedTransaction | undefined {
   return described !== undefined && described.producerEpoch <= producerEpoch ? described : undefined;

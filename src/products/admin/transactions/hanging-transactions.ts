@@ -1,8 +1,7 @@
 /**
- * Finds hanging transactions. A transaction hangs if it is open in a partition, but no coordinator tracks it for that partition. Such a
- * transaction never times out (KIP-664). Kafka's tool suspects only transactions that have been idle for 15 minutes. This code needs no
- * such delay: it reads the partition, asks the coordinators, and then reads the partition again. If a transaction has completed in between,
- * the second read shows it as closed, because a coordinator writes the markers first.
+ * Finds hanging transactions (KIP-664). A hanging transaction is open in a partition, but no coordinator tracks it there, so it never times
+ * out. Kafka's tool checks only transactions that have been idle for 15 minutes. This code needs no delay: it reads the partition, asks the
+ * coordinators, and reads the partition again. The second read rules out transactions that have completed in the meantime.
  */
 
 import {
@@ -27,7 +26,9 @@ import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { findTopic } from '../list-topics.ts';
 
 const stateTopic = '__transaction_state';
-/** A partition without a leader must not delay the search in the others. */
+/**
+ * How long to wait for partition leaders. The wait is short, so that a leaderless partition does not delay the search in other partitions.
+ */
 const findLeadersMs = 500;
 
 /** An open transaction in a partition, with what the coordinators know about its producer. */
@@ -66,8 +67,8 @@ export async function findHangingTransactions(cluster: Cluster, topic?: string):
 }
 
 /**
- * Returns those open transactions that certainly hang.
- * @throws KafkaError if a transaction may belong to a coordinator that is down, or to a transactional id that the client may not describe
+ * Returns the open transactions that are confirmed to be hanging.
+ * @throws KafkaError if the check cannot be completed: a coordinator is down, or the client may not describe all transactional ids
  */
 export async function keepHanging(cluster: Cluster, open: readonly OpenTransaction[]): Promise<AttributedTransaction[]> {
   // First rule out the running transactions. They are the majority, and this check is cheaper.
@@ -103,8 +104,8 @@ function willGetMarker({ described, ...place }: AttributedTransaction): boolean 
  * Throws unless the client may describe all transactional ids. ListTransactions silently omits the ids that the client may not describe.
  */
 async function requireAccessToAllIds(cluster: Cluster, suspect: OpenTransaction): Promise<void> {
-  // Test the name `*`, because only an ACL for all transactional ids matches it. Any broker can answer, because a broker checks access even
-  // if it is not the coordinator.
+  // Ask for the transactional id `*`, which only an ACL for all transactional ids can match. Send the request to any broker, because a
+  // broker checks access even if it is not the coordinator.
   const { transactionStates } = await cluster.send('anyone', describeTransactions, { transactionalIds: ['*'] });
   if (transactionStates[0]?.errorCode === 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
     throw new KafkaError(

@@ -111,7 +111,7 @@ test.each([
   expect((await runInProcess(['user', 'list', admin])).output).not.toContain('frank');
 }, 30_000);
 
-test('the error names the reason if TLS or the login is wrong', async () => {
+test('a command explains why it failed if its TLS settings or its login are wrong', async () => {
   const wrongPassword = await settingsFlag('wrong-password', loginAs('admin', 'wrong'));
   const unknownAuthority = await settingsFlag('unknown-authority', adminSettings.replace(/^ssl\.truststore\..*$/gm, ''));
 

@@ -110,7 +110,7 @@ async function checkNames(cluster: Cluster, names: readonly string[], users: rea
   throw new CliError(notFoundMessage('user', missing, known), exitCodes.notFound);
 }
 
-/** @throws CliError if the caller or a super user could no longer log in */
+/** Refuses to remove a super user, or the user who runs this command. @throws CliError */
 function refuseLockout(users: readonly User[], settings: AuthorizerSettings | undefined, own: OwnLogin): void {
   for (const { name } of users) {
     const isSuperUser = settings?.isEnabled && settings.superUsers?.has(`User:${name}`);

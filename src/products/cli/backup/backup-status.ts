@@ -13,7 +13,7 @@ import { printExplanation, printJson } from '../print.ts';
 import { formatFacts, formatList, formatPoint, formatPointTime, joinSections } from './backup-format.ts';
 import { withRestoreSource } from './restore-with-progress.ts';
 
-/** By default, an idle cluster writes a restore point once per minute. */
+/** Default limit for the age of the latest restore point. By default, even an idle cluster writes a restore point every minute. */
 const defaultMaxAgeMs = 5 * 60_000;
 const verifyAdvice = 'To see which restore points are lost, run `kafka-lite-cluster backup verify` with --bucket.\n';
 

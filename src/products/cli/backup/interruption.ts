@@ -6,7 +6,10 @@ import { onStopSignals } from '../signals.ts';
 /** Time after Ctrl-C to finish the running requests and to release the lease. */
 const graceMs = 3000;
 
-/** Runs work that Ctrl-C interrupts, even if the bucket hangs. @throws CliError with `message` after Ctrl-C; the errors of `work` */
+/**
+ * Runs `work`, and lets Ctrl-C interrupt it even if the bucket hangs. Errors of `work` are passed on. @throws CliError with `message` after
+ * Ctrl-C
+ */
 export async function withInterruption<Result>(
   { clock, store }: Pick<Bucket, 'clock' | 'store'>,
   message: string,

@@ -147,7 +147,7 @@ test.each([
   { args: ['broker', '--id=1', '--port=1', '--peers=localhost:2'], message: 'is only for a broker without --peers' },
   { args: ['broker', '--id=1', '--port=1'], message: 'bucket' },
   { args: ['up', '--port=0'], message: 'bucket' },
-])('$args with --restore-if-empty does not start an empty cluster if the bucket is gone', async ({ args, message }) => {
+])('if the bucket is gone, $args with --restore-if-empty fails instead of starting an empty cluster', async ({ args, message }) => {
   const { bucket, data, flags } = prepare();
   rmSync(bucket, { recursive: true });
 

@@ -19,7 +19,7 @@ import { printExplanation, printJson } from '../print.ts';
 import { withInterruption } from './interruption.ts';
 import { explainTakeOver, howToContinue, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
 
-/** The flags of `restore` that select a point. */
+/** The flags of `restore` that select a restore point. */
 export interface PointFlags {
   readonly at?: string;
   readonly point?: string;

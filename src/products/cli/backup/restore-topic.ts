@@ -47,8 +47,8 @@ export async function restoreOneTopic(flags: RestoreTopicFlags): Promise<ExitCod
 }
 
 /**
- * Chooses the restore point. Without --at, chooses the point of an unfinished restore, or else the latest point that contains the intended
- * topic.
+ * Chooses the restore point. Without --at, an unfinished restore continues with its previous restore point. A new restore uses the latest
+ * restore point that contains the intended topic.
  */
 async function choosePoint(cluster: Cluster, source: RestoreSource, flags: RestoreTopicFlags, choice: PointChoice): Promise<RestorePoint> {
   const { topic, as: name = topic } = flags;

@@ -28,8 +28,9 @@ const adminLogin =
   'If that is lost, set KAFKA_LITE_ADMIN=NEW-NAME:PASSWORD for the first start with --secure, which replaces the admin. Clients need the new ca.pem.';
 
 /**
- * Opens the backup for a restore, by default with a lease on the bucket. Closes the backup and its object store afterwards. @throws
- * CliError
+ * Opens the backup for a restore, and calls `use` with it. Then closes the backup and its object store. By default, takes a lease on the
+ * bucket.
+ * @throws CliError
  */
 export async function withRestoreSource<Result>(
   access: BucketAccess,

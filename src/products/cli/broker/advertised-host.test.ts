@@ -14,7 +14,7 @@ test('an advertised host that this machine cannot resolve causes a warning', asy
   expect(notes).toEqual([expect.stringContaining('the advertised host unknown is unknown on this machine')]);
 });
 
-test('the brokers of `up` connect to the advertised host on loopback, and to other hosts directly', () => {
+test('the brokers of `up` connect to localhost instead of the advertised host, and connect to other hosts directly', () => {
   const connected: Address[] = [];
   const connect = (address: Address) => connected.push(address);
   const network = connectOnLoopback({ connect } as unknown as Network, 'kafka.example.org');

@@ -19,8 +19,8 @@ export async function warnIfUnknown(
 }
 
 /**
- * Returns a network that connects to localhost instead of the advertised host. The brokers of `up` run on one machine, which may not be
- * able to resolve the name that clients use.
+ * Returns a network that connects to localhost instead of the advertised host. All brokers of `up` run on the same machine, and that
+ * machine may be unable to resolve the advertised host.
  */
 export function connectOnLoopback(network: Network, advertisedHost: string): Network {
   return redirect(network, (address) => (address.host === advertisedHost ? { host: 'localhost', port: address.port } : address));

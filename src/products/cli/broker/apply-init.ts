@@ -36,7 +36,7 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
   for (const message of [...description.notes, ...unused]) warn(message);
   const image = () => cluster.metadata;
   const registry = () => broker.schemas.registryOfRecords();
-  // A broker-only node does not know how many other brokers will join.
+  // Set no limit on a broker-only node, because it does not know how many other brokers will join.
   const maxBrokers = rolesOf(settings.properties).isController ? settings.peers.length + 1 : Number.POSITIVE_INFINITY;
   const findObstacle = (): string | undefined => {
     const { topics, brokers } = cluster.metadata;

@@ -1,4 +1,4 @@
-/** The bucket of `broker` and `up`: opens it, and checks it before the start. */
+/** Opens the bucket for the commands `broker` and `up`, and checks it before the brokers start. */
 import { isAbsolute, relative, sep } from 'node:path';
 import type { BucketOptions } from '#broker';
 import type { BucketAccess } from '#bucket';
@@ -13,7 +13,7 @@ import { printNotice } from '../print.ts';
 const checkTimeoutMs = 4000;
 
 export interface BrokerBucket {
-  /** Undefined without --bucket. The caller closes its store. */
+  /** The broker's bucket; undefined without --bucket. The caller must close the bucket's object store. */
   readonly bucket: BucketAccess | undefined;
   /** Whether a broker has used this bucket before. */
   readonly wasUsed: boolean;

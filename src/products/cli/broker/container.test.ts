@@ -40,7 +40,7 @@ test('an empty variable counts as missing', async () => {
   });
 });
 
-test('data in /data stays in use when another volume is added', async () => {
+test('a container keeps using /data if it contains data, even if another volume is mounted', async () => {
   const files = { '/data/meta.properties': '#\nnode.id=1\nversion=1\n' };
 
   expect((await read(open, { files, volumes: ['/var/lib/kafka'] })).directory).toBe('/data');

@@ -7,8 +7,8 @@ import { readSecurityFlags } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
 /**
- * Converts the flags of `broker` to the input of the code in container/. That code supports the conventions of other Kafka images, but the
- * flags take precedence.
+ * Converts the flags of `broker` to the input for the code in container/, which applies the conventions of other Kafka images. The flags
+ * take precedence over those conventions.
  */
 export function brokerStartOf(flags: BrokerFlags, { environment, hostName }: HostEnvironment, disk: Disk): BrokerStart {
   return {

@@ -37,7 +37,7 @@ export async function readInvitation(
   if (value === '') throw new UsageError(source, value, 'the value is empty', copyAdvice);
   if (isAddress(value) && disk.stat(value) === undefined)
     throw new UsageError(source, value, 'the token is missing', 'Use --join without a value, and paste the output of `join-token`');
-  // Detect a token without an address, so that an error does not print the token as a file name.
+  // Reject a token that lacks its address. Otherwise the token would be treated as a file name, and the error message would reveal it.
   if (disk.stat(value) === undefined && value.split(/[^\w-]+/).some((word) => parseJoinToken(word) !== undefined))
     throw new UsageError(source, '...', 'the address before the token is missing', copyAdvice);
   const text = readFile(disk, value, source);
@@ -64,7 +64,9 @@ function isAddress(text: string): boolean {
   return /^(\[[^\]]+\]|[^\s:/]+):[0-9]+$/.test(text);
 }
 
-/** Joins a secure cluster, with a warning if the token was visible. @throws UserError */
+/**
+ * Joins a secure cluster. Warns if the join token is on the command line, where other users of the machine can see it. @throws UserError
+ */
 export function acceptInvitation(
   invitation: TypedInvitation,
   options: Omit<JoinOptions, 'parentDirectory'>,

@@ -101,8 +101,8 @@ function defaultAdvertisedAddress({ hosts, port }: ListenerEntry): Address {
 }
 
 /**
- * Returns the host that others must use to connect to a listener. Returns undefined if localhost works too, or if the listener accepts
- * connections on all addresses. Localhost does not work for a broker that listens only on another loopback address, such as 127.0.0.2.
+ * Returns the host name or address at which a listener must be reached. Returns undefined if the listener is reachable on localhost or on
+ * all addresses. A listener on another loopback address, such as 127.0.0.2, is not reachable on localhost.
  */
 export function findSpecificHost(hosts: readonly string[]): string | undefined {
   const external = hosts.find((host) => !isLoopback(host) && !wildcardAddresses.includes(host));

@@ -9,7 +9,7 @@ import type { HostEnvironment } from '../host-environment.ts';
 export interface ClusterSize {
   /** This broker and its peers. */
   readonly expected: number;
-  /** False if the cluster may have more brokers than this broker knows. */
+  /** False if the cluster may have brokers that this broker does not know about. */
   readonly isCertain: boolean;
 }
 

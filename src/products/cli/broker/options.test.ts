@@ -167,7 +167,7 @@ test('a broker started by `up` ignores node and listener settings from the envir
   });
 });
 
-test('a broker uses the first of several directories in log.dirs, and fails if another of them contains data', () => {
+test('if log.dirs lists several directories, a broker uses the first, and fails if any other directory contains data', () => {
   const disk = memoryDisk();
   const read = () => readBrokerFlags({ id: '1', port: '1', logLevel: 'info', config: ['log.dirs=/a,/b'] }, disk);
   expect(read().directory).toBe('/a');

@@ -129,7 +129,7 @@ export function readBrokerFlags(
 export function estimateClusterSize(flags: BrokerFlags, disk: Disk, environment: EnvironmentSettings, host: HostEnvironment): ClusterSize {
   try {
     const { peers, directory, properties } = readBrokerFlags(flags, disk, environment, host);
-    // The peers of a broker-only or controller-only node are the controllers. They say nothing about the number of brokers.
+    // The cluster size is unknown on a broker-only or controller-only node, because its peers are the controllers, not the brokers.
     const { isBroker, isController } = rolesOf(properties);
     if (!isBroker || !isController) return { expected: 1, isCertain: false };
     const isNew =
@@ -183,7 +183,7 @@ function readPeers(
   };
   if (flags.peers !== undefined) return parsePeers(flags.peers, own);
   const voters = properties.get('controller.quorum.voters');
-  // Kafka's quorum settings always contain this broker too, so ignore its address without a warning.
+  // Do not warn about this broker's own address in the list, because Kafka's quorum settings always include it.
   const [name, text] =
     voters === undefined
       ? ['controller.quorum.bootstrap.servers', properties.get('controller.quorum.bootstrap.servers') ?? '']

@@ -62,7 +62,7 @@ export interface RunOptions {
   /** The content of the init file, which is applied before the broker is ready. */
   readonly init?: Description | undefined;
   readonly bucket?: BucketOptions | undefined;
-  /** If this promise resolves, the broker stops with that error. */
+  /** Resolves with an error if the running broker must stop. */
   readonly lateRefusal?: Promise<UserError> | undefined;
 }
 
@@ -153,7 +153,7 @@ export async function runBroker(
             if (!ready) return;
           }
           if (ready) await securing;
-          // `up` prints one message when all of its brokers are ready.
+          // Print nothing if `up` started this broker, because `up` prints a single message when all of its brokers are ready.
           if (supervisor !== undefined || isAnnounced) return;
           isAnnounced = true;
           const { id } = settings;
@@ -195,8 +195,8 @@ function createPlatform(
   const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
-  // Under `up`, filter the audit output, but only if there is no audit log file. With a file, the output gets only lines that are missing
-  // from the file, and these must not be lost.
+  // Under `up`, filter the audit output only if there is no audit log file. If there is a file, the output gets only the lines that are
+  // missing from the file. Filtering would lose those lines.
   const isQuiet = supervisor !== undefined && !properties.get('audit.log.file');
   return {
     ...platform,

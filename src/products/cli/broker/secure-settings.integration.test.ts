@@ -28,7 +28,10 @@ async function replaceAuthority(files: SecurityFiles): Promise<string> {
   return files.authorities()[0]!.id;
 }
 
-test.each([{}, { secure: true }])('a secure broker without ca.pem does not start with %o, and keeps the key of its CA', async (flags) => {
+test.each([
+  {},
+  { secure: true },
+])('with the flags %o, a secure broker does not start if ca.pem is missing, and does not replace the key of its CA', async (flags) => {
   const files = await start({ secure: true });
   const key = files.find('authorityKey');
   files.remove('authority');
@@ -45,7 +48,7 @@ test.each(['authority', 'authorityKey', 'keyStore'] as const)('the error for a c
   await expect(start({})).rejects.toThrow(`${files.path(file)} is not valid PEM`);
 });
 
-test('a broker that trusts the new CA but lacks a certificate from it uses a join token only if the token is from that CA', async () => {
+test('a broker that still needs a certificate from a newly trusted CA uses a join token only if that CA issued the token', async () => {
   const files = await start({ secure: true });
   await files.createAuthority();
   const [older, newer] = files.authorities().map(({ id, key }) => {

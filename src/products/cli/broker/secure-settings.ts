@@ -138,7 +138,8 @@ function readId(flags: BrokerFlags, { disk }: Platform, environment: Environment
 }
 
 /**
- * Finds the data directory of a stopped broker that joined a cluster without `--id`. Repeating the join command then restarts that broker.
+ * Finds the data directory of a stopped broker that joined a cluster without `--id`. This lets the user restart that broker by repeating
+ * the join command.
  */
 function findStoppedBroker(platform: Platform): string | undefined {
   const stopped = findSecureBrokers(platform).filter((files) => {
@@ -181,7 +182,7 @@ function certificateHosts(
     ...listenHosts.filter((host) => !wildcardAddresses.includes(host)),
     ...(machine && listenHosts.some((host) => wildcardAddresses.includes(host)) ? [machine.hostName, ...reachableAddresses(machine)] : []),
   ];
-  // An IPv6 address with a zone, such as fe80::1%eth0, is valid only on one machine.
+  // Omit IPv6 addresses with a zone, such as fe80::1%eth0, because they are valid only on one machine.
   return [...new Set(all.map((host) => host.toLowerCase()))].filter(
     (host) => !host.includes('%') && explainInvalidName(host) === undefined,
   );

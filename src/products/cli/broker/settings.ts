@@ -44,8 +44,8 @@ export function readSettings(
   for (const flag of flags) set(...parseSettingArgument(flag, 'log.retention.ms=1h', '--config'), '--config');
   for (const [name, text] of properties) {
     const { value, problem } = parseSetting(name, text);
-    // Report a wrong unit only if the value starts with a digit. Other text may be the setting of a plugin, and the broker itself checks
-    // the settings that it knows.
+    // Report a wrong unit only if the value starts with a digit. Other values may belong to a plugin's setting. The broker still validates
+    // all settings that it knows.
     if (problem !== undefined && /^\d/.test(text))
       throw new CliError(`${name}=${text} in ${sources.get(name) ?? 'the environment'}: ${problem}.`, exitCodes.usage);
     properties.set(name, value);

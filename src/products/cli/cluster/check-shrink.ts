@@ -13,8 +13,8 @@ export interface CheckShrinkFlags extends AdminFlags {
 }
 
 /**
- * `cluster check-shrink`: the hook of the Helm chart. Fails if the cluster still has a broker whose id is `--to` or higher. An upgrade that
- * removes no pods passes even if the cluster does not respond, because that upgrade may fix the outage.
+ * `cluster check-shrink`: the Helm chart's hook. Fails if the cluster still has a broker with an id of `--to` or higher. If the cluster
+ * does not respond and the upgrade removes no pods, the check passes, because the upgrade may fix the outage.
  */
 export async function checkShrink(flags: CheckShrinkFlags): Promise<ExitCode> {
   const [from, to] = [parseNodeId('--from', flags.from), parseNodeId('--to', flags.to)];

@@ -12,7 +12,7 @@ export interface Goal {
   readonly name: string;
   /** The command that sets this goal. */
   readonly command: string;
-  /** The message when the goal is reached. */
+  /** Returns the message to print when the goal is reached. */
   reachedMessage(wasAlready: boolean): string;
   /** How much of this goal the controller is still working on. */
   pending(progress: GoalProgress): 'all' | 'some' | 'none';
@@ -22,7 +22,9 @@ export interface Goal {
   isReached(progress: GoalProgress, cluster: Cluster): boolean | Promise<boolean>;
 }
 
-/** @param mayHaveCaKey true in a cluster with --secure, where often only one broker has the key of the CA */
+/**
+ * @param mayHaveCaKey whether a retiring broker may hold the key of the CA. True with --secure, where often only one broker has that key
+ */
 export function retirementGoal(ids: readonly number[], mayHaveCaKey = false): Goal {
   const brokers = formatBrokerIds(ids);
   const [is, stop] = ids.length === 1 ? ['is', 'it, and delete its data directory'] : ['are', 'them, and delete their data directories'];
@@ -58,7 +60,10 @@ export const balanceGoal: Goal = {
 const metadataDelayMs = 3_000;
 const metadataPollMs = 100;
 
-/** @param replicationFactor may be undefined only when the goal is being cancelled. Cancelling does not depend on the replication factor */
+/**
+ * Creates the goal that changes the replication factor of a topic.
+ * @param replicationFactor may be undefined only if the goal is being cancelled
+ */
 export function replicationGoal(topic: string, replicationFactor: number | undefined): Goal {
   const find = ({ replicationFactors }: GoalProgress) => replicationFactors.find((goal) => goal.topic === topic);
   return {

@@ -66,7 +66,7 @@ async function pursueGoal(cluster: Cluster, goal: Goal, flags: GoalFlags, progre
     if (warning !== undefined) printNotice(`note: ${warning}`);
   if (flags.dryRun) return report('planned', 'Dry run, nothing changed. Remove --dry-run to apply.', plan);
 
-  // A stored goal needs no new confirmation, unless it has the obstacle 'too-few-brokers'.
+  // If the controller already has this goal, do not ask for confirmation again, unless the goal is blocked by 'too-few-brokers'.
   const isRunning = goal.pending(progress) === 'all' && !progress.obstacles.some(({ kind }) => kind === 'too-few-brokers');
   if (isRunning) {
     printNotice(`The controller already works on ${goal.name}.`);

@@ -22,8 +22,8 @@ export function hasBootstrapServers(flags: AdminFlags, environment: NodeJS.Proce
 }
 
 /**
- * Reads the bootstrap servers from the file of --command-config, or from the environment variable KAFKA_BOOTSTRAP_SERVERS. Many tools set
- * this variable for their child processes, for example `up -- COMMAND`. In the image, the default is the broker of the container.
+ * Finds the default bootstrap servers. Tries the file of --command-config first, and then KAFKA_BOOTSTRAP_SERVERS, which tools such as `up
+ * -- COMMAND` set. In the container image, falls back to the container's own broker.
  */
 function defaultBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessEnv): { value: string; source: string } | undefined {
   const { settings, source } = readClientSettings(flags, environment);

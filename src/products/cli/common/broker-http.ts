@@ -85,7 +85,8 @@ export class BrokerHttp {
       let isConnected = false;
       const fail = (error: Error & { code?: string }) => {
         const code = error.code ?? error.message;
-        // If the connection was already established, the broker may have received the request, regardless of the error code.
+        // A request counts as never sent only if the connection was not established. Otherwise the broker may have received it, regardless
+        // of the error code.
         const tlsReason = explainTlsError(code, error);
         const wasNeverSent = !isConnected && (tlsReason !== undefined || connectFailureCodes.has(code));
         reject(new NoResponseError(`${host}:${port}`, code, wasNeverSent, tlsReason));

@@ -4,7 +4,7 @@ import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { topicNotFoundMessage } from './did-you-mean.ts';
 
-/** Looks up a topic. @throws CliError with exit code 3 and similar names if the topic does not exist */
+/** Looks up a topic. @throws CliError with exit code 3 if the topic does not exist. The message suggests similar names */
 export async function requireTopic(cluster: Cluster, name: string): Promise<KnownTopic> {
   const topic = (await readMetadata(cluster, [name])).topics.get(name);
   if (topic !== undefined) return topic;

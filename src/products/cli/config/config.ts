@@ -96,7 +96,7 @@ async function checkOwnerExists(cluster: Cluster, { kind, name }: SettingsOwner)
 
 function checkSettingNames(names: readonly string[], settings: readonly Setting[]): void {
   const known = settings.map(({ name }) => name);
-  // Skip the check for unknown names if the response has no default values, because it then does not list all settings.
+  // Skip the check for unknown names if the response has no default values. Such a response does not list all settings.
   if (!settings.some(({ source }) => source === defaultSource)) return;
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return;

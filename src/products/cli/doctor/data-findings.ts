@@ -47,7 +47,7 @@ function describeFindings(findings: readonly RecoveryFinding[]): Finding[] {
   return [...Map.groupBy(findings, ({ kind }) => kind)].flatMap(([kind, cases]): Finding[] => {
     const { means, action, besides, mayLoseRecords, isNormal } = findingRows[kind];
     const steps = [actions[action], besides].filter((step) => step !== undefined).join(', and ');
-    // A broker does not read flushed batches when it starts, so it finds damage in these batches only later.
+    // A broker does not read flushed batches at startup, so it finds damage in them only later.
     const advice =
       kind === 'corruptLog'
         ? 'The replica goes offline when the broker reads these bytes, which can be long after its start. It is then copied from the leader, or needs `kafka-lite-cluster topic recover`.'

@@ -62,7 +62,7 @@ async function checkCluster(flags: DoctorFlags): Promise<Finding[]> {
     return await withCluster(flags, check, { usesPrivateApis: true });
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode === exitCodes.usage) throw error;
-    // The message says how to fix TLS or the login.
+    // Add no advice, because the error message already says how to fix TLS or the login.
     if (securityErrorOf(error) !== undefined) return [{ what: 'Cluster', level: 'fail', seen: error.message }];
     return [{ what: 'Cluster', level: 'fail', seen: error.message, advice: 'Start the brokers, or use other bootstrap servers.' }];
   }

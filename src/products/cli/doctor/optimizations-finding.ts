@@ -14,8 +14,8 @@ const optimizations: Record<string, () => Obstacle | undefined | Promise<Obstacl
 };
 
 /**
- * An optimization that is off for one of these reasons is unexpected: Node must have changed. All other reasons come from the user's choice
- * or from the system.
+ * The unexpected reasons for an optimization to be off. They mean that Node has changed. With any other reason, the user has turned the
+ * optimization off, or the system does not support it.
  */
 const unexpected: readonly (Obstacle | undefined)[] = ['unlisted V8 version', 'probe failed'];
 

@@ -36,7 +36,7 @@ export interface ExploreFlags {
 const startTimeoutMs = 60_000;
 /** Kafka Streams commits every 30 s by default. */
 const commitTimeoutMs = 40_000;
-/** As for `docker stop`. */
+/** How long a service may take to stop. The value is the default of `docker stop`. */
 const stopGraceMs = 10_000;
 /**
  * A shorter time between SIGTERM and SIGKILL. It applies if the service has already ignored SIGTERM in a run without faults. Otherwise,
@@ -197,8 +197,8 @@ class OutputTest {
       hasTimedOut ||= found === undefined;
       const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
       const ignored = expected.varying.length;
-      // Learn the varying fields from every run without faults, not only from the second run. A coarse time, such as the minute, may differ
-      // only in a later run.
+      // Use every run without faults to find the fields that vary between runs. Two runs are not enough, because a coarse timestamp, such
+      // as the minute, may change only later.
       if (!hasFault) expected.learnFrom(records);
       if (expected.varying.length > ignored)
         printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
@@ -231,13 +231,15 @@ class OutputTest {
     await Promise.all(groups.map((group) => this.#cluster.waitFor.lag(group, 0, { timeout: this.#timeoutMs }).catch(ignoreTimeout)));
   }
 
-  /** Learns the expected output. The service counts as done when it has committed its input, or has had enough time to commit. */
+  /**
+   * Records the service's output as the expected output. First waits until the service has committed its input offsets, or until a timeout.
+   */
   async #learn(groups: readonly string[], ignored: ReadonlySet<string>): Promise<void> {
     const cluster = this.#cluster;
     await this.#untilCommitted(groups);
     const isOutput = (topic: string) => !ignored.has(topic) && !isSystemTopic(topic) && !/-(changelog|repartition)$/.test(topic);
     const findOutputs = () => new Set(this.#findWritten().filter(isOutput));
-    // Also wait for output, because a service may commit before it writes.
+    // Also wait for output records, because a service may commit its offsets before it writes its output.
     const [anyTopic] = this.#inputs.keys();
     await cluster.records(anyTopic!, { until: () => findOutputs().size > 0 }).catch(ignoreTimeout);
     await cluster.records(anyTopic!, { until: () => false, timeout: 1_000 }).catch(ignoreTimeout);

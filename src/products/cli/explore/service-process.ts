@@ -42,7 +42,7 @@ export class ServiceProcess implements Service {
         this.#output = (this.#output + text).slice(-keptCharacters);
         if (options.isVerbose) printNotices(text);
       });
-    // The pipes close when the last process that holds them has ended. Then kill the rest of the process group, so that no process survives
+    // Wait until all processes that hold the output pipes have ended. Then kill the rest of the process group, so that no process survives
     // into the next run.
     this.exited = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
@@ -71,7 +71,7 @@ export class ServiceProcess implements Service {
 
   async kill(): Promise<void> {
     this.#signal('SIGKILL');
-    // A process that has left the group may keep the pipes open.
+    // Close the pipes, because a child process that has left the process group may keep them open.
     for (const stream of this.#child.stdio) stream?.destroy();
     await this.exited;
   }

@@ -42,9 +42,9 @@ export class ClusterClient {
   readonly #unresponsive = new Set<string>();
 
   /**
-   * @param options.isProxy true to send all requests to `meta`, and none to the addresses of the brokers
-   * @param options.note receives a line when the client switches to another broker
-   * @param options.loginHint how to log in, for the error if the broker requires it
+   * @param options.isProxy true to send all requests to `meta` instead of the brokers' addresses
+   * @param options.note receives a message when the client switches to another broker
+   * @param options.loginHint advice on how to log in, shown if a broker requires a login
    */
   constructor(options: { meta: Address; isProxy?: boolean; note: (line: string) => void; http?: BrokerHttp; loginHint?: string }) {
     this.#loginHint = options.loginHint ?? '';

@@ -54,7 +54,10 @@ async function runClient(converse: typeof interactiveProducer, flags: Interactiv
   }
 }
 
-/** Returns the broker of --meta, the first one in --command-config or KAFKA_BOOTSTRAP_SERVERS, or localhost:8080. @throws CliError, UsageError */
+/**
+ * Returns the address in --meta. Without that flag, returns the first bootstrap server in --command-config or KAFKA_BOOTSTRAP_SERVERS.
+ * Default: localhost:8080. @throws CliError, UsageError
+ */
 function bootstrapServerOf(flags: InteractiveFlags): Address {
   return bootstrapServersOf(flags)[0]!;
 }

@@ -28,8 +28,8 @@ export async function clusterFlagsOf(args: ToolArguments): Promise<AdminFlags> {
 }
 
 /**
- * Returns the broker address to use for a command that names only ZooKeeper. Our brokers do not register in ZooKeeper, so the address must
- * be known in this container. If the ZooKeeper address is localhost, waits for this container's broker, which may still be starting.
+ * Returns a broker address for a command that specifies only ZooKeeper. Our brokers do not register in ZooKeeper, so this container must
+ * already know the address. If the ZooKeeper address is localhost, waits for this container's broker to start.
  * @param option the option that names a broker, for the error
  * @throws CliError if no broker address is known. A guessed address could belong to the wrong cluster
  */

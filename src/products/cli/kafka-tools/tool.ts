@@ -4,7 +4,7 @@ import { CliError } from '../cli-error.ts';
 export interface Tool {
   /** The supported options, without dashes and separated by spaces. An option that takes a value ends with `=`. */
   readonly options: string;
-  /** Runs the tool. @returns the arguments of one of our own commands, if that command must run next to finish the work */
+  /** Runs the tool. @returns the arguments of a kafka-lite-cluster command, if one must run afterwards to finish the work */
   run(args: ToolArguments): Promise<readonly string[] | undefined>;
 }
 

@@ -143,7 +143,7 @@ function createProgressBar(topic: KnownTopic, ranges: readonly ReadRange[], { co
 export function runTail(topic: string | undefined, { last, ...flags }: ConsumeFlags & { last: string }): Promise<ExitCode> {
   const count = parseInteger(last);
   if (count === undefined) throw new UsageError('--last', last, 'must be an integer');
-  // Users may type `tail -f orders`, as they would with the Unix program `tail`.
+  // Explain the mistake in `tail -f orders`. Users know this form from Unix, but here `-f` takes `orders` as the format.
   if (topic === undefined && flags.topic === undefined && flags.format !== undefined)
     throw new CliError(`The topic name is missing. ${tailFormatAdvice}`, exitCodes.usage);
   return runConsume(topic, flags, { at: 'before end', count: BigInt(count) }, 'tail');

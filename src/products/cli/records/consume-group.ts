@@ -33,8 +33,8 @@ export async function consumeAsMember(
     topic: topic.name,
     deliver: async (topicPartition, record) => {
       const decoded = await output.decode?.(record);
-      // If --count is reached or the command has ended, the record is not printed, so never resolve. The group member would commit the
-      // record's offset as soon as `deliver` resolves.
+      // Never resolve after --count is reached or the command has ended. The record is not printed in these cases, and resolving would
+      // commit its offset.
       if (remaining === 0 || hasEnded) return new Promise(() => {});
       if (filter?.matches(record, decoded) === false) return;
       remaining--;
@@ -59,7 +59,7 @@ export async function consumeAsMember(
   return stopRequest.exitCode;
 }
 
-/** Reads the last stable offsets of the topic, and resolves when the group's committed offsets have reached them. */
+/** Resolves when the group has committed all of the topic, up to the last stable offsets at the time of the call. */
 async function untilCommitted(cluster: Cluster, topic: KnownTopic, groupId: string, isStopped: () => boolean): Promise<void> {
   try {
     const partitions = topic.partitions.map(({ partition }) => ({ topic: topic.name, partition }));

@@ -21,7 +21,10 @@ export interface TextOptions {
   readonly emptyIsNull: boolean;
 }
 
-/** @param parts the parts of a record that have a schema */
+/**
+ * Creates the reader for an input format.
+ * @param parts the parts of a record that have a schema
+ */
 export function createInputReader(input: InputFormat, options: TextOptions, parts?: GivenParts): RecordInputReader {
   switch (input) {
     case 'text':

@@ -169,8 +169,8 @@ async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: Prod
       );
       const origin = source === topic.name ? parsed : originOfDeadLetter(headers);
       if (origin?.topic !== topic.name || !(origin.partition! < topic.partitions.length)) return add(parsed);
-      // Keep the record's original partition only if the source partition still has a record with this key. Such a record shows that the
-      // user has not edited the key.
+      // Keep the original partition only if the user has not edited the key. To check this, look for a record with the same key in the
+      // source partition.
       return finderOf(source)
         .then((find) => find?.(from, sourceOffset, parsed.key ?? plan.key ?? null))
         .then((found) => add(parsed, found === undefined ? undefined : origin.partition));

@@ -58,8 +58,9 @@ export class RemoteExploration {
   }
 
   /**
+   * Ends the current run of the test.
    * @param error the error of the test, if it failed
-   * @returns no result if another run follows
+   * @returns the result of the exploration, which is undefined if another run follows
    * @throws ExploreError
    */
   async endRun(error: RemoteError | null | undefined): Promise<{ exploration: Exploration | undefined }> {

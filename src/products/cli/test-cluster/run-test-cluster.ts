@@ -49,14 +49,14 @@ interface State {
 type Command = (cluster: KafkaCluster, request: Request, state: State) => unknown;
 
 /**
- * Commands that wait without blocking later requests. If a test times out in such a command, the test must still be able to request the
- * failure report.
+ * Commands that wait for a condition. They do not block later requests, so that a test can still request the failure report after it has
+ * timed out.
  */
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
-  // The following commands must not block other requests either. During `explore`, they wait for injected faults. A fault in turn may wait
-  // for the parent process to restart its services.
+  // The following commands must not block other requests either, or `explore` could deadlock. They wait for injected faults, and a fault
+  // may wait for the parent process to restart its services.
   ['produce', async (cluster, { topic, record }) => toPlaces(await cluster.produce(topic, toProduceRecord(record)))[0]],
   [
     'records',

@@ -27,8 +27,8 @@ export async function topicAlter(name: string, flags: TopicAlterFlags): Promise<
     throw new CliError('Nothing to change. Add --partitions or --replication-factor.', exitCodes.usage);
   const run = async (cluster: Cluster) => {
     const before = (await requireTopic(cluster, name)).partitions.length;
-    // If both flags are given and the partition count is already right, skip the partition change. The user can then repeat the command to
-    // set the replication factor.
+    // If both flags are given and the topic already has this many partitions, change only the replication factor. This lets the user repeat
+    // the command.
     if (partitions !== undefined && (goal === undefined || partitions !== before)) {
       await addPartitions(cluster, name, partitions, flags.dryRun === true);
       const has = flags.dryRun ? `would have ${partitions} partitions` : `has ${partitions} partitions now`;

@@ -11,7 +11,7 @@ export function readyMessage(
   const addresses = brokers.map(({ port }) => `localhost:${port}`);
   const url = `${securityFiles === undefined ? 'http' : 'https'}://${addresses[0]}`;
   const clientSettings = securityFiles?.path('clientSettings');
-  // The client settings file may be missing. In a restored cluster the admin user already exists, and no broker knows the admin's password.
+  // A restored cluster may have no client settings file. Its admin user comes from the backup, so no broker knows the admin's password.
   const aboutSettings =
     securityFiles?.find('clientSettings') === undefined
       ? 'missing, because the admin existed before: copy the old file here, and restart'

@@ -15,8 +15,8 @@ export async function checkMajority({ brokers, dataDirectory }: Pick<ClusterPlan
   // Skip the check in the usual case that the same brokers start again. This avoids loading the Raft code and reading the metadata logs.
   if (ids.length === 0 || (started.length === ids.length && started.length === brokers.length)) return;
   const { readStoredVoters } = await import('#raft');
-  // The brokers with the lowest ids may have been retired, and their data deleted. If `up` started only those brokers, they would form a
-  // second cluster.
+  // If none of the brokers to start has data, read the voter sets of the other brokers. The brokers to start may have been retired and
+  // their data deleted. Started alone, they would form a second cluster.
   const known = started.length > 0 ? started.map(({ id }) => id) : ids;
   const stored = await Promise.all(known.map((id) => readStoredVoters(disk, `${dataDirectory}/${id}`)));
   const isMajority = (voters: readonly number[], ids: readonly number[]) =>

@@ -42,18 +42,18 @@ export class ControlFiles {
     this.#platform = platform;
   }
 
-  /** Describes the `up` process that runs with this data; undefined if there is none. */
+  /** Describes the `up` process that is using this data directory; undefined if there is none. */
   get holder(): string | undefined {
     return this.#exists('.lock') ? inspectDirectoryLock(this.#directory).holder : undefined;
   }
 
-  /** How the last `up` process has ended. Only valid while no `up` is running, that is, while {@link holder} is undefined. */
+  /** The outcome of the last `up` process. Valid only while no `up` is running ({@link holder} is undefined). */
   get outcome(): ExitCode | 'killed' | 'never ran' {
     const code = readTextIfExists(this.#platform.disk, `${this.#directory}/exit-code`);
     return code ? (Number(code) as ExitCode) : this.#exists('.lock') ? 'killed' : 'never ran';
   }
 
-  /** Takes the lock, and answers other commands until this process exits. @throws DiskError ELOCKED */
+  /** Locks the directory. Then responds to other CLI commands, such as `down`, until this process exits. @throws DiskError ELOCKED */
   serve(up: { isDetached: boolean; report(): UpReport; stop(): void }): void {
     const { disk, clock } = this.#platform;
     disk.makeDirectory(this.#directory);

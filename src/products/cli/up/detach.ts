@@ -72,7 +72,7 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
   const { wait, printNewLog } = startWaiting(timeout, files.logFile, platform);
   const findBrokers = () =>
     idsWithData(platform.disk, dataDirectory).flatMap((id) => inspectDirectoryLock(`${dataDirectory}/${id}`).holder ?? []);
-  // If `up` was killed, only wait for its brokers, because they stop by themselves.
+  // If `up` was killed, its brokers stop by themselves, so just wait for them.
   const findRunning = () => files.holder ?? (files.outcome === 'killed' ? findBrokers()[0] : undefined);
   const releaseProcess = keepProcessAlive();
   let last: string | undefined;

@@ -34,8 +34,8 @@ import { type ClusterPlan, planCluster, type UpFlags } from './up-options.ts';
 export async function prepareCluster(flags: UpFlags, platform: Platform): Promise<ClusterPlan> {
   await checkBucketFlags(flags);
   if (flags.restoreIfEmpty) checkRestoreIfEmpty(flags, { hasPeers: false });
-  // Do not validate --count here; the code below reports an invalid value. If the count is smaller than in an earlier run, the cluster has
-  // more brokers than `up` starts.
+  // Do not validate --count here; the code below does that. If --count is smaller than in an earlier run, the cluster also has brokers that
+  // `up` does not start.
   const count = Number(flags.count);
   const hasMore = () =>
     !flags.memory && idsWithData(platform.disk, flags.data ?? defaultDataDirectory(platform.disk)).some((id) => id > count);

@@ -4,7 +4,7 @@ import type { SupervisedBroker } from '#supervisor';
 import { startBrokers } from './up-command.ts';
 import type { ClusterPlan } from './up-options.ts';
 
-test('`up` waits for its only broker, even if the broker still looks retired after its retirement was cancelled', async () => {
+test('`up` waits for a single broker that still appears retired after its retirement was cancelled', async () => {
   const plan = { id: 1, hasData: true };
   const broker = { plan, isRetired: true, hasStarted: false, problem: 'retired' as string | undefined, start() {} };
 

@@ -125,8 +125,8 @@ export async function startBrokers(
   clock: Clock,
   isStopping: () => boolean,
 ): Promise<ClusterPlan | undefined> {
-  // Do not wait for retired brokers, unless all brokers look retired. A broker whose retirement was cancelled looks retired until it has
-  // replayed the cancellation from its metadata log.
+  // Do not wait for retired brokers, unless all brokers report that they are retired. Such a report can be stale, because a broker may not
+  // have replayed the cancellation of its retirement yet.
   const isLeftOut = ({ isRetired }: SupervisedBroker) => isRetired && brokers.some((other) => !other.isRetired);
   const untilAll = (group: readonly SupervisedBroker[], isDone: (broker: SupervisedBroker) => boolean) =>
     untilNone(() => group.filter((broker) => !isDone(broker) && !isLeftOut(broker)), clock, isStopping);
@@ -134,8 +134,8 @@ export async function startBrokers(
   for (const group of groups) {
     if (isStopping()) return undefined;
     for (const broker of group) broker.start();
-    // Wait until these brokers have started, but not until they are ready, because they may need the new brokers for that. A voter first
-    // waits for its new peers, and an init file may need those peers for replicas.
+    // Wait until these brokers have started, but not until they are ready. To become ready, they may need new brokers that start later: a
+    // voter waits for its new peers, and an init file may need them for replicas.
     if (!(await untilAll(group, ({ hasStarted }) => hasStarted))) return undefined;
   }
   if (!(await untilAll(brokers, ({ problem }) => problem === undefined))) return undefined;

@@ -24,7 +24,7 @@ export interface DataTableProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   keyOf(row: Row): string | number;
-  /** The current order: the `sort` of a column, with a minus sign if it is reversed. */
+  /** The current sort order: the `sort` key of a column, prefixed with a minus sign for the reverse order. */
   readonly sort?: string;
   onSort?(sort: string): void;
 }

@@ -20,9 +20,9 @@ let checking: Promise<void> | undefined;
 const abortControllers = new Map<string, AbortController>();
 
 /**
- * Whether requests include the browser's cookies and logins. By default they do not, so the browser shows no login dialog and reuses no
- * login from another page. They are included only if a reverse proxy needs its own login. A request to /healthz without credentials detects
- * such a proxy, because a broker never refuses that request.
+ * Whether requests include the browser's cookies and logins. They are omitted by default, so that the browser shows no login dialog and
+ * reuses no login from another page. They are included only if a reverse proxy requires a login. To detect such a proxy, request /healthz
+ * without credentials, which a broker always allows.
  */
 const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
   credentials: 'omit',
@@ -36,7 +36,7 @@ const credentials: Promise<RequestCredentials> = fetch(`${baseUrl}/healthz`, {
 
 /** Stores the addresses of the brokers. */
 export function setBrokers(found: readonly { readonly id: number; readonly address: string }[]): void {
-  // Ignore the addresses behind a reverse proxy, because the proxy chooses the broker.
+  // Ignore the broker addresses if the console is behind a reverse proxy, because the proxy chooses the broker.
   if (pathPrefix !== '') return;
   brokers = found.map(({ id, address }) => ({ id, origin: `${window.location.protocol}//${address}` }));
 }
@@ -73,7 +73,7 @@ export async function fetchFromBroker(input: RequestInfo | URL, init: RequestIni
   }
 }
 
-/** Checks whether the current broker responds. If not, the page continues with another one. */
+/** Checks whether the current broker responds. If not, the page switches to another broker. */
 export function checkConnection(): Promise<void> {
   checking ??= findBroker().finally(() => {
     checking = undefined;

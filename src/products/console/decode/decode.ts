@@ -44,7 +44,7 @@ export function createDecode({ topic, part, format, hasRegistry }: DecodeOptions
   };
 }
 
-/** Maximum length of text that is checked. Parsing longer text would block the page. */
+/** Maximum length of a text that is checked for valid JSON. Parsing a longer text would block the page. */
 const maxCheckedLength = 1_000_000;
 
 function decodeJson(bytes: Uint8Array): Decoded {

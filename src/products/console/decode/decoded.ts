@@ -5,8 +5,8 @@ export interface Decoded extends ShownBytes {
   /** Id or GUID in the schema registry. */
   readonly schemaId?: number | string | undefined;
   /**
-   * A note that replaces `problem` if the bytes may just be plain binary data. Such data can start with a zero byte, and then only looks
-   * like a schema id.
+   * A note to show instead of `problem` if the bytes may be plain binary data. Binary data that starts with a zero byte can be mistaken for
+   * a payload with a schema id.
    */
   readonly remark?: string | undefined;
 }

@@ -11,7 +11,7 @@ export interface History {
   readonly brokers: readonly BrokerHistory[];
 }
 
-/** Continues a history with a newer response. A broker that has stopped or restarted keeps its earlier values. */
+/** Merges a newer response into a history. The earlier values of a broker are kept even if it has stopped or restarted. */
 export function continueHistory(old: History, recent: History): History {
   const earlier = old.timestamps.slice(0, -1).filter((time) => time < recent.timestamps[0]!);
   const timestamps = [...earlier, ...recent.timestamps].filter((time) => time >= recent.timestamps.at(-1)! - maxSeconds * 1000);

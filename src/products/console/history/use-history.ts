@@ -9,7 +9,7 @@ const overlapSeconds = 30;
 /** The history, shared by all pages, so that the values of a stopped broker are not lost when the user opens another page. */
 let known: History = { timestamps: [], brokers: [] };
 
-/** Loads the last hour from the brokers, and then only what is new. */
+/** Loads the last hour of metrics history from the brokers. Later requests load only the new samples. */
 export function useHistory(): Loaded<History> {
   const completeAt = useRef(Number.NEGATIVE_INFINITY);
   const load = async (signal: AbortSignal) => {

@@ -67,9 +67,9 @@ export function authorizationOf(login: { readonly user: string; readonly passwor
 }
 
 /**
- * Logs in. Requests that wait for the login then continue.
- * @returns the server as the new user sees it
- * @throws KafkaHttpError 401 if the login is wrong
+ * Logs in, and resumes the requests that are waiting for a login.
+ * @returns the server information for the new user
+ * @throws KafkaHttpError 401 if the credentials are wrong
  */
 export async function logIn(authorization: string): ReturnType<KafkaHttp['getServer']> {
   const client = createClient(baseUrl, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });

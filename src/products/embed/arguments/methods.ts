@@ -43,7 +43,7 @@ const recordFields = options<Exclude<ProduceRecord, string> & { topic?: unknown;
   headers: mapOf(bytes),
   partition,
   timestamp: rule('a Date, or milliseconds since 1970', (value) => isDate(value) || isCount(value) || value === -1),
-  // Accept these fields, so that a record that was read can be written again.
+  // Accept these fields, so that a record that was read from a topic can be produced again unchanged.
   topic: checkedElsewhere,
   offset: checkedElsewhere,
 });

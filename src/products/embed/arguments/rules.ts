@@ -12,7 +12,7 @@ export type Rule = (value: unknown, name: string) => void;
 /** A rule for each field of a type. */
 export type Fields<Type> = { readonly [Name in keyof Type]-?: Rule };
 
-/** Creates a rule. @param expected completes "must be ..." */
+/** Creates a validation rule. @param expected describes the valid values. The error message is "must be " followed by this text */
 export function rule(expected: string, accepts: (value: unknown) => boolean, fix?: string): Rule {
   return (value, name) => {
     if (!accepts(value)) throw new OptionError(name, value, `must be ${expected}`, fix);

@@ -23,7 +23,7 @@ export interface ExploreOptions {
    * 'exactly-once', it shows them.
    */
   readonly guarantee?: 'at-least-once' | 'exactly-once';
-  /** Kinds of fault, such as 'duplicate', or single faults, such as 'failed-write:invoices#2'. */
+  /** The faults to skip: whole kinds, such as 'duplicate', or single faults, such as 'failed-write:invoices#2'. */
   readonly skip?: readonly (FaultKind | `${FaultKind}:${string}`)[];
   /** Runs only this fault. Default: the variable KAFKA_FAULT, or all faults. */
   readonly fault?: string;
@@ -57,9 +57,9 @@ export interface ExploreRun {
 export interface Exploration {
   /** The names of the faults that happened without making the test fail. */
   readonly survived: readonly string[];
-  /** The faults that did not happen, or that prove nothing. */
+  /** The faults that were not tested, each with a reason. Either the fault did not happen, or its run was inconclusive. */
   readonly notTried: readonly { readonly fault: string; readonly reason: string }[];
-  /** Both lists as text. */
+  /** `survived` and `notTried` as text. */
   readonly summary: string;
 }
 

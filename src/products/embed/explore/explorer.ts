@@ -15,7 +15,8 @@ export interface ExplorerParts extends RunParts {
 }
 
 /**
- * Explores one test, run by run. The caller resets the cluster and runs the test, so this class also works for tests in other processes.
+ * Runs one test repeatedly, with different injected faults. The caller resets the cluster and starts each run, so the test may also be in
+ * another process.
  */
 export class Explorer {
   readonly #parts: ExplorerParts;
@@ -79,8 +80,8 @@ export class Explorer {
         error,
       }));
       const ending = Promise.race([testing, hanging.promise]).then((failure) => this.endRun(run, failure));
-      // Near the test runner's timeout, do not wait long for a service to stop. Otherwise, the user would see the runner's timeout error
-      // instead of the step-by-step failure report.
+      // Shortly before the test runner's timeout, limit the wait for a service to stop. Otherwise, the user would see a timeout error
+      // instead of the failure report.
       const tooLate = hanging.promise.then(async () => (interruption ? void (await sleep(clock, deadlineMarginMs / 2)) : ending));
       const result = await Promise.race([ending, tooLate]).finally(() => {
         watch.cancel();

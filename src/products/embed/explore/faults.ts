@@ -59,8 +59,8 @@ export const faults: Record<FaultKind, CreateFault> = {
         if (state !== 'armed' || delivery.partition !== partition || delivery.until <= offset) return;
         state = 'handling';
         void stage.play(async () => {
-          // Restart the service when it begins to commit, or when it is idle. There is no need to wait for a commit timer, because a client
-          // that commits on a timer also commits when it stops.
+          // Restart the service when it begins to commit, or when it is idle. Do not wait for an auto-commit, because a client with
+          // auto-commit also commits when it stops.
           await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
           await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
         });
@@ -99,8 +99,8 @@ export const faults: Record<FaultKind, CreateFault> = {
   'failed-write'(stage, topic, number) {
     let state: 'armed' | 'failing' | 'over' = 'armed';
     const failed = new Set<string>();
-    // Let the writes of other records succeed, so that a later commit can skip the failed record. But fail writes to a dead-letter topic
-    // too. Otherwise the service would handle the failure correctly, and the fault would test nothing.
+    // Let the writes of other records succeed, so that a later commit can skip the failed record. But fail writes to a dead-letter topic,
+    // or the service would save the record there and the fault would test nothing.
     const isUsual = (write: Write, content: string) =>
       write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
     const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
@@ -195,7 +195,8 @@ export const faults: Record<FaultKind, CreateFault> = {
           });
         return stage.write(input);
       },
-      // Hide the extra records that the tombstone has caused, because a correct service may forward the deletion.
+      // Hide the extra output records that the injected tombstone has caused. They are no bug, because a correct service may forward the
+      // deletion.
       show: (records, expected) =>
         records.filter(
           (record) => expected.includes(contentOfRecord(record)) || !(record.value === null || reactions.has(contentOfRecord(record))),
@@ -228,7 +229,7 @@ export const faults: Record<FaultKind, CreateFault> = {
       },
       async deliver(delivery) {
         if (state !== 'withholding' || delivery.partition !== partition) return undefined;
-        // The client fetches again at once.
+        // Delay the response, because the client fetches again at once.
         await sleep(stage.cluster.clock, refetchMs);
         return 'withhold';
       },
@@ -250,9 +251,7 @@ async function restartAndEnd(stage: Stage, maxMs: number, end: () => void): Prom
   await stage.restart('stop', end).finally(() => timer.cancel());
 }
 
-/**
- * Runs the fault's `script` after the test has produced record number `number` of the topic, and before the test's next record is written.
- */
+/** Runs the fault's `script` between two records that the test produces to `topic`: after record `number`, and before the next record. */
 function afterInput(stage: Stage, topic: string, number: number, script: (last: PlacedRecords) => Promise<void>): FaultHooks {
   return {
     async produce(input, before) {

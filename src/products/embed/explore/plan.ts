@@ -2,7 +2,7 @@ import { type FaultKind, faultKinds } from './api.ts';
 import type { PlannedFault } from './fault-name.ts';
 import type { Baseline } from './stage.ts';
 
-/** Faults are tried only on the first records and the last record, so that a test with many records stays fast. */
+/** Maximum number of input records at which faults are tried: the first few and the last. The limit keeps tests with many records fast. */
 const maxInputs = 3;
 const maxWrites = 6;
 
@@ -29,8 +29,8 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
       maxInputs,
     ).map((at) => ({ place, at })),
   );
-  // Target the commits of the first and the last record of each delivered batch. The last record is committed whether the service commits
-  // per record or per batch.
+  // Inject faults at the commits of the first and the last record of each delivered batch. Every service commits the last record, whether
+  // it commits per record or per batch.
   const commits = ofPartitions.flatMap(([place, all]) =>
     some(
       all.flatMap(({ from, until }) => [from, until - 1]),
@@ -53,7 +53,8 @@ export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<Faul
   const plan: Record<FaultKind, Places | string> = {
     restart: restarting(orElse(records, noInput)),
     redelivery: restarting(orElse(some(commits, maxWrites), noFetch)),
-    // Skip duplicates with exactly-once, because transactions do not remove the duplicates of another producer.
+    // Do not inject duplicate records into an exactly-once service. Transactions do not remove duplicates that another producer has
+    // written.
     duplicate: isExactlyOnce ? [] : orElse(records, noInput),
     'session-expiry': orElse(some(deliveries, maxInputs), noFetch),
     'failed-write': restarting(orElse(writes, noWrite)),

@@ -1,4 +1,4 @@
-/** Formats the results: what the service did, where the fault happened, what was expected, and the usual remedy. */
+/** Formats the report of `explore`: what the service did, where the fault happened, what was expected, and the usual fix. */
 import { inspect } from 'node:util';
 import type { Exploration, FaultKind } from './api.ts';
 import { nameOfFault, type PlannedFault } from './fault-name.ts';
@@ -9,7 +9,7 @@ const linesBeforeFault = 4;
 const maxStoryLines = 16;
 const maxErrorLines = 12;
 
-/** Completes "fails if ...". */
+/** The text that follows "fails if" in the report, for each kind of fault. */
 const conditions: Record<FaultKind, string> = {
   restart: 'the service is restarted between two records',
   redelivery: 'a commit fails, and another instance gets the records again',
@@ -84,7 +84,7 @@ export function describeBugs(bugs: readonly Bug[], isExactlyOnce: boolean): stri
   return bugs.map(describe).join('\n\n');
 }
 
-/** Formats the steps of a failed run around the fault, followed by the error. */
+/** Formats the report of a failed run: the steps before and after the fault, and then the error. */
 export function describeFailure({ story, failure }: RunResult): string {
   const from = Math.max(0, story.findIndex(({ isFault }) => isFault) - linesBeforeFault);
   const lines = story
@@ -102,8 +102,8 @@ export function describeFailure({ story, failure }: RunResult): string {
 }
 
 /**
- * Formats the expected and actual values if Vitest has truncated them in an assertion message. This is needed, because the runner shows a
- * diff only for the first bug.
+ * Formats the expected and actual values if Vitest has truncated them in an assertion message. The report needs these values, because
+ * Vitest shows a diff only for the first bug.
  */
 function describeValues(error: unknown): string[] {
   const { actual, expected } = Object(error) as { actual?: unknown; expected?: unknown };

@@ -28,7 +28,7 @@ const pollMs = 5;
  */
 const minQuietMs = 20;
 const defaultQuietMs = 100;
-/** How long to wait for a commit or fetch that should come, because it came in the run without faults. */
+/** How long to wait for an expected commit or fetch. It is expected if it occurred in the run without faults. */
 const evidenceMs = 1_000;
 /** Maximum time to wait until the services are idle. A service that writes on a timer never becomes idle. */
 const maxSettleMs = 3_000;
@@ -49,8 +49,8 @@ export interface Trial {
   /** True to use short timeouts. A failure with short timeouts only suggests a bug, and must be confirmed before it is reported. */
   readonly isQuick?: boolean;
   /**
-   * If true, `produce` returns only when the services have finished their work. This is for tests that call none of the cluster's waiting
-   * methods. Such a test might otherwise continue before the fault is over.
+   * If true, `produce` returns only when the services have finished their work. Used for tests that never wait on the cluster themselves,
+   * and so might continue before the fault has ended.
    */
   readonly waitsInProduce?: boolean;
 }
@@ -66,8 +66,8 @@ export interface RunResult {
   readonly failure?: { readonly type: FailureType; readonly error: unknown } | undefined;
   readonly hasHappened: boolean;
   /**
-   * Whether the test has waited for the services. True if one of the cluster's waiting methods returned after both the last input record
-   * and the fault.
+   * Whether the test has waited for the services. True if a waiting method of the cluster returned after the last input record was produced
+   * and after the fault occurred.
    */
   readonly hasWaited: boolean;
   readonly hasRestarted: boolean;
@@ -101,7 +101,9 @@ export class Run implements Stage, RunControl, ExploreRun {
    */
   readonly #pendingMembers = new Map<string, string>();
   readonly #startedAt: number;
-  /** Monotonic time at which the test last produced a record, or the script of a fault last ended. Timeouts start at this time. */
+  /**
+   * Monotonic time of the last activity: the test produced a record, or the script of a fault ended. Timeouts are measured from this time.
+   */
   #changedAt = 0;
   #polledAt = Number.NEGATIVE_INFINITY;
   #failure: RunResult['failure'];
@@ -166,8 +168,7 @@ export class Run implements Stage, RunControl, ExploreRun {
   // The test's calls
 
   async produce(input: PlacedRecords): Promise<ProducedRecord[]> {
-    // Wait until all fetches from before this run have ended. A consumer that started earlier may be waiting in a fetch that this run has
-    // not intercepted.
+    // Wait until all fetches that started before this run have ended, because this run has not intercepted them.
     if (this.#services.isEmpty && (await this.#findConsumingGroups()).length > 0)
       await this.until(() => this.trace.now > this.#startedAt + longestFetchMs, longestFetchMs);
     const { name: topic } = input.topic;
@@ -298,7 +299,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     });
   }
 
-  /** The hooks of the fault. Empty after the test has ended, so that a fault that has not happened yet cannot affect the final stop. */
+  /** The hooks of the fault. Empty after the test has ended, so that the fault cannot trigger during the final stop. */
   get #activeHooks(): FaultHooks {
     return this.#state === 'running' || this.#scripts.size > 0 ? this.#hooks : {};
   }
@@ -327,7 +328,8 @@ export class Run implements Stage, RunControl, ExploreRun {
   #write(received: InterceptedRequest): Outcome {
     const writes = this.trace.noteWrites(received);
     const disturbed = this.#activeHooks.write?.(writes, received);
-    // Raise the crash limit, because a service may exit after each failed write. Only crashes that outlast the fault are a crash loop.
+    // Allow more crashes, because a service may exit after each failed write. Crashes count as a crash loop only if they continue after the
+    // fault has ended.
     if (disturbed !== undefined) this.#crashLimit = this.#crashes + maxCrashes;
     return Promise.resolve(disturbed ?? received.serve()).then((response) => {
       for (const write of writes) this.trace.noteWritten(received, write, errorIn(response));
@@ -345,7 +347,7 @@ export class Run implements Stage, RunControl, ExploreRun {
     });
   }
 
-  // The methods that a fault uses to control the run. They are documented in Stage.
+  // Faults control the run through the following methods. See Stage for their documentation.
 
   play(script: () => Promise<unknown>): Promise<void> {
     this.#hasWaited = false;
@@ -395,8 +397,8 @@ export class Run implements Stage, RunControl, ExploreRun {
   }
 
   async untilBack(since = this.#expiredAt): Promise<void> {
-    // The services count as consuming again if they have fetched. If the services use no groups, it is also enough that they have committed
-    // all input. A consumer outside a group might not fetch until there are new records.
+    // The services count as consuming again once they have fetched. Services without a group also count once they have committed all input,
+    // because they might not fetch until new records arrive.
     const isReading = async () => this.trace.fetchedAt > since || (this.baseline.groups === 0 && (await this.#hasCommittedAll()));
     const isBack = async () => (await isReading()) && (await this.#findConsumingGroups()).length >= this.#groups;
     const waitMs = this.#patienceMs + heartbeatMs;
@@ -415,7 +417,7 @@ export class Run implements Stage, RunControl, ExploreRun {
       this.trace.tell('the service starts again');
       await this.#services.startAgain().catch((error) => this.#fail('stopped', error));
     };
-    // If a crash has already begun a restart, end the fault now and reuse that restart.
+    // If a crash has already triggered a restart, reuse that restart and call `afterStop` immediately.
     if (this.#restarting !== undefined) afterStop?.();
     const startedAt = this.trace.now;
     this.#restarting ??= restart().finally(() => (this.#restarting = undefined));

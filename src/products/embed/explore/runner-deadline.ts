@@ -8,9 +8,9 @@ interface JestState {
 }
 
 /**
- * Finds out when Vitest or Jest will time out the current test. `endsAt` is in milliseconds since 1970. `explore` ends before that time,
- * because the runner's timeout error would replace the step-by-step failure report. Reads the runner's internals, because neither runner
- * has an API for the timeout. Returns undefined in other runners, or if the internals have changed.
+ * Returns the time at which Vitest or Jest will time out the current test. `endsAt` is in milliseconds since 1970. `explore` stops earlier,
+ * so that a timeout error does not replace its failure report. Neither runner has an API for this, so the function reads their internals.
+ * Returns undefined in other runners, or if the internals have changed.
  */
 export function findRunnerDeadline(): { readonly endsAt: number; readonly advice: string } | undefined {
   const globals = globalThis as unknown as Record<string | symbol, unknown>;

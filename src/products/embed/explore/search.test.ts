@@ -46,7 +46,7 @@ function search(
   }
 }
 
-test('the search tries the faults that apply to what the test does, and the name of each fault can be parsed', () => {
+test('the search injects each fault that is relevant to the test, and each fault has a name that can be parsed', () => {
   const survived = [
     'restart:orders#1',
     'redelivery:orders-0@0',
@@ -78,7 +78,7 @@ test('with exactly-once, the search tries a lost response, but no duplicate inpu
 test.each([
   [1, 'The test fails without faults, so nothing was explored.'],
   [2, 'The test passes once, but fails when it runs again without faults.'],
-])('if a test fails in run %i, which has no fault, the error blames no fault', (failing, message) => {
+])('if a test fails in run %i, in which no fault was injected, the error does not blame a fault', (failing, message) => {
   expect(search((_fault, _trial, run) => run === failing && { failure })).toMatchObject({
     faults: [],
     message: expect.stringContaining(message),
@@ -92,7 +92,7 @@ test('no fault is blamed if a test begins to fail with and without faults', () =
   });
 });
 
-test('no fault is blamed if a flaky test fails twice in a row', () => {
+test('if a flaky test fails twice in a row, the search does not report an injected fault as the cause', () => {
   expect(search((_fault, _trial, run) => (run === 3 || run === 4) && { failure })).toMatchObject({
     notTried: [{ fault: 'restart:orders#1', reason: expect.stringContaining('only in some') }],
   });
@@ -127,7 +127,7 @@ test.each([
   });
 });
 
-test('a test that has not waited for a fault is run again, and `produce()` then waits for the fault', () => {
+test('if a test does not wait for its fault, it is run again with a `produce()` that waits for the fault', () => {
   const result = search((fault, { waitsInProduce }) => fault !== undefined && !waitsInProduce && { failure, hasWaited: false });
 
   expect(result).toMatchObject({ survived: expect.arrayContaining(['duplicate:orders#1']), notTried: [] });

@@ -96,8 +96,8 @@ export class Search {
   }
 
   /**
-   * Tries one fault. Reports a bug in the service only after three checks. The test must fail again with long timeouts, pass again without
-   * the fault, and keep failing with the fault.
+   * Tries one fault. If the test fails, three checks confirm the bug before it is reported. The test must also fail with long timeouts. It
+   * must pass without the fault. It must fail again when the fault is repeated.
    */
   *#try(trial: Trial & { fault: PlannedFault; baseline: Baseline }): Trials<'survived' | 'failed' | { reason: string }> {
     const { fault, baseline } = trial;
@@ -120,8 +120,8 @@ export class Search {
         : 'survived';
     yield* this.#runWithoutFaults(baseline, `The test has passed without faults, but now fails without them. ${repeatAdvice}`);
     if (!full.hasHappened) return { reason: 'the test failed before the fault happened' };
-    // Repeat the failing run three times. With many faults, a flaky test is likely to fail twice in a row by chance. After a timeout,
-    // repeat the run only once, because it is slow.
+    // Repeat the failing run three times, because over many faults a flaky test is likely to fail twice in a row by chance. Repeat a run
+    // that has timed out only once, because such a run is slow.
     for (let left = full.failure.type === 'test' && !isTimeout(full.failure.error) ? 3 : 1; left > 0; left--) {
       const again = yield { ...trial, isQuick: true, waitsInProduce: !quick.hasWaited };
       if (again.failure === undefined) return { reason: 'the test failed only in some of the runs with it' };

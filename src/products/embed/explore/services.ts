@@ -32,7 +32,10 @@ export class Services {
     return this.#running.size > 0 && [...this.#running].every(({ kill }) => kill !== undefined);
   }
 
-  /** @throws the error of `start`; StuckServiceError */
+  /**
+   * Starts a service, and remembers `start` for restarts. Rethrows any error of `start`.
+   * @throws StuckServiceError if `start` does not finish in time
+   */
   async add(start: Start): Promise<void> {
     if (typeof start !== 'function')
       throw new OptionError('run.start(): start', start, 'must be a function', 'Example: run.start(() => startBilling(cluster.brokers))');
@@ -40,7 +43,10 @@ export class Services {
     this.#starts.push(start);
   }
 
-  /** @throws the error of a start function; StuckServiceError */
+  /**
+   * Starts all services again. Errors of their start functions are passed on.
+   * @throws StuckServiceError if a start function does not return in time
+   */
   async startAgain(): Promise<void> {
     for (const start of this.#starts) await this.#start(start);
   }

@@ -15,9 +15,9 @@ export interface Baseline {
   readonly steps: readonly ReadonlyMap<string, number>[];
   readonly compactedTopics: readonly string[];
   readonly services: 'none' | 'stoppable' | 'killable';
-  /** The number of groups that consume at the end. */
+  /** The number of groups that are consuming at the end of the run. */
   readonly groups: number;
-  /** Whether the services commit right after their work. If so, a commit shows that they are done. */
+  /** Whether the services commit their offsets right after processing records. If so, a commit shows that they are done. */
   readonly commitsPromptly: boolean;
   readonly durationMs: number;
 }
@@ -27,17 +27,20 @@ export interface Stage {
   readonly cluster: DirectCluster;
   readonly trace: Trace;
   readonly baseline: Baseline;
-  /** How long the services must be inactive before they count as done. Used if no commit shows that they are done. */
+  /**
+   * The services count as done after they have been inactive for this time. This applies only if their offset commits do not show that they
+   * are done.
+   */
   readonly quietMs: number;
   readonly isTestWaiting: boolean;
   /**
-   * Runs the script of the fault. While the script runs, the test's calls that wait for the cluster neither return nor time out. The
-   * promise never rejects.
+   * Runs the script of the fault. In the meantime, the test's waiting calls are suspended: they neither return nor time out. The promise
+   * never rejects.
    */
   play(script: () => Promise<unknown>): Promise<void>;
   /**
-   * Notes that the fault has happened. @param text the line about the fault in the step-by-step report. Text that starts with a comma
-   * continues the previous line
+   * Records that the fault has happened.
+   * @param text describes the fault in the step-by-step report. If the text starts with a comma, it is appended to the previous line
    */
   happen(text: string): void;
   /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
@@ -57,9 +60,12 @@ export interface Stage {
   write(input: PlacedRecords): Promise<ProducedRecord[]>;
 }
 
-/** The points at which a fault can act. */
+/** Callbacks through which an injected fault can interfere with a run. */
 export interface FaultHooks {
-  /** Replaces the normal write of the test's records. @param before how many records the test has already written to this topic */
+  /**
+   * Called instead of the normal code that writes the test's records.
+   * @param before number of records that the test has already written to this topic
+   */
   produce?(input: PlacedRecords, before: number): Promise<ProducedRecord[]>;
   /** Called before a consumer gets records. */
   deliver?(delivery: Delivery): Promise<'withhold' | undefined>;
@@ -67,8 +73,8 @@ export interface FaultHooks {
   commit?(commits: readonly Commit[]): Promise<unknown> | undefined;
   /** Called with the result of a commit. */
   committed?(commits: readonly Commit[], error: string | undefined): void;
-  /** Handles a Produce request instead of the broker, unless it returns undefined. */
+  /** Intercepts a Produce request. Returns undefined to let the broker handle the request. */
   write?(writes: readonly Write[], received: InterceptedRequest): Outcome | undefined;
-  /** Hides what a correct service does differently because of the fault. */
+  /** Returns the records that the test sees. Hides the differences that the fault causes even in a correct service. */
   show?(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[];
 }

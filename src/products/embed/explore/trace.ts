@@ -54,12 +54,14 @@ export class Trace {
   readonly positions = new Map<string, number>();
   readonly groups = new Set<string>();
   hasRedelivered = false;
-  /** Monotonic times. Activity is a delivery, a write, or a commit of a new offset. */
+  /**
+   * Monotonic times of the latest activity, delivery, commit and fetch. Activity means a delivery, a write, or a commit of a new offset.
+   */
   activeAt = 0;
   deliveredAt = 0;
   committedAt = 0;
   fetchedAt = 0;
-  /** The longest time between an activity of the services and their next write. */
+  /** The longest time that the services have taken to write after their previous activity (see `activeAt`). */
   reactionMs = 0;
   readonly #cluster: DirectCluster;
   /**
@@ -73,8 +75,8 @@ export class Trace {
   readonly #lastCommits = new Map<string, string>();
   readonly #deliveredUntil = new Map<string, number>();
   /**
-   * The connections and topics that the test itself uses for writing. A write is attributed to the test if no consumer has received a
-   * record yet.
+   * The connections and topics whose writes are attributed to the test, and not to a service. They are collected from the writes that
+   * happen before any consumer has received a record.
    */
   readonly #ofTest = new Set<object | string>();
 
@@ -122,7 +124,7 @@ export class Trace {
         const from = this.#fetchOffsets.get(connection)?.get(partition);
         if (!records?.length) return [];
         this.#logStartOffsets.set(partition, logStartOffset);
-        // `from` is unknown if the consumer started before this run, and has not sent its fetch offset since.
+        // `from` may be undefined: a consumer that started before this run may not have sent its fetch offset again.
         return { partition, from: Math.max(0, Number((from ?? 0n) - logStartOffset)), until: Number(highWatermark - logStartOffset) };
       }),
     );
@@ -152,7 +154,7 @@ export class Trace {
     this.tell(`${this.actorOf(received)} fetches ${partition}, ${offsets}${isRepeat ? ' again' : ''}`);
   }
 
-  /** Records a Produce request. @returns the writes of the request, unless the test itself has sent them */
+  /** Records a Produce request. @returns the writes in the request, excluding writes that come from the test itself */
   noteWrites({ connection, request }: InterceptedRequest): Write[] {
     const writes = (request as ProduceRequest).topicData.flatMap((data) => {
       const topic = this.#topicOf(data);
@@ -184,7 +186,7 @@ export class Trace {
     );
   }
 
-  /** Notes commits. A repeat of the last commit does not count as activity, because some clients repeat it regularly. */
+  /** Adds offset commits to the trace. Repeating the last commit does not count as activity, because some clients do that regularly. */
   noteCommits(received: InterceptedRequest, commits: readonly Commit[], error: string | undefined): void {
     const { groupId } = received.request as { groupId: string };
     this.groups.add(groupId);
@@ -227,7 +229,7 @@ export class Trace {
   }
 }
 
-/** The first error in a response of any API. */
+/** Returns the first error in a response. Works for any Kafka API. */
 export function errorIn(response: unknown): string | undefined {
   if (response === 'close') return 'no response';
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return undefined;

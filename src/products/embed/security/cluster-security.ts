@@ -28,8 +28,9 @@ export class ClusterSecurity {
   readonly #brokerPassword: string;
 
   /**
-   * Creates the security setup of a test cluster. @param parts.hosts the host names and addresses that clients connect to; parts.now the
-   * real time, against which TLS checks the validity of certificates
+   * Creates the security setup of a test cluster.
+   * @param parts.hosts the host names and addresses that clients connect to
+   * @param parts.now the real time, which TLS uses to check the validity of certificates
    */
   static async create(
     options: SecurityOptions,
@@ -75,7 +76,7 @@ export class ClusterSecurity {
     return this.#usesSasl ? 'SASL_SSL' : 'SSL';
   }
 
-  /** Kafka's settings for the brokers. */
+  /** Returns the security settings for the brokers, under Kafka's names. */
   brokerSettings(): Map<string, string> {
     const settings = new Map<string, string>();
     const add = (values: Readonly<Record<string, string>>) => {

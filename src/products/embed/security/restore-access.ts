@@ -34,7 +34,7 @@ export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl
   );
   if (filters.length === 0) return;
   await removeAcls(cluster, filters).catch((error: unknown) => {
-    // Ignore SECURITY_DISABLED, because a cluster without an authorizer can still have ACLs from a snapshot.
+    // Ignore SECURITY_DISABLED. It occurs if a snapshot has brought ACLs into a cluster without an authorizer.
     if (!(error instanceof KafkaError && error.errorName === 'SECURITY_DISABLED')) throw error;
   });
 }

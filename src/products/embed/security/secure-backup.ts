@@ -1,4 +1,4 @@
-/** Protects the data of a secure cluster that was restored from its backup. */
+/** Protects data that was restored from the backup of a secure cluster. */
 import { isLoopback } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { OptionError } from '../option-error.ts';
@@ -19,8 +19,9 @@ export function refuseOtherMachines({ host, security }: ClusterOptions): void {
 }
 
 /**
- * Protects data that was restored from the backup of a secure cluster. Does nothing if users log in with certificates. Otherwise, throws if
- * other machines can connect, and warns if only this machine can. @throws OptionError
+ * Protects data that was restored from the backup of a secure cluster. Does nothing if users log in with certificates. Otherwise logs a
+ * warning.
+ * @throws OptionError instead of the warning if other machines can connect
  */
 export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
   const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);

@@ -147,7 +147,7 @@ test('client settings of a cluster without security contain only its addresses',
   expect(() => cluster.clientSettings('alice')).toThrow('user="alice": the cluster has no users. Add security');
 });
 
-test('clientSettings without a user lists the users of the cluster', async () => {
+test('clientSettings without a user throws an error that lists the users of the cluster', async () => {
   await using cluster = await startCluster({ security: { users: { alice: 'a', bob: 'b' }, tls: false } });
 
   expect(() => cluster.clientSettings()).toThrow('Pass one of these users: alice, bob.');

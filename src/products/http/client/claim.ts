@@ -48,7 +48,7 @@ export class Claim {
     this.#lockMs = lockMs;
   }
 
-  /** Number of jobs that count towards the worker's concurrency: those that run, or wait for their acknowledgement. */
+  /** Number of jobs that count towards the worker's concurrency limit: running jobs, and finished jobs that are not acknowledged yet. */
   get size(): number {
     return this.#running.size + (this.#isLost ? 0 : this.#finished.length);
   }
@@ -86,7 +86,7 @@ export class Claim {
     } catch (error) {
       const delay = error instanceof RetryJobError && { delayMs: error.delayMs };
       this.#finished.push({ ...position, type: error instanceof RejectJobError ? 'reject' : 'release', ...delay });
-      // Node.js wraps the reason of a signal in an AbortError.
+      // Also check `cause`, because Node.js wraps the abort reason in an AbortError.
       const isAborted = signal.aborted && [error, Object(error).cause].includes(signal.reason);
       if (!isAborted) this.#context.report(error, job);
     }
@@ -112,8 +112,8 @@ export class Claim {
         this.#token = renewed.claim;
         this.#lockMs = renewed.lockMs;
       } catch (error) {
-        // After a permanent error, report the error but keep the locks. The share group may just forbid renewals, and the locks then stay
-        // valid until they expire.
+        // After a permanent error, report the error but keep the locks. The cause may be that the share group forbids renewals. In that
+        // case, the locks stay valid until they expire.
         if (isPermanent(error) && error.code !== 'CLAIM_ENDED') this.#context.report(error);
         else this.#loseLock(error);
         return;

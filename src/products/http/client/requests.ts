@@ -58,7 +58,10 @@ export class Requests {
     this.#options = options;
   }
 
-  /** @throws KafkaHttpError for an error response, and if the server does not allow the origin of the page; the error of fetch if there is no response */
+  /**
+   * Sends a request. If there is no response, the error of `fetch` is passed on.
+   * @throws KafkaHttpError for an error response, or if the server does not allow the page's origin
+   */
   async send(call: RouteCall, input: Input, options: RequestOptions = {}): Promise<Response> {
     const { fetch: send = globalThis.fetch, retryTimeoutMs = 10_000 } = this.#options;
     const { path, headers, body } = buildRequest(call, input);

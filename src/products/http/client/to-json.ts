@@ -21,7 +21,7 @@ export function toJson(body: unknown, hasRecords = false): string {
 
 /** @param formatBigint formats the bigints in the values of `records` */
 function stringify(body: unknown, records: ReadonlySet<unknown>, formatBigint: (value: bigint) => string): string {
-  /** The objects and arrays inside the values of records. */
+  /** Tracks the objects and arrays that are nested in record values. */
   const valueParts = new Set<unknown>();
   return JSON.stringify(body, function (this: Readonly<Record<string, unknown>>, name: string, value: unknown) {
     // Read the original value from `this`. `value` is already the result of toJSON, which would have turned a Buffer into a plain object.

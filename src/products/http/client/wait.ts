@@ -50,7 +50,7 @@ export async function withTimeout<Result>(
 export class Condition {
   #check: (() => void) | undefined;
 
-  /** Call this after each change that the waiter may wait for. */
+  /** Call this after each change that could end the wait. */
   notify(): void {
     this.#check?.();
   }

@@ -56,7 +56,7 @@ async function stop(worker: AsyncDisposable): Promise<void> {
   await Promise.all([worker[Symbol.asyncDispose](), pass(1_000)]);
 }
 
-test('one request acknowledges all jobs of a claim, each as accepted, released, delayed or rejected by its handler', async () => {
+test('one request acknowledges all jobs of a claim, each with its own outcome: accepted, released, delayed or rejected', async () => {
   const queue = queueOf(4);
   const thrown = [undefined, new Error('down'), new RetryJobError('busy', { delayMs: 1_500 }), new RejectJobError('invalid')];
   const handler = async ({ offset }: Job) => {
@@ -115,7 +115,7 @@ test.each([
   { route: 'renew', fault: 'hung' },
   { route: 'acknowledge', fault: 'killed' },
   { route: 'acknowledge', fault: 'hung' },
-])('a request to $route continues at the next address if its broker is $fault', async ({ route, fault }) => {
+])('a worker retries a $route request at the next address if the broker is $fault', async ({ route, fault }) => {
   const queue = queueOf(1, (request) => {
     if (request.route !== route || request.url.host !== 'a') return undefined;
     return fault === 'hung' ? untilAborted(request.signal) : Promise.reject(new TypeError('fetch failed'));

@@ -22,8 +22,8 @@ export interface WorkOptions<Value = unknown> {
   /** Stops the worker, like {@link QueueWorker.stop}. */
   readonly signal?: AbortSignal;
   /**
-   * Called for errors that the worker survives. An error of the handler comes with its job. Failed requests and lost locks come without a
-   * job. If this function throws, the worker stops with that error. Default: logs to the console.
+   * Called for errors that do not stop the worker. `job` is set if the handler has thrown the error, and undefined for a failed request or
+   * a lost lock. If this function throws, the worker stops with that error. Default: logs to the console.
    */
   readonly onError?: (error: unknown, job?: Job<Value>) => void;
 }

@@ -24,7 +24,7 @@ test.each([
   expect([await statusOf('/readyz'), await statusOf('/readyz/caught-up')]).toEqual(expected);
 });
 
-test('/readyz shows its counts while the broker catches up', async () => {
+test('/readyz includes the number of out-of-sync partitions while the broker catches up', async () => {
   const response = await startServer({ lag }).listener.inject('/readyz');
 
   expect(response.json()).toMatchObject({

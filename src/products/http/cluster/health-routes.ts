@@ -54,8 +54,8 @@ export const healthRoutes: readonly Route[] = [
     worksWithoutController: true,
     async handle(_, context) {
       const { cluster, broker, server } = context;
-      // If this broker is not ready, read its local health instead of the cluster's. A broker that has restarted without the other brokers
-      // serves no Kafka requests, and may not know the ACLs yet.
+      // If this broker is not ready, read its local health instead of the cluster's health. If it has restarted while the other brokers are
+      // down, it serves no Kafka requests and may not know the ACLs yet.
       const own = server.readiness().ready ? [] : ((await broker?.readHealth(probeWaitMs))?.problems ?? []);
       const isAlone = own.some(({ kind }) => kind === 'no-controller');
       if (!isAlone) await waitUntilReady(context);

@@ -7,7 +7,7 @@ function report(broker: number, startAgesMs: number[], values: number[]) {
   return { broker, result: { startAgesMs, values: lists, topics: [] } as unknown as HistoryReport };
 }
 
-test('an aligned history has one sample per broker and timestamp: the sample that covers that time', () => {
+test("for each timestamp, an aligned history contains each broker's sample that covers that time", () => {
   const reports = [report(1, [31_000, 21_000, 11_000, 1_000], [1, 2, 3, 4]), report(2, [8_000], [9]), report(3, [], [])];
 
   const { timestamps, brokers } = alignHistories(reports, 103_000, 3_600_000);

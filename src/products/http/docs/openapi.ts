@@ -51,7 +51,7 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
       version: '1.0.0',
       description: 'Every broker serves these routes, on the same port as the Kafka protocol. Errors are described by RFC 9457.',
     },
-    // Relative to the document, because a reverse proxy may serve the API below a path.
+    // Use a URL that is relative to this document, because a reverse proxy may serve the API under a path prefix.
     servers: [{ url: '.' }],
     tags: tagOrder.filter((name) => routes.some(({ tag }) => tag === name)).map((name) => ({ name })),
     paths,
@@ -59,7 +59,7 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
       schemas: schemas.all,
       securitySchemes: { password: { type: 'http', scheme: 'basic' }, token: { type: 'http', scheme: 'bearer' } },
     },
-    // The empty object allows requests without a login, for ports without SASL.
+    // The empty object means that a login is optional, because ports without SASL need none.
     security: [{}, { password: [] }, { token: [] }],
   };
 }
@@ -109,7 +109,7 @@ function parametersOf(place: 'query' | 'header', schema: JsonSchema | undefined,
 class NamedSchemas {
   readonly all: Record<string, JsonSchema> = {};
 
-  /** Returns a copy of the schema in which all schemas with a title are references. */
+  /** Returns a copy of the schema in which every schema that has a title is replaced by a reference. */
   refer(schema: JsonSchema): JsonSchema {
     const { title, ...rest } = schema;
     const copy: JsonSchema = {

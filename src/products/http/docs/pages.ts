@@ -90,7 +90,7 @@ function page(path: keyof typeof pageLinks, title: string, navigation: string, .
 `;
 }
 
-/** Renders a table that scrolls on a narrow screen, also with the keyboard. */
+/** Renders a table that scrolls on a narrow screen. The user can also scroll it with the keyboard. */
 function frame(rows: readonly string[], head = ''): string {
   return `<div class="table-frame" tabindex="0"><table>${head}<tbody>${rows.join('')}</tbody></table></div>`;
 }

@@ -17,7 +17,10 @@ const contentSecurityPolicy = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** The OpenAPI document and the pages for people. All are rendered on the first request. @param routes returns the route table */
+/**
+ * Routes for the OpenAPI document and the HTML documentation pages. Each is rendered when it is first requested.
+ * @param routes returns the route table
+ */
 export function documentationRoutes(routes: () => readonly Route[]): Route[] {
   const document = lazy(() => createOpenApiDocument(routes()));
   const openapi = lazy(() => JSON.stringify(document()));

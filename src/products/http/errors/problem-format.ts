@@ -13,7 +13,7 @@ export const securityHeaders = { 'x-content-type-options': 'nosniff' };
 /** Format of error responses. The routes in `/v1` use a different format from the other routes. */
 export interface ProblemFormat {
   readonly contentType: string;
-  /** Default: the status of the problem. */
+  /** Returns the HTTP status for the response. Default: the status of the problem. */
   statusOf?(problem: HttpProblem): number;
   serialize(problem: HttpProblem): string | Buffer;
 }
@@ -24,7 +24,7 @@ export const originalFormat: ProblemFormat = {
   serialize: ({ message, code, details }) => JSON.stringify({ error: message, code, ...details }),
 };
 
-/** Writes errors as RFC 9457 describes, with the name of Kafka's error. */
+/** Formats errors as problem details (RFC 9457), and adds the name of the Kafka error. */
 export const problemDetails: ProblemFormat = {
   contentType: 'application/problem+json',
   serialize({ status, code, message, details }: HttpProblem): string {

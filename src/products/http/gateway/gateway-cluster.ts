@@ -46,8 +46,8 @@ export class GatewayCluster extends RemoteCluster {
   }
 
   /**
-   * Waits for the topics that a Metadata request auto-creates, because Apache Kafka responds before they exist. Its error code does not
-   * tell whether a missing topic is being created.
+   * Waits for the topics that a Metadata request auto-creates, because Apache Kafka responds before they exist. The response does not tell
+   * whether a missing topic is being created.
    */
   async #awaitNewTopics({ topics, allowAutoTopicCreation }: MetadataRequestInput, response: MetadataResponse): Promise<MetadataResponse> {
     if (topics === null || allowAutoTopicCreation === false) return response;

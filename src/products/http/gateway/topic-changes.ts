@@ -38,9 +38,8 @@ export function findTopicChanges(api: Api, request: unknown, response: unknown):
 }
 
 /**
- * Waits until all brokers know the changed topics, so that the next request finds the change on any broker and through any gateway. Apache
- * Kafka responds before all brokers know a change. Returns without an error after at most 10 s, because the change has already taken
- * effect.
+ * Waits until all brokers know the changed topics, because Apache Kafka responds before they do. The next request then sees the change on
+ * any broker or gateway. Stops waiting after 10 s without an error, because the change has already taken effect.
  */
 export async function untilKnownToBrokers(cluster: Cluster, brokers: readonly number[], changes: ReadonlyMap<string, IsApplied>) {
   const { clock } = cluster;
@@ -59,7 +58,7 @@ export async function untilKnownToBrokers(cluster: Cluster, brokers: readonly nu
   async function isKnownTo(broker: number, timeoutMs: number): Promise<boolean> {
     try {
       const { topics } = await cluster.send(broker, metadata, request, { timeoutMs, channel: metadata.name });
-      // Count an authorization error as done, because the client may have CREATE but not DESCRIBE on the topic.
+      // Treat an authorization error as confirmation of the change, because the client may have CREATE but not DESCRIBE on the topic.
       return topics.every((topic) => topic.errorCode === 'TOPIC_AUTHORIZATION_FAILED' || (changes.get(topic.name ?? '')?.(topic) ?? true));
     } catch (error) {
       // Do not wait for a broker that does not respond. It gets the latest metadata before it serves clients again.

@@ -19,16 +19,16 @@ const maxLogins = 1_000;
 const maxIdleMs = 300_000;
 const sweepIntervalMs = 30_000;
 /**
- * For this long after the cluster has rejected a login, the gateway does not try that login again. Failed logins delay the other logins of
- * the same user.
+ * How long the gateway waits before it tries a rejected login again. The wait is needed because failed logins delay the user's other
+ * logins.
  */
 const rejectedLoginMs = 1_000;
 /** Maximum number of new logins that the cluster verifies at the same time. */
 const maxPendingLogins = 32;
 /**
- * Maximum number of concurrent login verifications for one user name. A broker sees only the gateway's address, so it puts all logins of
- * that user into one queue. This limit keeps that queue short. Further logins wait in the gateway, which serves the real client addresses
- * in turn.
+ * Maximum number of concurrent login checks for one user name. A broker sees only the gateway's address, so all logins of a user share one
+ * queue there. This limit keeps the broker's queue short. Further logins wait in the gateway, which serves them round-robin by client
+ * address.
  */
 const maxPendingLoginsOfUser = 2;
 /** The cluster verifies a login again after this time, because Apache Kafka keeps the connections of a removed user open. */
@@ -64,7 +64,7 @@ interface Session {
   readonly expiresAt: number;
   /** Monotonic time at which the latest verification has started. */
   verifiedAt: number;
-  /** Resolves when requests no longer wait for the latest verification. */
+  /** Requests wait for this promise while the login is verified again. It resolves when the verification ends or the wait times out. */
   verification: Promise<unknown> | undefined;
   isRejected: boolean;
 }
@@ -165,7 +165,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     let login = this.#logins.get(key);
     if (login?.rejectedAt !== undefined && now - login.rejectedAt >= rejectedLoginMs) login = undefined;
     login ??= this.#create(name, open);
-    // Move the login to the end of the map.
+    // Move the login to the end of the map, to mark it as the most recently used.
     this.#logins.delete(key);
     if (this.#logins.size >= maxLogins) this.#close(this.#leastImportant());
     this.#logins.set(key, login);
@@ -229,7 +229,7 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
       isRejected: false,
     };
     try {
-      // Use a plain RemoteCluster for the first request, so that an error does not end the session, which has not started yet.
+      // Send the first request through a plain RemoteCluster. The session has not started yet, so an error must not try to end it.
       await new RemoteCluster(connection).refresh([]);
     } catch (error) {
       client.close();

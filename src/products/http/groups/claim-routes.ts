@@ -37,7 +37,7 @@ const maxFetchBytes = 1024 * 1024;
 const maxDecodedLength = 16 * 1024 * 1024;
 const maxWaitMs = 60_000;
 
-/** An expired claim token for the example commands. With this token, they return an error that tells the user what to do. */
+/** An expired claim token for the example commands. If a user runs an example with this token, the error says what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
 const claimText = text('data', { maxLength: maxClaimLength, description: 'Token that identifies the locked records in the next request' });
 const lockMs = Type.Integer({ description: 'How long the records are locked, in milliseconds' });
@@ -271,7 +271,7 @@ async function asRepeatable<Result>(run: () => Promise<Result>): Promise<Result>
   }
 }
 
-/** Explains the errors after which a claim is no longer valid. */
+/** Runs an operation on a claim. Converts the Kafka errors that end a claim to HTTP status 409 (CLAIM_ENDED). */
 async function withClaimErrors<Result>(run: () => Promise<Result>): Promise<Result> {
   try {
     return await run();

@@ -4,7 +4,10 @@ import { HttpProblem } from '../errors/problem.ts';
 
 /** Maximum number of records in a claim token. Without this limit, a client could forge a token that locks any number of records. */
 const maxRecords = 10_000;
-/** Maximum length of a claim token, which limits the time for parsing a forged token. It has room for one range per record. */
+/**
+ * Maximum length of a claim token, which limits the time spent parsing a forged token. The limit leaves room for one offset range per
+ * record.
+ */
 export const maxClaimLength = 512 * 1024;
 
 type Ranges = readonly (readonly [partition: number, firstOffset: string, count: number])[];
@@ -62,7 +65,7 @@ function isValid({ memberId, leader, epoch, ranges }: Claim): boolean {
   );
 }
 
-/** Whether a value is a short string. Names must be short, because they are repeated for each record. */
+/** Whether a value is a string that is short enough for a name. The length is limited because names are repeated for each record. */
 function isName(name: unknown): boolean {
   return typeof name === 'string' && name.length <= maxBytesOfKind.topicName;
 }

@@ -159,7 +159,7 @@ async function deleteOffsetsOf(cluster: Cluster, group: string, scope: Exclude<R
   try {
     outcomes = await deleteOffsets(cluster, group, await listPartitionsInScope(cluster, group, scope));
   } catch (error) {
-    // For a share group, delete its start offsets instead, because it has no committed offsets.
+    // If the group is a share group, delete its start offsets, because share groups have no committed offsets.
     const isUnknown = error instanceof KafkaError && error.errorName === 'GROUP_ID_NOT_FOUND';
     if (!isUnknown || (await describeGroup(cluster, group)).type !== 'share') throw error;
     if (scope.some(({ partitions }) => partitions !== 'all'))

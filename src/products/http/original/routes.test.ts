@@ -129,7 +129,7 @@ describe('POST /create-topic', () => {
     expect((await post('/create-topic', { topic: 'test', partitions: 2 })).body).toBe('{"status":"created"}');
   });
 
-  test('POST /create-topic succeeds after a lost connection if all live brokers know the topic with the requested number of partitions', async () => {
+  test('POST /create-topic succeeds despite a lost response if all live brokers have the topic with the right partition count', async () => {
     let staleResponses = 2;
     backend.down = [2];
     backend.intercept = ({ api, to }) => {
@@ -357,7 +357,7 @@ describe('POST /produce', () => {
     ]);
   });
 
-  test("POST /produce explains that the partition's only replica is missing after broker 2 restarted with a different data directory", async () => {
+  test('POST /produce explains that the only replica is lost if broker 2 has restarted with another data directory', async () => {
     backend.moveLeader('test', 1, -1);
     backend.brokersWithNewDirectory = [2];
 

@@ -13,8 +13,8 @@ const maxOffset = 2n ** 63n - 1n;
 export interface CursorTopic {
   readonly id: string;
   /**
-   * Checksum of the topic name. It is used if the cursor's topic id is unknown. A matching checksum means that the topic was deleted and
-   * recreated. Otherwise, the cursor belongs to another topic.
+   * Checksum of the topic name, used if the cursor's topic id is unknown. If the checksum matches, the topic was deleted and recreated.
+   * Otherwise, the cursor belongs to another topic.
    */
   readonly nameChecksum: number;
   readonly partitions: readonly PartitionPosition[];
@@ -55,7 +55,10 @@ export class CursorWriter {
     return `${moved.offset.toString(36)}.${this.#others}`;
   }
 
-  /** Returns the cursor for the current positions, even if several have changed since the previous call. */
+  /**
+   * Returns the cursor for the current positions. Unlike {@link after}, this method allows several positions to have changed since the
+   * previous call.
+   */
   current(): string {
     const first = this.#topics[0]!.partitions[0]!;
     this.#encodeOthers(first);

@@ -53,7 +53,7 @@ export interface RecordsIdentity {
 
 /** The leader has rejected some records of a write. The error message is the reason for the first rejected record. */
 export class RejectedRecordsProblem extends HttpProblem {
-  /** The reasons, by index in {@link PartitionRecords.records}. */
+  /** Why each record was rejected, by its index in {@link PartitionRecords.records}. */
   readonly reasons: ReadonlyMap<number, string>;
 
   constructor({ errorName, recordErrors }: InvalidRecordsError) {

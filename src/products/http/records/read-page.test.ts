@@ -347,7 +347,7 @@ describe('GET /v1/topics/{topic}/records', () => {
     expect(bytes).toBeGreaterThan(100);
   });
 
-  test('a search without matches charges decompressed bytes and time to the quota, and stops when the quota is exceeded', async () => {
+  test('a search without matches counts its decompressed bytes and time against the quota, and stops if the quota is exceeded', async () => {
     for (let count = 0; count < 3; count++)
       cluster.append('orders', 0, { records: [{ value: Buffer.alloc(10_000_000), timestamp: 1n }], compression: 'zstd' });
     const used = { bytes: 0, busyMs: 0 };

@@ -50,7 +50,10 @@ export async function readPage(reader: RecordReader, request: PageRequest, servi
   }
 }
 
-/** @param used the length of the page so far, as counted in the memory budget */
+/**
+ * Reads the records of one page.
+ * @param used counts the length of the page so far, so that the caller can release it from the memory budget
+ */
 async function readRecords(
   reader: RecordReader,
   request: PageRequest,

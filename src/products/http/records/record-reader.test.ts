@@ -141,7 +141,7 @@ test('a search prefetches the next batch while it searches the previous batch, a
   await expect.poll(() => memory.usedBytes).toBe(0);
 });
 
-test('a search that frees its memory continues at the same record', async () => {
+test('a search resumes at the correct record after it has released its memory', async () => {
   for (const value of ['coffee', 'coffee', 'tea 1', 'tea 2', 'tea 3']) cluster.append('orders', 0, { records: [{ value }] });
   const reader = searchFor('tea');
 

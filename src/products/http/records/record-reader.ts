@@ -189,7 +189,7 @@ export class RecordReader {
     return isLoaded;
   }
 
-  /** Checks that the client may still read the topics. Call it before delivering records that were taken before a wait. */
+  /** Checks that the client may still read the topics. Call it if time has passed between reading records and delivering them. */
   authorize(): void {
     for (const { name } of this.#topics) this.#options.caller.authorize('read', { topic: name });
   }
@@ -381,8 +381,8 @@ export class RecordReader {
         const isTruncated = batch.from < position.offset && position.leaderEpoch >= 0 && batch.leaderEpoch > position.leaderEpoch;
         if (isTruncated || batch.from > position.offset) position.source = 'log';
         else if (batch.nextOffset <= position.offset) continue;
-        // If the search may not filter this batch on this thread, fetch it from the log instead. This happens above the thread's size limit
-        // or the client's quota, for example.
+        // Fetch the batch from the log if the search may not filter it on this thread. For example, the batch may exceed the thread's size
+        // limit, or the client may be over its quota.
         else if (this.#options.search !== undefined && !this.#mayCompare(batch)) position.source = 'log';
         else return { position, batch };
       }

@@ -10,8 +10,8 @@ import type { StreamOutput } from './stream-output.ts';
 /** Length of the text that is written at once. */
 const chunkLength = 32 * 1024;
 /**
- * Time after which a chunk is written even if it is not full. A failed attempt to decode a record can take a long time, but add little text
- * to the chunk.
+ * Time after which a chunk is written even if it is not full. Records that fail to decode can take a long time, but add little text to the
+ * chunk.
  */
 const maxChunkMs = 4;
 const keepAliveIntervalMs = 15_000;

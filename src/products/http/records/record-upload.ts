@@ -42,7 +42,7 @@ export class RecordUpload {
   readonly #options: RecordUploadOptions;
   readonly #lines = new LineSplitter();
   readonly #series = new Map<number, WriteSeries>();
-  /** Resolves when the results of all records so far were sent. */
+  /** Resolves when the results of all previous records have been sent. */
   #results: Promise<void> = Promise.resolve();
   /** Resolves when the latest event of the request body stream has been handled. Undefined if no event is pending. */
   #scheduled: Promise<void> | undefined;
@@ -124,7 +124,8 @@ export class RecordUpload {
     if (lines !== undefined) yield* this.#write(lines);
     const { restBytes } = this.#lines;
     if (restBytes > maxLineBytes) this.#fail(lineTooLargeError(this.#lineNumber, maxLineBytes));
-    // Fail instead of waiting for memory. If incomplete lines filled the memory and all of them waited, no line could ever be completed.
+    // Fail instead of waiting for memory, to avoid a deadlock. If incomplete lines fill the memory, only reading more data can complete
+    // them.
     else if (restBytes > maxFreeLineBytes && this.#options.context.memory.isFull) this.#fail(memoryUsedUpError('Retry later.'));
     if (!this.#hasStopped) this.#countRest(restBytes);
     this.#pauseWhileThrottled();
@@ -231,7 +232,7 @@ export class RecordUpload {
     this.#onStopped();
   }
 
-  /** Starts a timeout for an incomplete line, so that a client cannot keep it in memory forever. */
+  /** Starts a timeout for an incomplete line, so that a client cannot make the server buffer that line forever. */
   #watchLine(hasEnded: boolean): void {
     if (hasEnded || this.#lines.restBytes === 0) {
       this.#lineTimer?.cancel();

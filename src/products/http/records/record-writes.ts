@@ -69,7 +69,7 @@ class PartitionWrite implements PartitionRecords {
   }
 }
 
-/** Formats the result of a record that was not written. */
+/** Formats the JSON error entry for a record that was not written. */
 export function resultOfProblem({ status, code, message, details }: Pick<HttpProblem, 'status' | 'code' | 'message' | 'details'>): string {
   return `{"error":${JSON.stringify({ status, code, detail: message, ...(code === 'SCHEMA_MISMATCH' && details) })}}`;
 }
@@ -85,7 +85,7 @@ export class RecordWrites {
   readonly #writes: PartitionWrite[] = [];
   readonly #latest = new Map<number, PartitionWrite>();
   readonly #series: Map<number, WriteSeries>;
-  /** The current partition for records without a key, and the number of bytes that this partition has received. */
+  /** The partition that currently gets the records without a key, and the number of bytes sent to it so far. */
   #keylessPartition: number | undefined;
   #keylessBytes = 0;
 
@@ -209,7 +209,7 @@ export class RecordWrites {
   }
 }
 
-/** Returns an error with an unknown outcome if there is one, otherwise the first error. */
+/** Returns the first error whose write has an unknown outcome, or else the first error. */
 export function mostImportantProblem(problems: readonly HttpProblem[]): HttpProblem | undefined {
   return problems.find(hasUnknownOutcome) ?? problems[0];
 }

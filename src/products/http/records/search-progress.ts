@@ -8,7 +8,7 @@ const intervalMs = 500;
 export class SearchProgress {
   readonly #reader: RecordReader;
   readonly #total: number;
-  /** Sum of the offsets at which the reader has started. */
+  /** Sum of the reader's initial offsets in all partitions. */
   readonly #start: bigint;
   #reportedAt = Number.NEGATIVE_INFINITY;
 

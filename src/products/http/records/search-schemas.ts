@@ -49,8 +49,8 @@ export class SearchSchemas {
   }
 
   /**
-   * Adds the schema ids of the topic's own subjects if the list of unknown ids is full. A search task reports only a limited number of
-   * unknown ids, so a full list may lack the topic's own ids.
+   * If the list of unknown schema ids has reached its maximum length, adds the ids from the topic's subjects. The search may have omitted
+   * these ids because of that limit.
    */
   async #withOwnIds(topic: string, unknown: readonly UnknownSchema[]): Promise<UnknownSchema[]> {
     const all = [...unknown];
@@ -63,7 +63,7 @@ export class SearchSchemas {
     return all;
   }
 
-  /** Forgets the schemas if they are large. Call it between fetches. */
+  /** Clears the cached schemas if they exceed `maxKeptLength`. Call this between fetches. */
   trim(): void {
     if (this.#length <= maxKeptLength) return;
     this.#byTopic.clear();

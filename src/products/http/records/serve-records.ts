@@ -273,7 +273,7 @@ async function sendStream(
     ...(reply.getHeaders() as OutgoingHttpHeaders),
     'content-type': format.contentType,
     'cache-control': 'no-store, no-transform',
-    // Without this header, nginx would delay the records.
+    // Turn off nginx's response buffering, which would delay the records.
     'x-accel-buffering': 'no',
     link: `<${continueUrl(request, new CursorWriter(reader.topics).current())}>; rel="next"`,
   });

@@ -52,7 +52,7 @@ export async function findStartPositions(
   const found = selected.map(({ topic, numbers }) => ({ topic, numbers, positions: findInCursor(cursor, topic) }));
   if (found.every(({ positions }) => positions === undefined))
     throw new HttpProblem(400, 'INVALID_REQUEST', `The cursor does not belong to topic ${JSON.stringify(topics[0]!.name)}.`);
-  // A partition or topic that is missing from the cursor is new, or the client did not read it before. Start at offset 0.
+  // Start at offset 0 in any partition that is missing from the cursor. Such a partition is new, or the client has not read it before.
   return found.map(({ topic, numbers, positions = [] }) => {
     const known = new Map(positions.map((position) => [position.partition, position]));
     const read = new Set([...numbers, ...(partitions === undefined ? known.keys() : [])]);
@@ -98,7 +98,7 @@ function findInCursor(cursor: readonly CursorTopic[], { id, name }: KnownTopic):
 function readPosition({ from, offset, parameter = 'from' }: StartRequest, partitionCount: number): PositionSpec {
   const spec: PositionSpec | undefined = offset === undefined ? parsePosition(from) : { at: 'offset', offset };
   if (spec === undefined) {
-    // An unescaped plus sign in a query arrives as a space.
+    // Check whether the client forgot to escape a plus sign, which arrives as a space in a query.
     const fix = parsePosition(from.replace(' ', '+')) === undefined ? `Use ${positionSyntax}` : 'In a URL, write + as %2B';
     throw invalidRequestError(`"${parameter}" must be a position or a cursor, not ${quote(from)}. ${fix}.`);
   }

@@ -17,9 +17,11 @@ export interface StreamFormat {
   progress(json: string, cursor: string): string;
   /** Keeps the connection open while there are no records. Proxies close idle connections. */
   keepAlive(cursor: string): string;
-  /** Text at the end of a stream if the client should continue with another request, for example because the server stops. */
+  /**
+   * Returns the text that ends an interrupted stream, for example when the server stops. The client should continue with another request.
+   */
   interrupted(): string;
-  /** Text at the end of a stream if the client has all records that it has requested. */
+  /** The text that ends a stream after all requested records have been sent. */
   complete(): string;
   failed(problem: HttpProblem): string;
 }
@@ -53,8 +55,8 @@ export const jsonLines: StreamFormat = {
 };
 
 /**
- * Formats an error for an EventSource. After a temporary error, the EventSource connects again. Any other error is sent as an event. The
- * EventSource then connects once more, gets status 204, and stops.
+ * Formats an error for an EventSource. A temporary error makes the EventSource reconnect. A permanent error is sent as an event. The
+ * EventSource then reconnects once, gets status 204, and stops.
  */
 export function problemAsEvents(problem: HttpProblem): string {
   if (problem.status !== 429 && problem.status !== 503) return `retry: ${retryMs}\n${eventStream.failed(problem)}`;

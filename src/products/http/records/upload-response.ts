@@ -8,7 +8,7 @@ import { mostImportantProblem } from './record-writes.ts';
  */
 export class UploadResponse {
   readonly #reply: FastifyReply;
-  /** Results of failed records. They are held back until a record has been written. */
+  /** Results of failed records. They are not sent until at least one record of the upload has been written. */
   readonly #failed: Iterable<string>[] = [];
   readonly #problems: HttpProblem[] = [];
 
@@ -33,7 +33,7 @@ export class UploadResponse {
     await this.#write(results);
   }
 
-  /** @throws HttpProblem if no record was written because of an error */
+  /** @throws HttpProblem if an error occurred before any record was written */
   end(): void {
     if (!this.#hasStarted) {
       const problem = mostImportantProblem(this.#problems);

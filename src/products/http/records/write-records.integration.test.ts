@@ -313,7 +313,7 @@ describe('If-Match', () => {
     { header: '*', records: { value: 'a' }, message: 'expected end offset' },
     { header: '"0"', records: { value: 'a' }, message: 'need a key or a partition' },
     { header: '"0"', records: [0, 1].map((partition) => ({ partition, value: 'a' })), message: 'the same partition' },
-  ])('If-Match: $header with the records $records returns 400', async ({ header, records, message }) => {
+  ])('a write with the header If-Match: $header and the records $records returns 400', async ({ header, records, message }) => {
     backend.addTopic('many', 2);
 
     const { status, body } = await post(records, { url: '/v1/topics/many/records', headers: { 'if-match': header } });

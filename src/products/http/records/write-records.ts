@@ -254,10 +254,10 @@ function rejectForStreams({ headers }: FastifyRequest, query: WriteQuery): void 
 }
 
 /**
- * Derives the producer id of a request from its `Idempotency-Key`, and the first sequence number from its content. This works because a
- * partition leader accepts any first sequence number from an unknown producer id. The leader treats a repeated request as a duplicate. It
- * rejects a different request with the same key, because the sequence number is wrong. The HTTP server needs no state, because all replicas
- * remember the producer id for producer.id.expiration.ms.
+ * Derives the producer id from the request's `Idempotency-Key`, and the first sequence number from the request's content. A partition
+ * leader accepts any first sequence number from an unknown producer id. It treats a repeated request as a duplicate. A different request
+ * with the same key has a wrong sequence number, and is rejected. The HTTP server needs no state, because all replicas remember the
+ * producer id for producer.id.expiration.ms.
  * @param content everything that determines the records
  */
 function identifyRequest(key: string, topic: string, user: Principal, content: readonly (string | Buffer)[]): RecordsIdentity {

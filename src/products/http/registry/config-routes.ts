@@ -76,8 +76,8 @@ function routesOfScope(scope: 'Global' | 'Subject'): Route[] {
         const { registry, rights } = context;
         await rights.authorize('configure', subject);
         const config = parseConfig(body);
-        // To set an alias, the client needs all permissions on the alias target. Later changes to the alias go to the target. So without
-        // this check, a client could make an admin change a protected subject by accident.
+        // Setting an alias requires all permissions on the target subject, because changes through the alias affect the target. Otherwise,
+        // a client could mislead an admin into changing a protected subject.
         if (config.alias) for (const action of subjectActions) await rights.authorize(action, config.alias);
         const describe = () => `change the config of ${nameOf(subject)}: set ${Object.keys(config).join(', ')}`;
         const owner = await rights.findOwner();

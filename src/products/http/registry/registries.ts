@@ -29,7 +29,7 @@ export class Registries {
     return this.#settings !== undefined;
   }
 
-  /** Undefined in a gateway. */
+  /** Returns the broker's built-in schema registry; undefined in a gateway. */
   builtIn(): Promise<BuiltInRegistry> | undefined {
     return this.#broker?.schemaRegistry?.();
   }
@@ -58,7 +58,10 @@ export class Registries {
     return this.hasExternal || (this.isAvailable && metadata.topics.byName(schemasTopic) !== undefined);
   }
 
-  /** Returns the schema registry context that holds the schemas of a topic. Authorize the client for the topic first. */
+  /**
+   * Returns the schema registry context that holds the schemas of a topic. The caller must already have authorized the client for the
+   * topic.
+   */
   contextOf(cluster: Cluster, topic: string): string | Promise<string> {
     return this.#broker?.schemaContexts?.contextOf(topic) ?? this.#contexts.of(cluster, topic);
   }

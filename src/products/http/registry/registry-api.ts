@@ -28,8 +28,8 @@ export const registryApi: Api = {
 };
 
 /**
- * Converts input as leniently as Confluent's server does. Treats null as absent if a value is not nullable. Accepts `True` as Python prints
- * it, strings for numbers, and numbers for strings. Removes unknown keys, so that they are not stored.
+ * Converts input as leniently as Confluent's server does. Treats null as absent if a value is not nullable. Accepts Python's `True` as a
+ * boolean. Converts between strings and numbers as needed. Removes unknown keys, so that they are not stored.
  */
 function coerce(value: unknown, { type, items, properties, patternProperties, anyOf }: JsonSchema): unknown {
   if (anyOf?.at(-1)?.type === 'null') return value === null ? null : coerce(value, anyOf[0]!);

@@ -56,8 +56,8 @@ export const ConfigJson = some({
 });
 
 /**
- * Creates a response schema that names the keys, but not their types. The responses pass on what the registry returns, so the registry's
- * interface defines the types.
+ * Creates a response schema with the given keys, whose values may have any type. The registry's interface already defines the types, and
+ * the routes pass its results on.
  */
 function withKeys(...keys: readonly string[]) {
   return Type.Unsafe<object>(some(Object.fromEntries(keys.map((key) => [key, Type.Unknown()]))));
@@ -94,7 +94,7 @@ const parameters = {
   limit: Type.Integer(),
 };
 
-/** The schema of a query with these optional parameters. */
+/** Builds the schema of a query string in which all the selected parameters are optional. */
 export function queryWith<const Name extends keyof typeof parameters>(...selected: readonly Name[]) {
   const keys = Object.fromEntries(selected.map((each) => [each, Type.Optional(parameters[each])]));
   return Type.Object(keys as { [Each in Name]: Type.TOptional<(typeof parameters)[Each]> });

@@ -13,7 +13,7 @@ import { subjectRoutes } from './subject-routes.ts';
 import { storeTopicContexts } from './topic-contexts.ts';
 
 const kinds = ['built-in', 'external'] as const;
-/** Properties of Confluent's routes that do not use the registry. */
+/** Shared properties of the Confluent API routes that describe the server and do not use the registry. */
 const aboutServer = { method: 'GET', api: registryApi, worksWithoutController: true } as const;
 
 /** The routes of the schema registry: two of our own, and those of Confluent's API. */

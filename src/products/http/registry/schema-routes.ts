@@ -136,9 +136,8 @@ function* checkSize(page: readonly SubjectVersion[]): Steps<void> {
 }
 
 /**
- * Lists schemas, without the aliases that the client may not read. If a subject matches the query only through an unreadable alias, the
- * subject is omitted too. Otherwise, the result would reveal how the alias's name starts. To keep pages small, only the last version of a
- * subject lists the aliases.
+ * Lists schemas, and omits the aliases that the client may not read. Also omits a subject that matches the query only through such an
+ * alias, because the match would reveal a prefix of the alias. To keep pages small, only the last version of a subject lists the aliases.
  */
 async function listWithReadableAliases(registry: SchemaRegistry, query: RegistryOptions, rights: SubjectRights): Promise<SubjectVersion[]> {
   const versions = await registry.listSchemas(query);

@@ -22,8 +22,8 @@ export const subjectActions = Object.keys(neededOperations) as readonly SubjectA
 
 const maxTopicsOfRequest = 1_000;
 /**
- * Matches the part of a subject after the topic name: `key`, `value`, or the full name of a record type. A full name has a namespace or
- * starts with a capital letter. File names do not match.
+ * Matches the part of a subject after the topic name: `key`, `value`, or the full name of a record type. A record type must have a
+ * namespace or start with a capital letter. File names such as `order.proto` do not match.
  */
 const topicSuffix = /^(?:key|value|[A-Z]\w*|(?!.*\.(?:proto|json|avsc)$)\w+(?:\.\w+)+)$/;
 
@@ -76,8 +76,8 @@ export class SubjectRights {
   }
 
   /**
-   * Returns the user to whom a change is charged, because each user may fill only a share of the registry. Returns undefined in a gateway,
-   * and for a user who may change the cluster.
+   * Returns the user whose registry quota is charged for a change. Returns undefined in a gateway, and for a user who may change the
+   * cluster.
    */
   async findOwner(): Promise<string | undefined> {
     const { broker, quota } = this.#context;
@@ -157,7 +157,10 @@ function operationsFor(action: SubjectAction, resource: Resource): readonly AclO
   return neededOperations[action][resource === 'cluster' ? 'cluster' : 'topic'];
 }
 
-/** @param operations the bit field of a response (KIP-430) */
+/**
+ * Whether the client is authorized for an operation.
+ * @param operations the bit field of authorized operations in a response (KIP-430)
+ */
 function hasOperation(operations: number, operation: AclOperation): boolean {
   return (operations & (1 << aclOperationCodes[operation])) !== 0;
 }

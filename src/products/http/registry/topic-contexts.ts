@@ -4,9 +4,9 @@ import { audited } from './registry-route.ts';
 import { resourceOfSubject, SubjectRights } from './subject-rights.ts';
 
 /**
- * Stores the schema context of each topic that has no context yet. Skips a topic whose subjects are in different contexts. The context
- * decides how a topic's records are decoded, so only admins (clients that may change the cluster) can influence it. The caller must be an
- * admin, and an admin must have registered a subject of the topic.
+ * Stores the schema context of each topic that has no context yet. Skips topics with subjects in several contexts. Only admins (clients
+ * that may change the cluster) can influence the context, because it decides how records are decoded. So the caller must be an admin, and
+ * an admin must have registered one of the topic's subjects.
  * @param subject selects one topic. Default: all topics
  */
 export async function storeTopicContexts(context: RouteContext, subject?: string): Promise<void> {

@@ -13,7 +13,7 @@ import { onResponseEnd } from './response-end.ts';
 const minCountedBytes = 4 * 1024;
 /** Size up to which a body is accepted even if the memory for HTTP is used up. Larger bodies wait or are rejected. */
 const smallBodyBytes = 64 * 1024;
-/** Copies of a message in memory while a request is handled: as JSON, as text and in a record batch. */
+/** Number of copies of a message in memory while a request is handled: as JSON, as text and in a record batch. */
 const copiesOfRequest = 3;
 /** Copies of a response in memory while it is sent: as text and as UTF-8. */
 const copiesOfResponse = 2;
@@ -65,10 +65,9 @@ export class BodyMemory {
 }
 
 /**
- * Counts the bodies of HTTP requests and responses towards their user's share of the memory budget. While the share is used up, a large
- * request waits before its body is read. After {@link HttpLimits.memoryTimeoutMs}, the client gets status 503. A large response does not
- * wait, but is replaced by status 503 immediately. Two kinds of responses are exempt: the results of a write, and responses that need no
- * more memory than their request has reserved.
+ * Charges the bodies of HTTP requests and responses to the user's share of the memory budget. While the share is used up, a large request
+ * waits up to {@link HttpLimits.memoryTimeoutMs}, and then gets status 503. A large response is replaced by status 503 at once. Exempt are
+ * the results of writes, and responses that fit into the memory reserved for their request.
  */
 export function limitBodyMemory(application: FastifyInstance, { memory, clock, limits }: BodyMemoryOptions): void {
   const reservationOf = (request: FastifyRequest) =>
@@ -149,9 +148,8 @@ function payerOf({ route, headers, login, socket }: FastifyRequest): string | un
 }
 
 /**
- * Whether the route keeps the whole request body in memory. False for a route with an endless body, which counts its own memory. Also false
- * for routes that never read a body, such as long polls. Otherwise, a Content-Length header could reserve memory for as long as a poll
- * waits.
+ * Whether the route keeps the whole request body in memory. False for a route with an endless body, because that route tracks its own
+ * memory. Also false for a route that reads no body, so that a Content-Length header cannot reserve memory during a long poll.
  */
 function readsWholeBody({ route, headers }: FastifyRequest): boolean {
   if (route?.kind !== 'raw' || route.body !== undefined) return route?.body !== undefined;

@@ -15,7 +15,7 @@ export interface JsonLimits {
   readonly maxDepth?: number;
   /** Maximum number of elements if the text is an array. */
   readonly maxElements?: number;
-  /** Set if the caller parses an array element by element, and pauses between them. */
+  /** Set if the caller parses an array one element at a time, and yields to the event loop between elements. */
   readonly isParsedInParts?: true;
 }
 
@@ -40,8 +40,8 @@ export function* measureJson(
   let previous = 0;
   for (let at = skipMatch(untilPunctuation, text, 0); at < text.length; at = skipMatch(untilPunctuation, text, at + 1)) {
     const char = text.charCodeAt(at);
-    // Reject misplaced punctuation at once. It adds nothing to the memory estimate, so no limit would stop a slow scan of millions of such
-    // characters.
+    // Reject misplaced punctuation at once. Such characters do not count towards the memory limit, so millions of them could otherwise
+    // cause a slow scan.
     if (depth < 0 || (char === quote && previous === quote)) throw invalidRequestError(`The text is not JSON: see position ${at}.`);
     previous = char;
     if (char === quote) {

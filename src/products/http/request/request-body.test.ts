@@ -62,7 +62,7 @@ test.each(['\n', '1', '"\\'])('measuring the memory of 4 MB of %j does not look 
   expect(callCount).toBeLessThan(10_000);
 });
 
-test.each(['[]]]]', '["" ""]'])('measuring the memory of a JSON text stops at the misplaced characters in %s', (text) => {
+test.each(['[]]]]', '["" ""]'])('measureJson rejects %s as invalid JSON, because of its misplaced characters', (text) => {
   expect(() => finishSteps(measureJson(text, {}))).toThrow('not JSON');
 });
 
@@ -84,7 +84,7 @@ test('the parsed values of a JSON body count towards the memory budget until the
   expect(memory.usedBytes).toBe(0);
 });
 
-test('while the memory is used up, one body at a time is parsed, and the others wait until their timeout', async () => {
+test('if the memory budget is exhausted, request bodies are parsed one at a time, and a body that waits too long gets 503', async () => {
   const account = new MemoryBudget(2 ** 22).http;
   account.add(account.limitBytes);
   const memory = bodyMemoryOf(50);

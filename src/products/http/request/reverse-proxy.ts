@@ -17,7 +17,7 @@ const hostPattern = /^([\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
 
 /** The path prefix that a proxy has removed, such as `/kafka`. Empty if there is no prefix, or if the proxy does not report it. */
 export function pathPrefixOf(headers: IncomingHttpHeaders): string {
-  // Each proxy of a chain adds its own path to the list.
+  // Join all values of the header, because each proxy in a chain adds its own path.
   const paths = valuesOf(headers['x-forwarded-prefix']).map((path) => (path.endsWith('/') ? path.slice(0, -1) : path));
   const prefix = paths.join('');
   return prefix.length <= maxPathLength && pathPattern.test(prefix) ? prefix : '';

@@ -26,7 +26,7 @@ export const v1Api: Api = {
   problems: problemDetails,
   ignoresUnknownKeys: false,
   browserBodies: 'all except forms',
-  // In CORS headers, * does not include Authorization.
+  // List Authorization explicitly, because the CORS wildcard `*` does not include this header.
   cors: { requestHeaders: '*, authorization', responseHeaders: '*' },
   describeUnknownPath: (path) => `The path ${path} does not exist.`,
 };

@@ -28,7 +28,7 @@ export interface RouteContext {
   readonly cluster: Cluster;
   readonly hasSession: ClusterAccess['hasSession'];
   readonly server: Pick<HttpBackend, 'clusterId' | 'readiness' | 'whenReady'>;
-  /** Undefined in a gateway. */
+  /** The broker that serves the request. Undefined in a gateway. */
   readonly broker: BrokerInfo | undefined;
   readonly caller: LiveCaller;
   readonly clock: Clock;

@@ -12,8 +12,8 @@ export function translateFormerPath(url: string): string {
 }
 
 /**
- * Renames the former keys in a body that creates or changes a topic. If the body has a key under both names, the key is not renamed, and
- * the validation then rejects the body.
+ * Renames outdated keys to their current names in a request body that creates or changes a topic. If the body contains both names of a key,
+ * both stay, and validation rejects the body.
  */
 export function translateFormerKeys(routeId: string, body: unknown): unknown {
   if ((routeId !== 'createTopic' && routeId !== 'updateTopic') || typeof body !== 'object' || body === null) return body;

@@ -60,8 +60,8 @@ export async function pageOf<Item>(
   };
   const after = from === undefined ? undefined : parsePosition(from);
   /**
-   * The sorted entries that follow the previous page. The list holds the entries to skip, then this page, then the first entry of the next
-   * page.
+   * Collects the first entries after the position `from`, in sorted order. Holds the entries to skip, the entries of this page, and the
+   * first entry of the next page.
    */
   const first: (Position & { readonly item: Item })[] = [];
   let total = 0;

@@ -22,9 +22,9 @@ interface RouteDescription {
   readonly api: Api;
   /** Routes without a tag are not in the OpenAPI document and the generated client. */
   readonly tag?: RouteTag;
-  /** One sentence without a full stop. */
+  /** A summary of the route: one sentence without a full stop. */
   readonly summary: string;
-  /** More sentences, in Markdown. */
+  /** A longer description that follows the summary, in Markdown. */
   readonly description?: string;
   /** Set if any version may change or remove the route: see docs/compatibility.md. */
   readonly isExperimental?: true;
@@ -61,7 +61,7 @@ interface RouteDescription {
   readonly bodyName?: string;
   /** The route exists only on servers with this feature. */
   readonly feature?: Feature;
-  /** Sends an error in a special way. Returns undefined to send it in the format of the API. */
+  /** Custom error handler of the route. If it returns undefined, the error is sent in the API's usual format. */
   sendError?(problem: HttpProblem, request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined;
 }
 
@@ -100,7 +100,10 @@ export interface RawRoute extends RouteDescription {
   readonly requests?: Readonly<Record<string, TSchema>>;
   /** Schema of the successful response by content type. */
   readonly responses: Readonly<Record<string, TSchema>>;
-  /** Whether a body with one JSON value per line may be endless. The route then counts its memory itself. */
+  /**
+   * Whether the route accepts a request body of unlimited length, with one JSON value per line. Such a route tracks the memory of the body
+   * itself.
+   */
   readonly hasEndlessBody?: true;
   /**
    * Handles the request. The return value is sent as the response, unless the handler has called `reply.hijack()`. A string is sent as

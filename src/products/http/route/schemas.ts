@@ -4,8 +4,8 @@ import { type ErrorName, maxBytesOfKind } from '#protocol';
 /** Schemas that many routes use. */
 
 /**
- * The kind of a string in a request, which determines its maximum length. `data` is for the content of a record or a token, and only the
- * request size limits it. The other kinds are those of Kafka's strings.
+ * The kind of a string in a request. The kind determines the maximum length. `data` is the content of a record or a token, and is limited
+ * only by the request size. All other kinds correspond to strings in Kafka's protocol.
  */
 export type TextKind = keyof typeof maxBytesOfKind | 'data';
 
@@ -50,7 +50,7 @@ export function settingChanges(example: Readonly<Record<string, string>>) {
   });
 }
 
-/** One of several strings. */
+/** Creates the schema of a string that must be one of `values`. */
 export function oneOf<T extends string>(values: readonly T[], description?: string) {
   return Type.Unsafe<T>({ type: 'string', enum: [...values], ...(description !== undefined && { description }) });
 }

@@ -119,7 +119,8 @@ function describeInputError(error: ErrorObject, where: Where): string {
       const known = Object.keys((parentSchema as JsonSchema).properties ?? {});
       const list = known.length === 0 ? 'none is supported here' : `supported: ${known.join(', ')}`;
       const key = String(params['additionalProperty']);
-      // Explain dryRun specially, because a user who just removes the unknown key would make a real change.
+      // Use a special message for dryRun. The generic "unknown key" message could lead the user to remove the key, and so make a real
+      // change.
       if (key === 'dryRun' && where === 'body' && path === '')
         return '"dryRun" is not allowed in the body. Use ?dryRun=true if the route supports it. A request without it applies the change.';
       return toSentence(`${nameOf(key)} is unknown; ${list}`);
@@ -149,8 +150,8 @@ function describeInputError(error: ErrorObject, where: Where): string {
 }
 
 /**
- * Finds the most helpful error. If a value matches none of several alternatives, Ajv returns the errors of every alternative. The most
- * helpful is then an exceeded limit, or an error about a key inside the value.
+ * Picks the most helpful of Ajv's errors. If a value matches none of several alternatives, Ajv returns errors for every alternative. This
+ * function prefers an exceeded limit, and then an error about a key inside the value.
  */
 function mostSpecificError(errors: readonly ErrorObject[]): ErrorObject {
   const exceeded = errors.find((error) => isRounded(error) || error.keyword === 'maxLength' || error.keyword === 'x-kind');

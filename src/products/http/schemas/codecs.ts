@@ -9,8 +9,8 @@ export function createDecoder(context: RouteContext): RecordDecoder {
 }
 
 /**
- * Gives a client access to schemas. The client must already be authorized to read or write the topic. The authorization result is
- * remembered for each codec (parsed schema). The codec cache replaces its codecs regularly, which causes a new check.
+ * Gives a client access to schemas. The client must already be authorized to read or write the topic. Authorization results are cached per
+ * codec (parsed schema). Codecs are replaced regularly, so the authorization is checked again from time to time.
  */
 export function schemaAccessOf(context: RouteContext): SchemaAccess {
   const { clock, registries, cluster } = context;

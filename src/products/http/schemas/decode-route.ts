@@ -12,7 +12,7 @@ import { oneOf, text } from '../route/schemas.ts';
 import { createDecoder, payloadRunnerOf } from './codecs.ts';
 
 const maxItems = 1_000;
-/** The response ends after this much JSON. Field names can make it far larger than the request. */
+/** Decoding stops once the response has this much JSON. The JSON contains field names, so it can be far larger than the request. */
 const maxResponseLength = 4 * 1024 * 1024;
 
 const OwnSchema = Type.Object(
@@ -108,8 +108,8 @@ function withRegistry(topic: string, part: RecordPart, context: RouteContext): D
 function* withOwnSchema({ type, text, message }: Static<typeof OwnSchema>, part: RecordPart, payloads: PayloadRunner): Task<Decoding> {
   if (type === 'AVRO' && text === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', 'Avro needs a schema. Set "schema.text".');
   const { parseSchema, unknownSchema } = yield* wait(import('#schemas'));
-  // Parse the text like a registered schema, for which missing imports are tolerated. The client sends a single .proto file without its
-  // imports.
+  // Parse the text as if it were a registered schema, so that missing imports are tolerated. The client sends a single .proto file without
+  // its imports.
   const source = text === undefined ? undefined : { type, schema: text, references: [] };
   const schema = source && (yield* parseSchema(source, { isRegistered: true }));
   const codec = { text: source, schema: schema ?? unknownSchema };

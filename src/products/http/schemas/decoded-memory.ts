@@ -18,7 +18,7 @@ const shareOfUser = 1 / 6;
 const minTotalBytes = 4 * copies * schemaLimits.maxPayloadBytes;
 
 interface User {
-  /** The counted bytes of each request, oldest first. */
+  /** The bytes charged to each request, with the oldest request first. */
   readonly held: Map<DecodedResults, number>;
   bytes: number;
   /** Whether a slow decode of this user is running. Only one runs at a time, because the size of its result is not known yet. */
@@ -43,7 +43,7 @@ export class DecodedMemory {
   }
 
   /**
-   * Whether a request may decode more records. For each user, the oldest request that holds memory may always continue. Otherwise, several
+   * Whether a request may decode more records. Among a user's requests that hold memory, the oldest may always continue. Otherwise, several
    * half-finished requests could deadlock.
    */
   hasRoom(request: DecodedResults): boolean {
@@ -147,7 +147,10 @@ export class DecodedResults implements ResultMemory {
     this.add(-length);
   }
 
-  /** @throws HttpProblem if the request ends first */
+  /**
+   * Waits until it is this request's turn to decode, and then runs `decode`.
+   * @throws HttpProblem if the request ends before `decode` starts
+   */
   async run<Result>(decode: () => Promise<Result>): Promise<Result> {
     if (this.#response !== undefined) onResponseEnd(this.#response, () => this.close());
     this.#response = undefined;

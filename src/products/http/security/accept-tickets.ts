@@ -42,7 +42,7 @@ export function acceptTickets(application: FastifyInstance, tickets: Tickets): v
   });
 }
 
-/** @throws HttpProblem 401 or 403 */
+/** Authenticates a request with a ticket. @throws HttpProblem 401 or 403 */
 async function useTicket(ticket: string, request: FastifyRequest, tickets: Tickets): Promise<void> {
   const { topics, authorization, expiresAt } = await tickets.open(ticket);
   const other = requestedTopics(request).find((topic) => !topics.includes(topic));

@@ -8,8 +8,8 @@ export interface SchemaRegistrySettings {
 }
 
 /**
- * Settings for access to the HTTP API: the host names and browser origins that are allowed in addition to the defaults
- * (`http.allowed.hosts`, `http.allowed.origins`), the secret that encrypts tickets, and the read-only mode.
+ * Settings for access to the HTTP API: additional allowed host names (`http.allowed.hosts`) and browser origins (`http.allowed.origins`),
+ * the secret that encrypts tickets, and the read-only mode.
  */
 export interface HttpAccess {
   /** Allowed values of the Host header: `kafka.example.org`, `*.example.org` for all subdomains, `*` for any. */
@@ -24,7 +24,7 @@ export interface HttpAccess {
   readonly defaultTicketSecret?: () => string | undefined;
   /** Read-only mode (`http.read.only`): requests that would change something get status 403. */
   readonly isReadOnly?: boolean;
-  /** Name of the cluster for people (`cluster.name`). */
+  /** Human-readable name of the cluster (`cluster.name`). */
   readonly clusterName?: string | undefined;
   /** The registry whose schemas clients can read. */
   readonly schemaRegistry?: SchemaRegistrySettings | undefined;
@@ -35,7 +35,8 @@ export interface HttpAccess {
  * @param ownNames host names of this machine and of the cluster's brokers
  */
 export function readHttpAccess(properties: ReadonlyMap<string, string>, ownNames: readonly string[]): HttpAccess {
-  // The quorum addresses include this broker itself, often under the service name of its container, as in 1@kafka:9093.
+  // Allow the host names of the quorum too. They include this broker's own name, which is often the service name of its container, as in
+  // 1@kafka:9093.
   const quorum = [
     ...readConfig('broker', properties, 'controller.quorum.voters'),
     ...readConfig('broker', properties, 'controller.quorum.bootstrap.servers'),

@@ -118,7 +118,7 @@ describe('HTTP requests from cross-site web pages', () => {
     ]);
   });
 
-  test('a cross-site web page can read only the status of HEAD /healthz, which tells it that its origin is not allowed', async () => {
+  test('a web page from a disallowed origin can read only the status of HEAD /healthz, which shows that it is not allowed', async () => {
     const headers = { host: 'localhost:8080', origin: chrome.origin };
 
     const responses = await Promise.all([
@@ -214,7 +214,7 @@ describe('protection against DNS rebinding', () => {
     ]);
   });
 
-  test('the Host header may be the first label of an advertised host name, but not a longer prefix', async () => {
+  test('a Host header with only the first label of an advertised host name is accepted, but other prefixes are rejected', async () => {
     backend.hosts[1] = 'kafka-0.kafka.dev.svc.cluster.local';
     const statusOf = async (host: string) => (await get('/list-topics', { host })).statusCode;
 

@@ -70,9 +70,8 @@ export class CrossSiteGuard {
 
   /**
    * Whether the request comes from this server's own web page, through a reverse proxy that has changed the Host header. Sec-Fetch-Site, or
-   * else X-Forwarded-Host, must show a same-origin request. The origin must also have an allowed host name, because a request after DNS
-   * rebinding looks same-origin too. Pages of other origins cannot forge X-Forwarded-Host: the browser would first send a preflight request
-   * without that header.
+   * else X-Forwarded-Host, must show a same-origin request. The origin must also have an allowed host name, to prevent DNS rebinding. Other
+   * origins cannot forge X-Forwarded-Host, because the browser's preflight request would lack that header.
    */
   #isOwnProxy(origin: string, headers: IncomingHttpHeaders): boolean {
     const site = headers['sec-fetch-site'];

@@ -17,10 +17,7 @@ export class AllowedHosts {
     return isUnownedName(name) || this.#patterns.some((pattern) => matchesPattern(pattern, name)) || this.#isKnownName(name);
   }
 
-  /**
-   * True for a known host name, and for the first label of a known name, because a DNS resolver completes `kafka-1` to
-   * `kafka-1.example.org`.
-   */
+  /** True for a known host name, or for its first label. A DNS resolver can complete the label `kafka-1` to `kafka-1.example.org`. */
   #isKnownName(name: string): boolean {
     const hasOneLabel = !name.includes('.');
     for (const host of this.#knownNames()) {
@@ -37,9 +34,9 @@ export function hostNameOf(header: string): string {
 }
 
 /**
- * True for host names that are safe from DNS rebinding, because nobody can register them in public DNS: IP addresses, `localhost`, and
- * names under `.internal`, such as `host.docker.internal`. Also true for an empty Host header, which browsers never send. All other names
- * can be registered, including names without a dot: some top-level domains have addresses.
+ * True for host names that are safe from DNS rebinding, because nobody can register them in public DNS. These are IP addresses,
+ * `localhost`, and names under `.internal`. An empty Host header is safe too, because browsers never send it. Other names without a dot are
+ * not safe, because some top-level domains have addresses.
  */
 function isUnownedName(name: string): boolean {
   return (

@@ -14,11 +14,11 @@ export interface LiveCaller {
    * @throws HttpProblem 401 or 403
    */
   authorize(operation: AclOperation, resource: Resource): void;
-  /** Whether a list may show a resource. A gateway checks only the login, because the brokers filter their responses. */
+  /** Whether the client may see a resource in a list. A gateway checks only the login, because the brokers filter their responses. */
   mayAsFilter(operation: AclOperation, resource: Resource): boolean;
 }
 
-/** @param rights undefined in a gateway */
+/** @param rights the client's ACL permissions; undefined in a gateway */
 export function createLiveCaller(rights: ClientRights | undefined, login: LiveLogin | undefined): LiveCaller {
   return {
     authorize(operation, resource) {

@@ -11,7 +11,7 @@ export interface Ticket {
 
 /** Maximum length of a ticket, because proxies limit the length of a URL. */
 const maxTicketLength = 8_000;
-/** Key id of tickets without a login. */
+/** Key id of tickets for clients that have not logged in. */
 const openKeyId = 'open';
 
 /**
@@ -24,8 +24,8 @@ export class Tickets {
   readonly #secret: () => string | undefined;
   #randomKey: Uint8Array | undefined;
   /**
-   * The key for tickets that contain no login. It is not secret, because such a ticket gives no access: the same topics can be read without
-   * a ticket. So these tickets are valid on all brokers, even if no secret is configured.
+   * The key for tickets that contain no login. It need not be secret, because anyone can read the topics of such a ticket without it. All
+   * brokers have the same key, even if no secret is configured.
    */
   readonly #openKey = hash('no login');
 

@@ -64,8 +64,8 @@ export async function buildApplication(
 }
 
 /**
- * Whether the size of a response may depend on the cluster, for example on its number of partitions. False for reads of records, which
- * reserve their own memory.
+ * Whether a route's response can grow with the cluster, for example with the number of partitions. False for routes that read records,
+ * because they reserve their own memory.
  */
 function describesCluster({ method, quota }: Route): boolean {
   return method === 'GET' && quota === undefined;

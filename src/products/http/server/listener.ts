@@ -22,7 +22,8 @@ export interface HttpListener {
  * to the event loop.
  */
 const largeModules = [
-  // Importing node:http as an ES module would also load Node's WebSocket client, which takes 40 ms.
+  // Load these modules with `getBuiltinModule`. Importing node:http as an ES module would also load Node's WebSocket client, which takes 40
+  // ms.
   ...['node:http', 'node:https', 'node:http2'].map((name) => () => process.getBuiltinModule(name)),
   () => import('fastify'),
   () => import('../route/schemas.ts'),
@@ -92,7 +93,7 @@ class LazyHttpListener implements HttpListener {
     const { clock } = this.#options;
     const deadline = clock.monotonic() + graceMs;
     server.closeIdleConnections();
-    // A connection becomes idle after its response. Node emits no event when a connection becomes idle, so check every 20 ms.
+    // Close idle connections every 20 ms. A connection becomes idle after its response, but Node emits no event for that.
     await new Promise<void>((resolve) => {
       const closeIdle = () => {
         server.closeIdleConnections();

@@ -33,7 +33,7 @@ import { defaultRetryTimeouts } from './retry-timeouts.ts';
 /** Memory budget of a process that runs no broker. */
 const defaultMemoryBytes = 256 * 1024 * 1024;
 
-/** User name for the memory share of work that serves several clients. No real user can have this name. */
+/** Memory for work that serves several clients is charged to this user name. No real user can have this name. */
 const sharedServicesUser = '';
 
 /** The HTTP server of a listener, with its routes. */
@@ -85,8 +85,8 @@ function createContextFactory(
   const registries = new Registries(broker, options.access?.schemaRegistry);
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
   /**
-   * Services that many clients share. To write or deliver a client's records, each service requires that client's `LiveCaller`, which
-   * checks its current permissions.
+   * Services that many clients share. They use each client's `LiveCaller` to check its current permissions before writing or delivering its
+   * records.
    */
   const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
   const sharedServicesOf = (sharedCluster: Cluster) => {

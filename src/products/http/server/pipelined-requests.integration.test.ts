@@ -89,7 +89,7 @@ test('after its login, a connection has up to five requests in progress, and eve
   await expect.poll(() => statuses).toHaveLength(201);
 });
 
-test('unauthenticated pipelined requests stay within the memory budget, and block no probes, scrapes or users behind a proxy', async () => {
+test('a flood of unauthenticated pipelined requests stays in the memory budget and blocks no probes, metrics or proxied users', async () => {
   const { send, statusOf, users, memory } = await start();
   users.wait = new Promise(() => {});
   const flood = Array.from({ length: 200 }, (_, index) =>
@@ -107,7 +107,7 @@ test('unauthenticated pipelined requests stay within the memory budget, and bloc
   expect(users.checks.some(({ aborted }) => aborted)).toBe(true);
 });
 
-test("unread responses to unauthenticated clients count towards their budget, and leave memory for a user's large response", async () => {
+test('unread responses to unauthenticated clients use a limited budget, so a logged-in user can still get a large response', async () => {
   const { send, statusOf, memory } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(100_000) });
   await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message);
@@ -126,7 +126,7 @@ test.each([
     head: headOf('GET /v1/topics/test/records?wait=60s', `${as('alice:secret')}Content-Length: 1000000\r\n`),
   },
   { holder: 'the stalled write of another user', head: headOf('POST /produce', `${as('bob:secret')}Content-Length: 400000\r\n`) },
-])('a large write still gets memory after $holder has sent a Content-Length header', async ({ head }) => {
+])('a large write still gets memory after $holder has sent a Content-Length header but no body', async ({ head }) => {
   const { send, statusOf } = await start();
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(900_000) });
   for (let count = 0; count < 20; count++) send(head);

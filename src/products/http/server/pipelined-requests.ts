@@ -11,8 +11,8 @@ const maxRequestsInProgress = 5;
 const [requestBytes, headerBytes] = [4096, 32];
 const endOfHeaders = Buffer.from('\r\n\r\n');
 /**
- * Minimum number of bytes that are passed to the HTTP parser at a time. The input is split at empty lines, so without a minimum, a body
- * with many empty lines would be slow to parse. The value is small, so that a slice holds only a few requests.
+ * Minimum size of the slices that are passed to the HTTP parser. The input is split at empty lines. Without a minimum, a body with many
+ * empty lines would be slow to parse. The value is small, so that a slice holds only a few requests.
  */
 const minSliceBytes = 128;
 
@@ -23,10 +23,9 @@ export interface PipelineOptions {
 }
 
 /**
- * Limits how many requests of one HTTP connection are handled at the same time. The limit drops to one request if the connection has not
- * logged in, or if its user's memory is used up. At the limit, the next request waits until a response was sent. So a client that does not
- * read its responses cannot fill the memory. This class sits between the socket and Node's parser, which would otherwise parse thousands of
- * requests from one chunk.
+ * Limits the concurrent requests of one HTTP connection, so that a client cannot fill the memory by not reading its responses. At the
+ * limit, the next request waits until a response was sent. The limit is one request before the login, and while the user's memory is used
+ * up. This class sits between the socket and Node's parser, which would otherwise parse thousands of requests from one chunk.
  */
 export class PipelinedRequests {
   /** URL of the last request. Empty before the first one. */

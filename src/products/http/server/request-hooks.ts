@@ -49,7 +49,7 @@ declare module 'fastify' {
   }
 
   interface FastifyRequest {
-    /** The row of the route table. Undefined for an unknown path or method. */
+    /** The route that matches this request. Undefined for an unknown path or method. */
     route: Route | undefined;
     api: Api;
     /** Set once the request has passed the quota check. */

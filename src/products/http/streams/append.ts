@@ -15,7 +15,7 @@ export interface ProducerRequest {
 
 /** An append to a stream. */
 export interface AppendRequest {
-  /** Undefined only if there are no messages. */
+  /** Content type of the messages. Undefined only if there are no messages. */
   readonly contentType: string | undefined;
   readonly messages: readonly Buffer[];
   readonly closes: boolean;

@@ -22,8 +22,8 @@ export interface CreateRequest {
   readonly expiresAt: number | undefined;
   readonly closes: boolean;
   /**
-   * Reads the first messages of the stream. The content type decides how the body is split into messages. It is a parameter because a fork
-   * may inherit it from its source.
+   * Splits the request body into the first messages of the stream, according to `contentType`. The caller passes the content type, because
+   * a forked stream may inherit it from its source stream.
    */
   readonly readMessages: (contentType: string) => Promise<Buffer[]>;
   readonly fork: ForkRequest | undefined;

@@ -21,8 +21,8 @@ const recordOverheadBytes = 32;
  */
 const deletionWaitMs = 2_000;
 /**
- * A read of a deleted stream returns status 410 if a fork still exists, and otherwise 404. This is the maximum number of forks that the
- * read checks.
+ * Maximum number of forks to check when a client reads a deleted stream. The read returns status 410 if a fork still exists, and 404
+ * otherwise.
  */
 const maxForksOfRead = 20;
 
@@ -153,8 +153,8 @@ export class DurableStreams {
   }
 
   /**
-   * Restarts the idle timeout (TTL) of a stream when it is read. Has no effect if the client may not write to the stream. Writes to the
-   * stream at most ten times per TTL period.
+   * Restarts the idle timeout (TTL) of a stream after a read. A restart is a write to the stream, so it has no effect for a client without
+   * write access. There are at most ten restarts per TTL period.
    */
   async renew({ log, tail, state: { ttl } }: OpenStream): Promise<void> {
     const now = this.#cluster.clock.now();
@@ -234,7 +234,7 @@ export class DurableStreams {
     }
   }
 
-  /** Registers a new fork in the topic of its source, so that this topic is not deleted before the fork. */
+  /** Registers a new fork in the topic of its source stream, so that the source topic is not deleted while the fork exists. */
   async #registerFork(fork: StreamLog, { inherited }: StreamState): Promise<void> {
     const part = inherited?.at(-1);
     if (part === undefined) return;
@@ -272,7 +272,7 @@ export class DurableStreams {
       if (this.#cluster.clock.monotonic() > deadline)
         throw new HttpProblem(503, 'CONCURRENT_CHANGES', 'Other clients keep changing the stream. Retry later');
       await log.append(({ last }) => {
-        // If a fork was registered or the stream was removed in the meantime, check again.
+        // Append only if no other request has forked or removed the stream in the meantime. Otherwise, start the check again.
         const isCurrent = last?.state.lastFork?.topicId === state.lastFork?.topicId && last?.state.removal === state.removal;
         return isCurrent ? { append: { state: { ...last!.state, lastFork, removal }, messages: [] }, result: true } : { result: false };
       });
@@ -281,13 +281,13 @@ export class DurableStreams {
 
   /**
    * Deletes the topic of a stream.
-   * @param removal the stream's previous removal state. This state is restored if the client may not delete the topic
+   * @param removal the previous value of `StreamState.removal`, which is restored if the client may not delete the topic
    */
   async #deleteTopic(log: StreamLog, { inherited }: StreamState, removal: StreamState['removal']): Promise<void> {
     try {
       await log.topic.delete();
     } catch (error) {
-      // The client may write to the topic, but not delete it. Undo the removal.
+      // If the client may write to the topic but may not delete it, undo the removal of the stream.
       if (error instanceof KafkaError && error.errorName === 'TOPIC_AUTHORIZATION_FAILED')
         await log.append(({ last }) => ({ append: { state: { ...last!.state, removal }, messages: [] }, result: undefined }));
       throw error;
@@ -306,8 +306,8 @@ export class DurableStreams {
   }
 
   /**
-   * Whether a stream has provably ended. Two proofs count: the stream's original expiry has passed, or the topic is marked for deletion.
-   * Setting that mark needs permission to change the topic's configs.
+   * Whether a stream has certainly ended. This is the case if its original expiry has passed, or if its topic is marked for deletion. Only
+   * users who may change the topic's configs can set that mark.
    */
   async #isRemovalProven(log: StreamLog): Promise<boolean> {
     return (await log.hasExpiredAsCreated().catch(orElse(false))) || log.topic.isMarkedForDeletion().catch(orElse(false));
@@ -320,8 +320,8 @@ export class DurableStreams {
   }
 
   /**
-   * Finds the most recently registered fork that still exists. A writer can forge a list of forks of any length, so the search stops after
-   * `maxForks` forks or a timeout. In that case it returns the first unchecked fork, which may still exist.
+   * Finds the most recently registered fork that still exists. The search stops after `maxForks` forks or a timeout, because a writer can
+   * forge an arbitrarily long list of forks. The method then returns the first unchecked fork, which may still exist.
    */
   async #findFork(log: StreamLog, from: RegisteredFork | undefined, maxForks: number): Promise<RegisteredFork | undefined> {
     const { clock } = this.#cluster;
@@ -343,7 +343,10 @@ function orElse<T>(value: T): (error: unknown) => T {
   };
 }
 
-/** Reads the first `count` messages (JSON) or bytes of the append at `offset`. @throws HttpProblem 400 if the append is shorter */
+/**
+ * Reads the start of the append at `offset`: `count` messages in a JSON stream, or `count` bytes in other streams.
+ * @throws HttpProblem 400 if the append is shorter
+ */
 async function readPartOfAppend({ log, tail, state }: OpenStream, offset: number, count: number): Promise<Buffer[]> {
   const { messages } = await log.readMessages(tail, offset, 1);
   const bytes = isJson(state.contentType) ? undefined : Buffer.concat(messages);

@@ -3,10 +3,13 @@ import { problemDetails } from '../errors/problem-format.ts';
 import type { Position } from './offset.ts';
 import { formatOffset } from './offset.ts';
 
-/** A cursor is the number of intervals of this length, in milliseconds, since 9 October 2024. */
+/** Length of a cursor interval. A cursor is the number of these intervals since 9 October 2024. */
 const cursorIntervalMs = 20_000;
 const cursorEpoch = 1_728_432_000_000;
-/** Maximum jitter of a cursor, in intervals (one hour in total). Jitter is added if the client already has the current cursor. */
+/**
+ * Maximum jitter of a cursor, as a number of cursor intervals. This equals one hour. Jitter is added if the client already has the current
+ * cursor.
+ */
 const maxJitter = 180;
 
 /**
@@ -44,7 +47,7 @@ export function errorEvent(problem: HttpProblem): string {
   return `event: error\ndata:${problemDetails.serialize(problem)}\n\n`;
 }
 
-/** Clients remove one space after the colon, so add a space if the line starts with one. */
+/** Formats a `data` line of a server-sent event. Clients remove one space after the colon, so a leading space is doubled. */
 function dataLine(line: string): string {
   return `data:${line.startsWith(' ') ? ' ' : ''}${line}\n`;
 }

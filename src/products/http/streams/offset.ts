@@ -13,7 +13,9 @@ export function formatOffset(position: Position): string {
   return high + String(position).padStart(16, '0');
 }
 
-/** Parses an offset. The result is infinite if no stream can have this offset. @throws HttpProblem 400 */
+/**
+ * Parses a stream offset. Returns Infinity for a well-formed offset that no stream can reach. @throws HttpProblem 400 if it is malformed
+ */
 export function parseOffset(text: string): Position {
   if (!/^\d{16}_\d{16}$/.test(text))
     throw new HttpProblem(400, 'INVALID_REQUEST', 'The offset is invalid. Use -1, now, or the Stream-Next-Offset of an earlier response');

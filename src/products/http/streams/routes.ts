@@ -154,8 +154,8 @@ export const streamRoutes: readonly Route[] = [
 ];
 
 /**
- * Query parameters that belong to the topic routes. The Durable Streams protocol requires a server to ignore unknown parameters. These
- * parameters are rejected anyway, because using them on a stream is a mistake.
+ * Query parameters of the topic routes, which stream routes reject because using them there is a mistake. This deviates from the Durable
+ * Streams protocol, which requires a server to ignore unknown parameters.
  */
 const topicParameters = ['from', 'partition', 'limit', 'wait'];
 

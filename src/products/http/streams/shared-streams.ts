@@ -17,7 +17,7 @@ interface PendingAppend {
 
 /** Combines the requests of this process for the same stream: writers share batches, and readers share requests for new messages. */
 export class SharedStreams {
-  /** Identifies the batches of this process. */
+  /** Random id that marks the batches that this process writes. */
   readonly id = new SystemRandom().bytes(9).toString('base64url');
   readonly #appends = new Map<string, PendingAppend[]>();
   readonly #waits = new Map<string, Promise<Tail>>();

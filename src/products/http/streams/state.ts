@@ -20,9 +20,8 @@ const offsetHeader = 'offset';
 const stateHeader = 'stream';
 
 /**
- * Encodes the records of an append. The batch is valid only if it lands at the offset `at`. Two servers may write at the same time, and a
- * retried request may be written twice. In both cases, only the first batch lands at its intended offset, and readers ignore the other
- * batches. This makes appends atomic on any Kafka cluster.
+ * Encodes the records of an append. The batch is valid only if it lands at the offset `at`; otherwise readers ignore it. So if two servers
+ * write at once, or a retry writes twice, only the first batch counts. This makes appends atomic on any Kafka cluster.
  */
 export function encodeStreamBatch(options: {
   readonly at: number;
@@ -41,8 +40,8 @@ export function encodeStreamBatch(options: {
 }
 
 /**
- * Decodes a batch. Returns undefined if it is not part of the stream, because another server appended first, another Kafka client wrote
- * it, or its state is invalid.
+ * Decodes a batch. Returns undefined if the batch is not part of the stream. This is the case if another server appended first, another
+ * Kafka client wrote the batch, or the stream state in the batch is invalid.
  */
 export async function decodeStreamBatch(cluster: Cluster, batch: RecordBatch): Promise<StreamBatch | undefined> {
   const [read] = await decodeBatches(cluster, { records: batch.buffer }, batch.baseOffset, { maxBytes: Number.POSITIVE_INFINITY });

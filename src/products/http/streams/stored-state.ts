@@ -46,9 +46,10 @@ const schema = Type.Object(
 let validate: ValidateFunction<StoredState> | undefined;
 
 /**
- * Parses the record header that holds the state of a stream. Any Kafka client may have written this header. Drops unknown fields.
- * @param batch the first offset of the batch that contains the header, and the offset after its last record
- * @returns undefined if no server could have written this state in this batch
+ * Parses the record header that holds the state of a stream, and drops unknown fields. Validates the state, because any Kafka client may
+ * have written the header.
+ * @param batch the start offset and the exclusive end offset of the batch that contains the header
+ * @returns undefined if the state is malformed, or impossible for this batch
  */
 export function parseStoredState(text: string, batch: { readonly offset: number; readonly end: number }): StoredState | undefined {
   if (text.length > maxLength) return undefined;

@@ -9,7 +9,7 @@ import type { InheritedMessages, StreamState } from './stream-state.ts';
 import type { StreamTopic } from './stream-topic.ts';
 
 const [minWaitMs, maxWaitMs] = [100, 5_000];
-/** Maximum time that a server pauses after it has won a race to append. The pause lets the other servers append too. */
+/** Maximum time that a server waits after it has won an append race against other servers. The wait gives them a chance to append too. */
 const maxYieldMs = 50;
 /** Each message counts as at least this size, which limits the number of empty messages in a page. */
 const minMessageBytes = 16;
@@ -107,7 +107,7 @@ export class StreamLog {
 
   /**
    * Whether the stream has expired according to {@link expiryAsCreated}. The idle time is measured from the highest record timestamp. So a
-   * writer can delay the expiry, but cannot make the stream expire earlier.
+   * writer can only postpone the expiry.
    */
   async hasExpiredAsCreated(): Promise<boolean> {
     const { expiresAt, ttl } = await this.expiryAsCreated();
@@ -148,8 +148,8 @@ export class StreamLog {
     };
     for (;;) {
       const tail = await readAfterAttempt(this.readTail());
-      // A batch is valid only at the offset for which it was written. So the batch at that offset shows whether this attempt or another
-      // writer succeeded.
+      // Check the batch at the offset of the last attempt, to see whether that attempt or another writer succeeded. No other offset
+      // matters, because a batch is valid only at the offset for which it was written.
       if (attempt !== undefined && tail.end > attempt.at) {
         if ((await readAfterAttempt(this.batchAt(attempt.at)))?.writer === writer) return attempt.outcomes;
         failure = undefined;
@@ -178,8 +178,8 @@ export class StreamLog {
   }
 
   /**
-   * True if this process has just won a race to append against another server. The other server is now retrying, and would lose again
-   * unless this process waits.
+   * True if this process has just won an append race against another server. This process should then wait, so that the other server's
+   * retry can succeed.
    */
   #hasBeatenOthers({ end, last }: Tail): boolean {
     return last !== undefined && last.end < end && last.writer.startsWith(this.#options.shared.id);
@@ -195,7 +195,7 @@ export class StreamLog {
     const base = state.base ?? 0;
     const own = { topic: this.topic.name, topicId: this.topic.id, base, until: state.tail };
     const page = new Page(from);
-    // Readers that follow the stream need only the last batch.
+    // Use the last batch directly if the read starts in it, as it does for readers that follow the end of the stream.
     if (from >= base + last!.offset) page.add(last!, own);
     for (const source of [...(state.inherited ?? []), own]) {
       if (page.next >= source.until) continue;

@@ -4,7 +4,7 @@ import type { Position } from './offset.ts';
 export interface InheritedMessages {
   readonly topic: string;
   readonly topicId: string;
-  /** Position in the fork that corresponds to offset 0 of this topic. */
+  /** The position in the forked stream that corresponds to offset 0 of the source topic. */
   readonly base: Position;
   /** End of the inherited messages, exclusive. */
   readonly until: Position;
@@ -14,7 +14,7 @@ export interface InheritedMessages {
 export interface RegisteredFork {
   readonly topic: string;
   readonly topicId: string;
-  /** Offset of the batch that contains the registration of the previous fork. */
+  /** Offset of the batch that registered the previous fork. */
   readonly previous?: number | undefined;
 }
 
@@ -22,9 +22,9 @@ export interface RegisteredFork {
 export type ProducerState = readonly [key: string, epoch: number, sequence: number];
 
 /**
- * State of a stream between requests. Each append writes the new state together with its messages, so the last batch of the topic contains
- * the current state. Servers keep no state. Any client with WRITE on the topic can forge the state, so the state alone never causes a
- * deletion. If the state names other topics, the server accesses them only with the rights of the current client.
+ * State of a stream. Each append writes the new state with its messages, so the topic's last batch has the current state. Servers keep no
+ * state. Any client with WRITE on the topic can forge the state. So the state alone never causes a deletion, and other topics that it names
+ * are accessed with the current client's rights.
  */
 export interface StreamState {
   readonly contentType: string;

@@ -31,9 +31,9 @@ const configs = [
 ];
 
 /**
- * The topic config that marks a stream as deleted while the stream still has forks. A record would not do, because any writer could forge
- * it. A forged config does no extra harm: a client that may change configs can already delete all records with `retention.ms`. Kafka
- * rejects unknown configs, so the mark is an unusual value of `delete.retention.ms`. That config affects only compacted topics.
+ * The topic config that marks a stream as deleted while it still has forks. Kafka rejects unknown configs, so the mark is an unusual value
+ * of `delete.retention.ms`, which affects only compacted topics. The mark is not a record, because any writer could forge a record. A
+ * client that can forge this config can already delete all records with `retention.ms`.
  */
 const deletionMark = { name: 'delete.retention.ms', value: '410' };
 

@@ -3,10 +3,7 @@ import { createHash } from 'node:crypto';
 const prefix = 'stream-';
 /** Maximum length of a topic name in Kafka. */
 const maxTopicLength = 249;
-/**
- * Maximum length of the part of a topic name before the hash. A longer name is truncated to this length, and a hash of the stream name is
- * appended.
- */
+/** If a topic name is too long, it is truncated to this length, and a hash of the stream name is appended. */
 const keptLength = 200;
 
 /**

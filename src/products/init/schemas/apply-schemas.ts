@@ -19,7 +19,7 @@ import type { DescribedSchema, DescribedSubject, DescribedTopic, Description } f
 import { InitError, Place } from '../source.ts';
 import { describeInvalidSchema, inDependencyOrder, type LocalSchema, resolveLocalSchema, toSchemaRequest } from './local-schema.ts';
 
-/** The schemas that encode seed records, by subject. */
+/** The schemas with which seed records are encoded, by subject. */
 type Encoders = ReadonlyMap<string, { readonly id: number; readonly schema: ParsedSchema }>;
 
 /**
@@ -107,7 +107,8 @@ export async function applySchemas({ schemas, topics }: Description, options: Re
 }
 
 /**
- * Registers the missing schemas one at a time, so that a new registry always assigns the same ids, even if several brokers do this at once.
+ * Registers the missing schemas one at a time. A new registry then always assigns the same ids, even if several brokers register the
+ * schemas concurrently.
  */
 async function registerMissing(subjects: readonly DescribedSubject[], { registry, warn }: RegisterOptions) {
   const registered = new Map<LocalSchema, SubjectVersion>();

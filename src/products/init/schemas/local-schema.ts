@@ -123,7 +123,7 @@ export function resolveImports(root: LocalSchema, options: ImportOptions): Local
 
 function findImports(text: string): { name: string; line: number; column: number }[] {
   const code = blankComments(text);
-  // The pattern also matches string literals in order to skip them, because they may contain the word `import`.
+  // The pattern also matches string literals, so that the word `import` inside a string is skipped.
   const matches = code.matchAll(/\bimport\s*(?:(?:public|weak)\s*)?(["'])([^"'\n]*)\1|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/g);
   return [...matches].flatMap(({ 2: name, index }) => {
     if (name === undefined) return [];

@@ -15,7 +15,7 @@ import { ImportError, inferSchemaType, type LocalReference, resolveImports } fro
  * @param schemas the section. A subject that has failed the shape check has the value undefined
  */
 export function readSchemas(schemas: Partial<Schemas>, root: Place, disk: Disk): DescribedSubject[] {
-  /** Referenced subjects come first. */
+  /** The subjects read so far. Each subject comes after the subjects that it references. */
   const subjects = new Map<string, DescribedSubject>();
 
   function readSubject(name: string, chain: readonly string[]): DescribedSubject {

@@ -18,8 +18,8 @@ export interface Side {
 }
 
 /**
- * The offsets of the same record in the source topic and in the target topic. At the end of the copied range, they are the offsets of the
- * next record to copy.
+ * The offsets of the same record in the source topic and in the target topic. At the end of the copied range, that record is the next
+ * record to copy.
  */
 interface Match {
   readonly source: bigint;
@@ -99,8 +99,8 @@ export class CopiedGroups {
     if (end === undefined) return undefined;
     const key = `${partition} ${group}`;
     const known = this.#copied.get(key);
-    // If the group has read further than the topic has been copied, use the end of the copied records. The translated offset becomes exact
-    // as soon as the copy has caught up.
+    // If the group's offset is beyond the copied records, use the end of the copy. The translated offset becomes exact once the copy has
+    // caught up.
     if (source >= end.source) return end.target;
     const target =
       known !== undefined && known.source <= source
@@ -116,10 +116,14 @@ export class CopiedGroups {
     return skipRecords(this.#options.target, { partition, from: from.target, until: this.#ends.get(partition)!.target }, passed);
   }
 
-  /** Translates a source offset by counting back from the end of the copy. In both topics, the same number of records follow the offset. */
+  /**
+   * Translates a source offset to a target offset by counting records back from the end of the copy. The target offset is followed by as
+   * many records as the source offset.
+   */
   async #countBack(partition: number, end: Match, source: bigint): Promise<bigint> {
     const wanted = await countRecords(this.#options.source, { partition, from: source, until: end.source });
-    // Transaction markers have offsets too, so there may be fewer records than offsets.
+    // Extend the range backwards until it has enough records. It may have fewer records than offsets, because transaction markers have
+    // offsets too.
     for (let from = end.target - BigInt(wanted); ; ) {
       const start = from < 0n ? 0n : from;
       const range = { partition, from: start, until: end.target };

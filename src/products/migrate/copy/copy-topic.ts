@@ -34,7 +34,7 @@ export interface CopyOptions extends CopiedGroupsOptions {
 export interface StartedCopy extends CopyOptions {
   readonly copy: ExactCopy;
   readonly ranges: readonly ReadRange[];
-  /** The number of offsets to copy; 0 if the copy has no end, because it keeps copying new records. */
+  /** The number of offsets to copy. It is 0 for a continuous copy, which keeps copying new records. */
   readonly total: number;
 }
 
@@ -117,7 +117,7 @@ async function remainingRanges({ source: { cluster: source, topic }, follows, no
 
 /**
  * Copies each record exactly once, until the end of the ranges or until `stopped` resolves. Then commits.
- * @returns the number of copied offsets, which `onProgress` also gets
+ * @returns the number of copied offsets. `onProgress` receives this number during the copy
  */
 export async function copyRecords(started: StartedCopy, stopped: Promise<unknown>, onProgress: (offsets: number) => void): Promise<number> {
   const { copy, ranges, note } = started;

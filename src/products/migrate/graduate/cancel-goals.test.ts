@@ -3,7 +3,7 @@ import { goalRecords, readGoals } from '#metadata';
 import { createReplicatedCluster } from '#metadata/controller/testing.ts';
 import { cancelGoals } from './cancel-goals.ts';
 
-test('cancelGoals cancels each open goal with a notice, and keeps a broker retired only if it has not registered again', () => {
+test('cancelGoals cancels and reports each unfinished goal, and a retired broker stays retired unless it has registered again', () => {
   const cluster = createReplicatedCluster().startBrokers(4);
   const goals = {
     retiring: [3],

@@ -22,7 +22,7 @@ interface Download extends TieredPartition {
   readonly stored: StoredLog;
 }
 
-/** Runs the callback `use`, and prevents the brokers from starting while the callback changes their replicas. @throws DiskError */
+/** Locks the data directories of the replicas while `use` runs, so that the brokers cannot start. @throws DiskError */
 export async function withLockedReplicas(disk: Disk, partitions: readonly TieredPartition[], use: () => Promise<void>): Promise<void> {
   const locks: DiskLock[] = [];
   try {
@@ -44,7 +44,7 @@ export class TieredDownload {
   readonly #source: RestoreSource;
   readonly #downloads: readonly Download[];
 
-  /** @throws UserError unless the bucket has all records that the replicas lack */
+  /** @throws UserError if a record that the replicas lack is also missing from the bucket */
   constructor(source: RestoreSource, partitions: readonly TieredPartition[]) {
     this.#source = source;
     this.#downloads = partitions.map((partition) => ({ ...partition, stored: findStoredLog(source, partition) }));
@@ -102,7 +102,7 @@ function measureNeeds(downloads: readonly Download[]): Map<string, number> {
   return needs;
 }
 
-/** Downloads each offset once, for all replicas that lack it. */
+/** Downloads the tiered records of a partition. Each record is downloaded once, and written to all replicas that lack it. */
 async function downloadPartition(disk: Disk, point: RestorePoint, download: Download, onWritten: (bytes: number) => void): Promise<void> {
   const starts = new Map<TieredPartition['replicas'][number], bigint>();
   for (const replica of download.replicas) starts.set(replica, await forgetLogStart(disk, replica));

@@ -105,8 +105,8 @@ export function replicationSettings(brokers: number): Record<string, string> {
 }
 
 /**
- * Removes from `super.users` the principals that the brokers had on Apache Kafka. Brokers of kafka-lite-cluster do not need these entries.
- * If they stayed, a client with the same principal would be a super user.
+ * Removes from `super.users` the principals that the brokers used on Apache Kafka. Brokers of kafka-lite-cluster do not need them, and a
+ * client with such a principal would be a super user.
  */
 export function withoutBrokers(superUsers: string): string {
   const principals: readonly string[] = Object.values(brokerPrincipals);
@@ -116,9 +116,8 @@ export function withoutBrokers(superUsers: string): string {
 }
 
 /**
- * Returns the address to listen on; empty for all addresses. A listener must not become reachable from networks that could not reach it
- * before.
- * @param hosts the addresses on which the listener has listened so far. Apache Kafka accepts only one address per listener
+ * Returns the address to listen on; empty for all addresses. Never exposes the listener to networks that could not reach it before.
+ * @param hosts the listener's current addresses. Apache Kafka accepts only one address per listener
  */
 function listenHost(advertised: string, hosts: readonly string[]): string {
   const isLocal = advertised === 'localhost' || loopbackHosts.includes(advertised);

@@ -27,7 +27,7 @@ const otherLoginSettings = /(^|\.)sasl\.(?!enabled\.mechanisms|server\.max\.rece
 /** The result of a conversion. */
 export interface ConvertedSettings {
   readonly settings: Map<string, string>;
-  /** The settings that are not passed on. Dropping them may lock clients out, but never lets more clients connect. */
+  /** The settings that are not passed on to Apache Kafka. Dropping them may lock clients out, but never lets more clients connect. */
   readonly removed: string[];
 }
 
@@ -111,7 +111,10 @@ function mechanismsForKafka(list: string): string[] {
   return kept.length === 0 && enabled.includes('PLAIN') ? scramMechanisms : kept;
 }
 
-/** Returns the settings with which Apache Kafka would accept no login at all. */
+/**
+ * Returns the names of the SASL mechanism settings that are empty after the conversion, because they allowed only access tokens. With these
+ * settings, Apache Kafka would accept no login.
+ */
 export function findTokenOnlySettings(forKafka: Settings): string[] {
   return [...forKafka].filter(([name, value]) => name.endsWith(mechanismsSetting) && value === '').map(([name]) => name);
 }

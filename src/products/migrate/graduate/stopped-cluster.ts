@@ -80,7 +80,10 @@ function withoutFormerBrokers(
   });
 }
 
-/** @throws KafkaError if a directory is missing, UserError if a node is not a broker or has certificates of its own */
+/**
+ * Returns the brokers of a stopped cluster.
+ * @throws KafkaError if a directory is missing; UserError if a node is not a broker or has its own certificates
+ */
 function stoppedBrokers(image: MetadataImage, { directories, voterIds }: StoppedQuorum, platform: Platform): StoppedBroker[] {
   const controller = voterIds.find((id) => image.brokers.get(id) === undefined);
   if (controller !== undefined)

@@ -1,4 +1,7 @@
-/** Apache Kafka cannot read our bucket, and we cannot read its tiered storage. So tiered records must be local before a move. */
+/**
+ * Handles tiered topics before a migration to or from Apache Kafka. Their records must be on local disks, because neither system can read
+ * the other's tiered storage.
+ */
 
 import { applyRecords, configResourceCodes, hasRemoteStorage, type MetadataImage, tieringChangesOfConfigs } from '#metadata';
 import { minOffset } from '#protocol';
@@ -10,7 +13,7 @@ import type { StoppedCluster } from './stopped-cluster.ts';
 /** A replica whose oldest records are only in the bucket. */
 export interface TieredReplica extends ClosedLog {
   readonly brokerId: number;
-  /** The local log start offset. */
+  /** End of the records that are only in the bucket. This equals the local log start offset. */
   readonly endOffset: bigint;
   /** Leader epoch of the record before `endOffset`; -1 if unknown. */
   readonly lastEpoch: number;
@@ -47,8 +50,8 @@ export function findTieredPartitions(cluster: StoppedCluster): TieredPartition[]
 }
 
 /**
- * Deletes local records below the log start offset that the cluster metadata stores. For example, a download from the bucket leaves such
- * records if the log start offset is in the middle of a batch.
+ * Deletes local records below the log start offset in the cluster metadata. A download from the bucket can leave such records, if the log
+ * start offset is in the middle of a batch.
  */
 export async function applyTieredStarts(cluster: StoppedCluster): Promise<void> {
   for (const { startOffset, logs } of listTieredLogs(cluster))

@@ -72,8 +72,8 @@ export async function prepareForKafka(
 }
 
 /**
- * Converts the user's security settings for Apache Kafka, and lists the settings that are removed. @throws UserError if Apache Kafka needs
- * a setting that cannot be passed on
+ * Converts the user's security settings for Apache Kafka, and reports which settings are removed.
+ * @throws UserError if a setting cannot be converted, for example a secret that the broker has not saved
  */
 function convertSecurity({ disk, note }: StoppedCluster, broker: StoppedBroker): ReadonlyMap<string, string> {
   const own = readOwnSecuritySettings(disk, broker);

@@ -12,14 +12,14 @@ export interface ImportResult {
 }
 
 interface ImportControl {
-  /** Checked before each change. */
+  /** Whether the import must stop. Called before each change. */
   isStopped(): boolean;
   onProgress(done: number): void;
   /** Called if a subject, a context or the whole registry could not be switched back from IMPORT mode. */
   onModeNotRestored(scope: Scope, error: RegistryError): void;
 }
 
-/** The total of `onProgress`. */
+/** Counts the changes in an import plan. `onProgress` reports this number as its total. */
 export function countChanges({ missing, deletions, configs }: ImportPlan): number {
   return missing.length + deletions.length + configs.size;
 }
@@ -51,7 +51,7 @@ export async function applyImport(target: SchemaRegistry, plan: ImportPlan, cont
       if (control.isStopped()) break;
       // Remember the scope before sending the request, because a request without a response may still have taken effect.
       entered.push(scope);
-      // Use `force`, because a registry would otherwise reject IMPORT mode, or drop its soft-deleted versions.
+      // Pass `force`. Without it, a registry would reject IMPORT mode, or would drop its soft-deleted versions.
       await target.setMode(scope, 'IMPORT', { force: true }).catch((error: unknown) => {
         if (error instanceof RegistryError && error.status < 500) entered.pop();
         throw error;

@@ -39,14 +39,14 @@ export interface RegistryContent {
 }
 
 export interface ImportPlan {
-  /** The versions that the target lacks. Each comes after those that it references. */
+  /** The versions that the target lacks, in dependency order: a referenced version comes first. */
   readonly missing: readonly SubjectVersion[];
-  /** The versions to soft-delete afterwards. Each comes before those that it references. */
+  /** The versions to soft-delete after the import. Each version is listed before the versions that it references. */
   readonly deletions: readonly SubjectVersion[];
   /** Number of versions that the target already has. */
   readonly existing: number;
   readonly configs: ReadonlyMap<Scope, RegistryConfig>;
-  /** The modes of the source that the target lacks. */
+  /** The modes that are set in the source registry, but not in the target registry. */
   readonly modes: ReadonlyMap<Scope, Mode>;
   /**
    * The scopes that must be in IMPORT mode during the import, each with the mode to restore afterwards. Undefined means that the scope
@@ -120,7 +120,7 @@ export function referencedKeys({ subject: referrer, references = [] }: SubjectVe
   return references.map(({ subject, version }) => versionKey({ subject: subjectOfReference(subject, referrer), version }));
 }
 
-/** @throws RegistryError of the target */
+/** @throws RegistryError if a request to the target registry fails */
 export async function planImport(source: RegistryContent, target: SchemaRegistry, onProgress?: OnProgress): Promise<ImportPlan> {
   const present = await listAllVersions(target, { deleted: true });
   const settings = await readSettings(target, [...source.settings.keys()], onProgress);
@@ -138,8 +138,8 @@ export async function planImport(source: RegistryContent, target: SchemaRegistry
       conflicts.push(
         `${key} has id ${version.id} in the source. Here, this id belongs to another schema: ${versionKey(own ?? sameId[0]!)}.`,
       );
-    // Skip a soft-deleted version if another version of the subject has the same schema, because a registry removes the soft-deleted
-    // version in that case.
+    // Skip a soft-deleted version if its subject has another version with the same schema. A registry would remove such a soft-deleted
+    // version anyway.
     else if (own !== undefined || !version.deleted || !sameId.some(({ subject }) => subject === version.subject)) {
       if (own === undefined) missing.push(version);
       if (version.deleted && !own?.deleted) deletions.push(version);

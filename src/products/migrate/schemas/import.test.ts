@@ -76,7 +76,7 @@ test("an import that is stopped at any point restores the registry's modes, and 
   }
 });
 
-test("an import restores the target's global mode even after a failure, and ends an IMPORT mode that a killed run left on", async () => {
+test("an import restores the target's global mode after a failure, and resets the IMPORT mode left by a killed import", async () => {
   const [source, target] = [await createSource(), createTestRegistry()];
   await target.setMode(undefined, 'READONLY');
   vi.spyOn(target, 'deleteVersion').mockRejectedValueOnce(new RegistryError('STORE_ERROR', 'down'));
@@ -90,7 +90,7 @@ test("an import restores the target's global mode even after a failure, and ends
   expect(await target.getMode(undefined)).toBe('READWRITE');
 });
 
-test('status 400 is ignored when listing aliases, but not when reading a config, because the config would be lost', async () => {
+test('an import ignores status 400 when it lists aliases, but fails on status 400 when it reads a config', async () => {
   const source = await createSource();
   const expected = await readContent(source);
   const badRequest = new RegistryError(400, 'Bad Request');

@@ -52,10 +52,7 @@ test.each([
   { lines: ['a assigned - 0,1', 'a revoked 1', 'b assigned - 0'], problems: 1 },
   { lines: ['a assigned - 0', 'a revoked 0', 'b assigned - 0'], problems: 0 },
   { lines: ['a assigned - 0', 'a ended', 'b assigned - 0'], problems: 0 },
-])('G1: if group members do not report generations, the events $lines contain $problems partitions with two owners at the same time', ({
-  lines,
-  problems,
-}) => {
+])('G1: if members report no generations, the events $lines show $problems partitions with two owners at once', ({ lines, problems }) => {
   expect(findPartitionsWithTwoOwners(parseEvents(...lines))).toHaveLength(problems);
 });
 

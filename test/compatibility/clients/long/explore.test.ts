@@ -27,7 +27,7 @@ describe.each(relays)('a relay with $client', (relay) => {
     expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/);
   });
 
-  test('the relay passes the exploration if it commits its offsets after its writes', async () => {
+  test('explore finds no bug in a relay that commits its offsets after its writes', async () => {
     expect(await reportOn(relay, ['corrected'])).toMatchObject(survivesAll('duplicate'));
   });
 });
@@ -41,7 +41,7 @@ describe.runIf(goRelay !== undefined)('a relay that retries its writes until the
     expect(report.message).not.toContain('The same bug shows with');
   });
 
-  test('the relay passes the exploration if it commits its offsets last', async () => {
+  test('the relay service passes `explore` if it commits its offsets last', async () => {
     expect(await reportOn(goRelay!, ['commits-last'])).toMatchObject(survivesAll('duplicate'));
   });
 });

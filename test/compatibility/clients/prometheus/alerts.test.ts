@@ -25,7 +25,7 @@ describe.runIf(thirdParty.prometheus !== undefined)('the shipped alerts', () => 
     expect(found).toEqual(Object.fromEntries(problemKinds.map((kind) => [kind, [expect.any(String)]])));
   });
 
-  test('alerts that no recorded scenario raises pass their test cases in alert-cases.yml', async () => {
+  test('alerts that do not fire in any recorded scenario pass their test cases in alert-cases.yml', async () => {
     const { code, stdout, stderr } = await promtool(command, ['test', 'rules', join(import.meta.dirname, 'alert-cases.yml')]);
 
     expect(code, stdout + stderr).toBe(0);

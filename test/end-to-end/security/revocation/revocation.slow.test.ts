@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 describe.each(servers)('on %s', (server) => {
-  test.each(revocations)('no operation writes or delivers another record after: %s', async (revocation) => {
+  test.each(revocations)('no operation writes or delivers a record after access is revoked: %s', async (revocation) => {
     expect(await cluster.findViolations(server, revocation)).toEqual([]);
   }, 90_000);
 });

@@ -29,7 +29,7 @@ test('a directory that does not exist is refused, and is not created by default'
   expect(fs.existsSync(root)).toBe(false);
 });
 
-test('an unmounted disk is reported as unavailable, even after a restart, and nothing is written to its mount point', async () => {
+test('the file store reports an unmounted disk as unavailable, even after a restart, and never writes to its mount point', async () => {
   const root = join(temporaryDirectory(), 'nas');
   const store = storeIn(root);
   await store.put('a/1', content);

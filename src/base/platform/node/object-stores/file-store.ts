@@ -26,9 +26,9 @@ const temporaryFolder = '.incomplete';
 const lacksHardLinks = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EISDIR'];
 
 /**
- * An object store in a directory, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time. The root
- * directory contains a marker file, because an unmounted disk would otherwise look like an empty store. An object is reported as missing
- * only if the marker file exists. Names that start with a dot are not objects.
+ * An object store in a directory, usually on a second disk or a NAS. Each request makes one asynchronous system call at a time. Names that
+ * start with a dot are not objects. An object is reported as missing only if the marker file in the root directory exists. Otherwise, an
+ * unmounted disk would look like an empty store.
  */
 export class FileObjectStore implements ObjectStore {
   readonly location: string;
@@ -37,8 +37,8 @@ export class FileObjectStore implements ObjectStore {
   readonly #mayCreate: boolean;
   readonly #requests = new Requests();
   /**
-   * Whether a missing marker file means that the disk is unmounted. False for a directory that was never used, because a copy that was
-   * downloaded from S3 has no marker.
+   * Whether the directory must contain the marker file. If so, a missing marker means that the disk is unmounted. False for a directory
+   * that was never used, because a copy downloaded from S3 has no marker.
    */
   #needsMarker: boolean;
   #hasCheckedRoot = false;
@@ -169,7 +169,7 @@ export class FileObjectStore implements ObjectStore {
     this.#hasCheckedRoot = true;
   }
 
-  /** @returns the result of `operation`; undefined if its file is missing although the store's root directory exists */
+  /** @returns the result of `operation`; undefined if the file is missing but the store's root directory exists */
   async #ifExists<Result>(operation: Promise<Result>): Promise<Result | undefined> {
     const result = await operation.catch(ignoreMissing);
     if (result === undefined) await this.#checkRoot();
@@ -193,9 +193,9 @@ export class FileObjectStore implements ObjectStore {
       if (errorCode(error) === 'EEXIST') return false;
       if (!lacksHardLinks.includes(errorCode(error) ?? '')) throw error;
     }
-    // Delete the temporary files of concurrent writers first, so that no rename overwrites a published object. Afterwards, each of those
-    // writers has either published already or can no longer publish. Two concurrent writers may both fail. A lock file would avoid that,
-    // but would need a timeout for crashed writers.
+    // Before the rename, delete the temporary files of concurrent writers. Each of those writers has then either renamed its file already
+    // or can no longer do so. So no rename overwrites an existing object. Two concurrent writers may both fail. A lock file would avoid
+    // that, but would need a timeout for crashed writers.
     const folder = dirname(temporary);
     const prefix = temporaryPrefixOf(name);
     for (const other of await fs.promises.readdir(folder))

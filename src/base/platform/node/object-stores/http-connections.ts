@@ -46,7 +46,7 @@ export class HttpConnections {
     this.#idleTimeoutMs = idleTimeoutMs;
   }
 
-  /** @throws Error if there is no complete response */
+  /** Sends a request. @throws Error if no complete response arrives */
   async send(request: HttpRequest): Promise<HttpResponse> {
     // Retry if the server had already closed the keep-alive connection. The loop ends, because each such attempt removes one stale
     // connection from the pool.

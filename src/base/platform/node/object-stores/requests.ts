@@ -11,9 +11,9 @@ export class Requests {
   #isClosed = false;
 
   /**
-   * Keeps the process alive until the request has ended.
-   * @param what starts the error message, such as "could not read s3://name/object"
-   * @throws ObjectStoreError 'unavailable'; the error of `work`
+   * Runs a request, and keeps the process alive until it has ended. Errors of `work` are passed on.
+   * @param what the start of the error message, such as "could not read s3://name/object"
+   * @throws ObjectStoreError 'unavailable'
    */
   async run<Result>(
     what: string,

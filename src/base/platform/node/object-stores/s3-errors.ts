@@ -38,7 +38,8 @@ export function explainResponse(
   if (status === 412) return ['exists', 'it already exists'];
   if (code === 'NoSuchBucket') return ['refused', `${host} has no bucket ${address.bucket}. Create it, or check the name and the endpoint`];
   if (status === 507 || fullCodes.test(code)) return ['full', `${response}. Give the bucket more room, or lower bucket.retention.ms`];
-  // A 404 without a code comes from a proxy whose server is down. AWS sends 307 while a new bucket is not yet in DNS.
+  // Treat 404 and 307 as temporary errors too. A proxy sends a 404 without an error code when its server is down. AWS sends 307 while a new
+  // bucket is not yet in DNS.
   if (status >= 500 ? status !== 501 : [307, 404, 408, 409, 429].includes(status) || transientCodes.test(code))
     return ['unavailable', response];
   if (status <= 400 && region !== '' && region !== address.region)

@@ -111,7 +111,7 @@ export class S3ObjectStore implements ObjectStore {
     this.#connections.close();
   }
 
-  /** @returns the body of the response */
+  /** Sends a request to S3. @returns the body of the response */
   #request(action: S3Action, name: string, request: S3Request): Promise<Buffer> {
     const address = this.#address;
     const { url = `${address.bucketUrl}/${(address.prefix + name).split('/').map(encodeStrictly).join('/')}` } = request;

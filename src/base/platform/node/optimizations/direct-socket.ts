@@ -41,7 +41,7 @@ export function readDirectly(socket: Socket, onData: (bytes: Buffer) => void): b
   fields[buffer] = shared;
   fields[callback] = (length: number) => {
     onData(copyOf(shared, length));
-    // Return false for a paused socket, which makes Node stop reading. Pausing alone is not enough: the stream starts to read once more
+    // Return false for a paused socket, so that Node stops reading. Pausing alone is not enough, because the stream starts another read
     // after its last `data` event.
     return !socket.isPaused();
   };

@@ -49,8 +49,8 @@ export function setHeapFlags(): void {
   // Let the heap grow faster. V8 counts request buffers as heap growth, and would otherwise run a full collection after every few megabytes
   // of produced records.
   setV8Flag('heap-growing-percent', fastGrowthPercent);
-  // With a large heap, make V8 free unused buffers in minor collections. This takes a tenth of the time, but unused buffers hold more
-  // memory until they are collected.
+  // If the heap limit is large, make V8 free unused buffers in minor collections. Freeing them then takes a tenth of the time. In exchange,
+  // more unused buffers stay in memory until they are collected.
   const minHeapLimit = 2 ** 30;
   if (getHeapStatistics().heap_size_limit >= minHeapLimit) setV8Flag('external-memory-accounted-in-global-limit', true);
   if (!hasSmallHeap()) return;
@@ -84,8 +84,8 @@ export function collectGarbage(kind: 'minor' | 'major' = 'major'): void {
 function borrowCollector(): Collector | undefined {
   setV8Flag('expose-gc', true);
   const collector = findCollector();
-  // Turn the flag off only if `gc` was found. If `gc` is missing, either the host program has set the flag with --expose-gc-as, or another
-  // thread has just turned the flag off.
+  // Turn the flag off only if `gc` was found. `gc` is missing if the host program uses --expose-gc-as, or if another thread has just turned
+  // the flag off.
   if (collector !== undefined) setV8Flag('expose-gc', false);
   return collector;
 }

@@ -10,9 +10,9 @@ const defaultRareMs = { major: 10_000, minor: 50 };
  * shrinks its heap.
  */
 const frequentMajors = 3;
-/** Growth of the old generation between two rare major collections. */
+/** Percentage by which the old generation may grow between two major collections, while such collections are rare. */
 const slowGrowthPercent = 25;
-/** Both semi-spaces together. Below this size, the young generation may always grow. */
+/** The young generation may always grow up to this size, which is the total of its two semi-spaces. */
 const smallYoungBytes = 16 * 1024 * 1024;
 
 /**

@@ -27,6 +27,6 @@ export function limitSocketBuffers(server: Server): void {
     const bytes = Int32Array.of(limitBytes * bufferShare);
     for (const option of [sendBuffer, receiveBuffer]) setsockopt?.(descriptor, socketLevel, option, bytes, bytes.byteLength);
   } catch {
-    // The C library has no setsockopt.
+    // Ignore the error, because the C library may lack setsockopt.
   }
 }

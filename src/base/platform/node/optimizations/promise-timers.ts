@@ -10,8 +10,8 @@ type Callback = (...args: unknown[]) => void;
 type Wait = (delayMs: number, options: { signal: AbortSignal; ref: boolean }) => Promise<void>;
 
 /**
- * Implements setTimeout and the other timer functions with `scheduler` of node:timers/promises. The fake timers of node:test make the
- * original timer functions unreachable. But no fake-timer library replaces the prototype of `scheduler`.
+ * Implements setTimeout and the other timer functions with `scheduler` of node:timers/promises. This works even if the fake timers of
+ * node:test hide the original functions, because no fake-timer library replaces the prototype of `scheduler`.
  * @param now the real monotonic time in milliseconds
  */
 export function createPromiseTimers(now: () => number): Timers {

@@ -39,8 +39,8 @@ export function releaseIdleMemory(intervalMs = defaultIntervalMs): void {
     idleFor = isIdle ? idleFor + 1 : 0;
     if (isReleasing || idleFor < idleUntilRelease || getHeapStatistics().total_heap_size < heapBytesAfterRelease + minGrowthBytes) return;
     isReleasing = true;
-    // Each release makes V8 discard most of its optimized code. So wait longer before all later releases.
-    // Otherwise a load with pauses of a few seconds would need 40 % more CPU time.
+    // After the first release of memory, require a longer idle period, because each release makes V8 discard most of its optimized code.
+    // Otherwise, a workload with pauses of a few seconds would need 40 % more CPU time.
     idleUntilRelease = idleIntervals;
     collections.observe({ type: 'gc' });
     // V8 has no function that releases memory incrementally. These two flags make V8 collect garbage soon, mostly in other threads.

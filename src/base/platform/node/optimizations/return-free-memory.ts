@@ -8,7 +8,7 @@ const defaultIntervalMs = 10_000;
  */
 const busyCpuShare = 0.3;
 /**
- * Free memory is returned only after the resident memory has grown by this many bytes. Thanks to this threshold, an idle broker never loads
+ * Free memory is returned only after the resident memory has grown by this many bytes. An idle broker therefore never loads the FFI library
  * koffi.
  */
 const minGrowthBytes = 8 * 1024 * 1024;

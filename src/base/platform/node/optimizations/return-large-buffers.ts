@@ -11,7 +11,7 @@ const [trimThreshold, mmapThreshold] = [-1, -3];
 const largeBufferBytes = 2 * 1024 * 1024;
 /** A lower threshold for small heaps, where memory matters more than the CPU time for mapping pages. */
 const smallHeapBufferBytes = 128 * 1024;
-/** A process with at least this much memory keeps glibc's default handling of large buffers, which is faster. */
+/** A process whose heap limit is at least this size keeps glibc's default handling of large buffers, which is faster. */
 const largeHeapBytes = 2 ** 30;
 
 /**

@@ -84,7 +84,7 @@ class Fields {
     return isIdentifier(name) ? name : fail(`${quote(name)} is not a valid name`);
   }
 
-  /** A name with dots. */
+  /** Reads a field that contains a type name, which may have dots. */
   typeName(number: number): string {
     const name = this.text(number);
     const isValid = name.length <= protobufLimits.maxNameLength + 1 && /^\.?[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/.test(name);

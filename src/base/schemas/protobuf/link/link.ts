@@ -101,7 +101,7 @@ class Linker {
     throw invalidSchema(reason, this.#file.source, at);
   }
 
-  /** Reports a mistake that is an error in a new schema, but is tolerated in an already registered schema. */
+  /** Throws for a mistake in a new schema. Ignores the same mistake in a schema that is already registered. */
   readonly #report: Report = (reason, at) => {
     if (this.#context.isStrict) this.#fail(reason, at);
   };
@@ -122,7 +122,7 @@ class Linker {
     this.#annotated.push({ definition, kind, scope: { symbols: this.#context.symbols, file: this.#file, message }, asText: [] });
   }
 
-  /** Counts the length of a full name towards the limit on output length. The name appears again in a descriptor or in a list of names. */
+  /** Counts the length of a full name towards the output limit, because descriptors and lists of names repeat the full name. */
   #countName({ fullName }: Named, at: number): void {
     if ((this.#namesLength += fullName.length) > protobufLimits.maxOutputLength)
       this.#fail(`the full names of all types have more than ${protobufLimits.maxOutputLength} characters. Shorten them.`, at);

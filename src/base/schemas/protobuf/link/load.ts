@@ -56,8 +56,8 @@ export function* loadFile({ schema, references }: SchemaText, isStrict: boolean)
 }
 
 /**
- * Resolves each import that has no reference, by assigning an unused reference to it. This is needed because Confluent accepts a reference
- * whose name differs from the import path.
+ * Assigns an unused reference to each import that has no reference of the same name. Confluent accepts references whose names differ from
+ * the import path.
  */
 function renameUnusedReferences(main: ProtoFile, references: Map<string, ProtoFile>): void {
   const paths = new Set([main, ...references.values()].flatMap(({ imports }) => imports.map(({ path }) => path)));

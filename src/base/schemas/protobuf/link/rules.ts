@@ -1,6 +1,5 @@
 /**
- * Checks the rules of protoc that parsing does not depend on. Clients load our descriptors into Protobuf's libraries, which enforce these
- * rules.
+ * Checks the protoc rules that are not needed for parsing. Clients load our descriptors into Protobuf libraries, which enforce these rules.
  */
 import { firstIndexWhere, type Steps } from '#util';
 import { quote } from '../../json-text/index.ts';

@@ -16,8 +16,8 @@ export class Symbols implements Extensions {
   readonly #root = new Package(undefined);
   readonly #packages = new Map<ProtoFile, Package>();
   /**
-   * Extensions, keyed by the name of the extended message. The message object cannot be the key, because one name can have two objects.
-   * This happens if a reference replaces a built-in file that other built-in files still use.
+   * Extensions, keyed by the name of the extended message. The key is not the message object, because two objects can have the same name.
+   * This happens when a schema reference replaces a built-in file, but other built-in files still use the original.
    */
   readonly #extensions = new Map<string, Map<number, Field>>();
 

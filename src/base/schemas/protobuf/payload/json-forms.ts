@@ -7,8 +7,8 @@ import { type Field, type Message, toCamelCase } from '../definitions.ts';
 import { MessageValue } from './message-value.ts';
 
 /**
- * A JSON form that is a string. Some values have no string form, such as a time after the year 9999. They are written as an ordinary object
- * of their fields.
+ * Describes a Protobuf type whose JSON form is a string. Some values have no such string, for example a time after the year 9999. They are
+ * written as an ordinary JSON object instead.
  */
 interface TextForm {
   readonly kind: 'text';

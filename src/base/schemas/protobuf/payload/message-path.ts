@@ -9,14 +9,14 @@ import { readZigzag } from './scalars.ts';
 import { Mismatch, type Reader, Writer } from './wire.ts';
 
 /**
- * A message path can be mistaken for a Protobuf field only if it has at least this many indexes. A shorter path starts with a byte that is
- * not a valid tag.
+ * Minimum number of indexes with which a message path can be mistaken for a Protobuf field. A shorter path starts with a byte that is not a
+ * valid tag.
  */
 const shortestAmbiguousPath = 4;
 
 /**
- * Reads the message path, if the payload has one. A payload without a path has the type of the first message. The library
- * `@kafkajs/confluent-schema-registry` writes such payloads.
+ * Reads the message path of a payload, and returns the message type that it selects. Without a path, the type is the first message in the
+ * schema. The library `@kafkajs/confluent-schema-registry` writes payloads without a path.
  * @throws Mismatch
  */
 export function readMessagePath(reader: Reader, file: ProtoFile): Message {
@@ -37,8 +37,8 @@ export function readMessagePath(reader: Reader, file: ProtoFile): Message {
 }
 
 /**
- * Reads one index of the message path. Returns -1 if the bytes are not an index. That is no error, because the bytes may be a field of a
- * payload without a path.
+ * Reads one index of the message path. Returns -1 instead of throwing if the bytes are not an index. The payload may have no path, and
+ * start directly with a field.
  */
 function readIndex(reader: Reader): number {
   const end = Math.min(reader.at + 3, reader.end);

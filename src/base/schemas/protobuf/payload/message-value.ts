@@ -17,7 +17,7 @@ export class MessageValue {
     this.type = type;
   }
 
-  /** Creates a value from the values of the fields 1, 2 and so on. */
+  /** Creates a message value. `values` are assigned to the field numbers 1, 2 and so on. */
   static of(type: Message, ...values: Value[]): MessageValue {
     const result = new MessageValue(type);
     for (const [index, value] of values.entries()) result.add(type.fieldsByNumber.get(index + 1)!, value);

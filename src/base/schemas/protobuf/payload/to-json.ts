@@ -6,7 +6,7 @@ import { MessageValue, readMessage, type Value, zeroOf } from './message-value.t
 import { validateMessage } from './validate.ts';
 import { Mismatch, Reader, type Work } from './wire.ts';
 
-/** Work that is charged for an exception, or for formatting a time or decimal. Reading a number costs one unit. */
+/** Cost in work units of a slow step: an exception, or formatting a time or decimal. Reading a number costs one unit. */
 const workOfSlowValue = 20;
 /** For each message type, the fields that appear in the JSON even if the payload omits them. */
 const fieldsWithoutPresence = new WeakMap<Message, readonly Field[]>();
@@ -20,7 +20,7 @@ export function readValidMessage(reader: Reader, type: Message, extensions: Exte
 }
 
 /**
- * Formats a message as compact JSON. A field without presence is always printed, because it has the value zero if it is absent. @throws
+ * Formats a message as compact JSON. Fields without presence tracking are always printed, because for them, absent means zero. @throws
  * Mismatch
  */
 export function messageToJson(value: MessageValue, extensions: Extensions, work: Work): string {

@@ -56,7 +56,7 @@ function guessContent(reader: Reader, depth: number): string {
     if (depth < maxDepth) return messageToJson(new Reader(bytes, reader.work), 0, depth + 1);
   } catch (exception) {
     if (!(exception instanceof Mismatch)) throw exception;
-    // Throw again if the caught Mismatch came from the work limit.
+    // Rethrow the Mismatch if it was caused by the work limit. `spend(0)` throws in that case.
     reader.work.spend(0);
   }
   return `"0x${bytes.toString('hex')}"`;

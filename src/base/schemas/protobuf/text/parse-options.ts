@@ -3,11 +3,11 @@ import { protobufLimits } from '../limits.ts';
 import { parseFloatingPoint } from './literals.ts';
 import type { Tokens } from './tokens.ts';
 
-/** Parses options. Values with fields are in Protobuf's text format. */
+/** Parses Protobuf options. Message-typed values use Protobuf's text format. */
 export class OptionParser {
   readonly #tokens: Tokens;
   readonly #valueCounts = new Map<Definition, number>();
-  /** Values in the options of the current definition. */
+  /** Number of values in the options of the current definition. */
   #valueCount = 0;
 
   constructor(tokens: Tokens) {

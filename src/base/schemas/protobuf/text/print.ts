@@ -126,11 +126,11 @@ class Printer {
       this.#sorted([...blocks], ([a], [b]) => compareText(a, b)),
       ([extendee, fields]) => this.#fieldBlock(`extend ${extendee} `, undefined, fields, container),
     );
-    // Print the remaining messages. There are such messages only if an extension contains a group.
+    // Print the remaining messages. Messages remain only if an extension contains a Protobuf group.
     for (const message of messages.slice(this.#printedMessages.get(container) ?? 0)) if (!message.owner) yield* this.#message(message);
   }
 
-  /** Prints the messages up to the next map entry or group. */
+  /** Prints the container's next message definitions. Stops at the first message that a map field or a group defines. */
   *#nextMessages(container: Container): Steps<void> {
     const start = this.#printedMessages.get(container) ?? 0;
     let end = start;

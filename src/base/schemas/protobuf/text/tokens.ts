@@ -20,7 +20,10 @@ export class Tokens {
     this.take();
   }
 
-  /** Whether the parser should yield now. It does not yield after each statement, because a yield passes through all enclosing messages. */
+  /**
+   * Whether the parser should yield now. Yielding after each statement would be slow, because a yield passes through the generators of all
+   * enclosing messages.
+   */
   needsPause(): boolean {
     if (this.#sincePause < 500) return false;
     this.#sincePause = 0;
@@ -31,7 +34,7 @@ export class Tokens {
     return this.next[0] === '"' || this.next[0] === "'";
   }
 
-  /** The token after the next one. */
+  /** Returns the token that follows `next`, without consuming any token. */
   peek(): string {
     const start = this.#skipSpace(this.#end);
     return this.#text.slice(start, this.#endOfToken(start));

@@ -13,9 +13,9 @@ export type RejoinRequest = {
   /** The addresses of brokers in the cluster to rejoin. The first address is that of the peer that triggered this request. */
   readonly addresses: readonly Address[];
   /**
-   * This broker's address when it stored the request. Set only if this broker was the only voter of a separate cluster.
-   * An operator may have started such a broker by accident on a port of the target cluster.
-   * So the request can expire: when this broker gets a new address, or when the target cluster stops responding.
+   * This broker's address when it stored the request. Set only if this broker was the only voter of a separate cluster. An operator may
+   * have started it on a port of the target cluster by accident. The request therefore expires if this broker gets a new address, or if the
+   * target cluster stops responding.
    */
   readonly alone?: Address & { readonly hasTopics: boolean };
 };
@@ -66,12 +66,11 @@ export function rejoinError(logDirectory: DataDirectory, clusterId: string | und
 }
 
 /**
- * Carries out the stored rejoin request, if there is one. Resets the data directory, so that the broker joins the requested cluster as if
- * it had a new disk.
- *
- * Exception: nothing is reset if the broker was the only voter of its cluster, and has topics or records. Its request may have expired.
- * @returns the request in that case, otherwise undefined. The broker must then check the request with its peers before it serves clients
- * @throws ClusterMismatchError if the directory has records
+ * Executes the stored rejoin request, if there is one. Resets the data directory, so that the broker joins the requested cluster as if it
+ * had a new disk. Skips the reset if the broker was the only voter of its cluster and has topics or records. Such a request may have
+ * expired, so the broker must check it with its peers before serving clients.
+ * @returns the request if the reset was skipped, otherwise undefined
+ * @throws ClusterMismatchError if a reset is due, but the directory has records
  */
 export async function followRejoinRequest(
   disk: Disk,

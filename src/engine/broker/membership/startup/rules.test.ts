@@ -32,7 +32,7 @@ test.each([
     sender: { isBootstrapping: true },
     yields: true,
   },
-])('the decision to accept a rejoin request is $yields if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
+])('acceptsRejoinRequest returns $yields if $when (C2)', ({ own = {}, sender = {}, expected = {}, yields }) => {
   expect(acceptsRejoinRequest(peerStatus(1, own), peerStatus(2, { sinceMs: 50n, ...sender }), { ...member(1), ...expected })).toBe(yields);
 });
 
@@ -41,7 +41,7 @@ test.each([
   { late: { sinceMs: 150n }, hasTopics: false, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: true, yields: false },
   { late: { sinceMs: 50n, hasRecords: false }, hasTopics: false, yields: true },
-])('bootstrap voters step down only for an older cluster that has records, or if they have no topics themselves: %o', ({
+])('bootstrap voters step down for an older cluster only if that cluster has records or they have no topics: %o', ({
   late,
   hasTopics,
   yields,
@@ -125,7 +125,7 @@ test.each<[string, Peer[], seconds: number | undefined, isEmpty?: boolean]>([
   ['its voters are silent', [silent(1), silent(2), silent(3), up(4), theirs(6)], undefined],
   ['its voters run alone, and may step down', [theirs(1, [member(1)]), theirs(2, [member(2)]), up(4)], undefined],
   ['it has records', [theirs(1), theirs(2), theirs(3), up(4)], undefined, false],
-])('a new broker that has heard of a cluster makes the expected decision to stay or leave if %s', (_, peers, seconds, isEmpty = true) => {
+])('a new broker that has heard of a cluster decides correctly whether to leave it if %s', (_, peers, seconds, isEmpty = true) => {
   const facts = {
     own: peerStatus(5, { ...log, ...noLog }),
     isEmpty,
@@ -158,7 +158,7 @@ test.each([
   { lastEpoch: 6, uptimeMs: 30_000, waits: true },
   { lastEpoch: 5, uptimeMs: 30_000, waits: false },
   { lastEpoch: 6, uptimeMs: 60_000, waits: false },
-])('after a cold start, a voter extends its wait only for a voter with a more recent log, and for a limited time: %o', ({
+])('after a cold start, a voter waits longer (up to a limit) only if another voter has a more recent log: %o', ({
   lastEpoch,
   uptimeMs,
   waits,

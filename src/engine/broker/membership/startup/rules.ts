@@ -16,8 +16,8 @@ const silentPeersGraceMs = 10_000;
  */
 const silentObserversGraceMs = 3000;
 /**
- * Limits how long a restarted voter keeps deferring its election in favour of a voter with a more recent metadata log. The limit is needed
- * because the other voter may be unable to win.
+ * A restarted voter defers its election if another voter has a more recent metadata log. It waits at most this long, because the other
+ * voter may be unable to win.
  */
 const laterVoterGraceMs = 60_000;
 
@@ -43,8 +43,9 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * This broker has formed a new cluster while the peer `late` was unreachable. Now the peer responds, and belongs to another cluster.
- * The older cluster normally wins. But a new cluster with topics wins if the peer has no records and is its cluster's only voter.
+ * Decides which cluster survives if this broker has formed a new cluster while the peer `late` was unreachable. The peer now responds, and
+ * belongs to another cluster. The older cluster normally wins. Exception: the new cluster wins if it has topics, and the peer is a sole
+ * voter without records.
  * @returns true if this broker must join the peer's cluster, false if it must ask the peer to join the new cluster
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
@@ -104,8 +105,8 @@ export interface StartFacts {
 export type StartDecision =
   | { readonly action: 'wait'; readonly reason: string }
   /**
-   * The broker may proceed. If `isProvisional` is set, the broker leads although its metadata log may be stale. It must then keep comparing
-   * that log with its peer's log.
+   * The broker may proceed. If `isProvisional` is set, the broker becomes the leader although its metadata log may be stale. It must then
+   * keep comparing its log with the peer's log.
    */
   | { readonly action: 'go on'; readonly isProvisional?: boolean }
   /** The broker must leave its cluster, because the peer at `address` has a different cluster id than the local data directory. */
@@ -154,8 +155,8 @@ function decideAlone(facts: StartFacts): StartDecision {
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // A cluster of two brokers has only one voter, which is this broker. So the peer cannot have become leader. If the peer does not
-  // respond in time, this broker can safely lead without it.
+  // In a cluster of two brokers, this broker is the only voter, so the peer cannot have become leader. This broker can therefore safely
+  // lead if the peer does not respond in time.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
@@ -179,8 +180,8 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
     reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
   });
   if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
-  // Stop waiting if another voter is already allowed to start elections. That voter either never restarted or has finished its own wait.
-  // This rule ensures that waiting never delays a failover.
+  // Stop waiting if another voter may already start elections, so that the wait never delays a failover. Such a voter either has not
+  // restarted or has finished its own wait.
   if (voters.some(({ isElectionDeferred }) => !isElectionDeferred)) return goOn;
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
@@ -204,15 +205,16 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
  */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // A voter's DNS entry may be stale, and point to a broker of another cluster. So never leave because of a response from such an address.
+  // Never leave the cluster because of a response from a voter's DNS name. The DNS entry may be stale, and point to a broker of another
+  // cluster.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * A new broker takes its cluster id from the first peer that responds. That peer may belong to a dead cluster, whose voters have moved to
- * another cluster. This function decides whether the new broker, which has no data yet, follows those voters.
+ * Decides whether a new, empty broker leaves a dead cluster. A cluster is dead if its voters have moved to another cluster. A new broker
+ * can end up in a dead cluster, because it takes its cluster id from the first peer that responds.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -236,8 +238,8 @@ function findReplacedVoters(own: Pick<PeerStatus, 'clusterId' | 'voters'>, other
 }
 
 /**
- * Whether a peer belongs to another cluster that has finished bootstrapping. During the bootstrap, the two brokers can still end up in the
- * same cluster: the peer either abandons its new cluster, or asks this broker to join that cluster.
+ * Whether a peer belongs to another cluster that has finished bootstrapping. A peer that is still bootstrapping does not count, because the
+ * two brokers can still end up in the same cluster.
  */
 function isUnrelated(own: StartFacts['own'], { answer }: Peer): boolean {
   return typeof answer === 'object' && answer.clusterId !== null && answer.clusterId !== own.clusterId && !answer.isBootstrapping;

@@ -91,7 +91,7 @@ test('a provisional leader stops if its peer has newer metadata (C7)', () => {
 test.each([
   { records: [], rejoins: true },
   { records: topicRecords('orders', createUuid(9), [1]), rejoins: false },
-])('a single broker that accepts a rejoin request rejoins automatically only if it has no topics: $rejoins (C2)', ({
+])('a single broker accepts a rejoin request, but rejoins automatically only if it has no topics: $rejoins (C2)', ({
   records,
   rejoins,
 }) => {

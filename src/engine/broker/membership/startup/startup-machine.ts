@@ -65,8 +65,8 @@ export class StartupMachine {
    */
   readonly #addresses: readonly Address[];
   /**
-   * The Raft leader epoch when this broker started. A peer with records from a later epoch can prove that the local log is stale.
-   * The epoch of the last local record cannot serve this purpose, because a power failure can remove the latest records.
+   * The Raft leader epoch when this broker started. If a peer has records from a later epoch, the local log may be stale. The epoch of the
+   * last local record is not used for this check, because a power failure can remove the latest records.
    */
   readonly #epochAtStart: number;
   /**
@@ -81,8 +81,8 @@ export class StartupMachine {
   readonly #responders = new Map<string, PeerStatus>();
   #state: StartupState = { name: 'joining' };
   /**
-   * The value of `--peers` when this broker last registered. A restarted broker need not wait for peers that have been retired. It assumes
-   * that only peers in this list can have been retired.
+   * The value of `--peers` when this broker last registered. After a restart, the broker does not wait for retired peers. Only a peer in
+   * this list can count as retired.
    */
   #formerPeers: readonly string[];
   /**
@@ -107,8 +107,8 @@ export class StartupMachine {
   }
 
   /**
-   * The current start-up state. Raft's state and the broker's registration can change without notice to this state machine. So this getter
-   * recomputes the state from them, unless the state is `steppingDown` or `stopped`.
+   * The current start-up state. The getter recomputes it from Raft's state and the broker's registration, because these can change without
+   * notifying this state machine. The states `steppingDown` and `stopped` are returned unchanged.
    */
   get state(): StartupState {
     const state = this.#state;
@@ -167,8 +167,8 @@ export class StartupMachine {
     const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
     if (isOtherCluster(own, sender)) {
       if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
-      // The local cluster has just formed, and the sender belongs to an older cluster. The sender matters only if it is one of the
-      // brokers in `--peers`. A request does not prove that, so poll those brokers now.
+      // The local cluster has just formed, and the sender belongs to an older cluster. This matters only if the sender is listed in
+      // `--peers`. Its request cannot prove that, so poll the listed brokers now.
       else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
     } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
     else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
@@ -222,8 +222,8 @@ export class StartupMachine {
     if (this.#is('steppingDown', 'stopped')) return;
     const isDeferred = this.#is('electionDeferred');
     if (this.#progress !== 'joining') {
-      // This broker has registered, so the cluster has a controller. Elections no longer need to be deferred.
-      // Exception: a stale local log may still name this broker as the only voter. Then wait until the current voter set is replicated.
+      // Allow elections, because this broker has registered, so the cluster has a controller. But keep deferring them if the local log
+      // names this broker as the only voter. That log may be stale, so wait until the current voter set is replicated.
       if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
       return;
     }
@@ -271,7 +271,7 @@ export class StartupMachine {
       );
   }
 
-  /** Abandons the local metadata log in favour of the log of `peer`. The state changes from any state to `steppingDown` or `stopped`. */
+  /** Abandons the local metadata log in favour of the log of `peer`. The next state is `steppingDown` or `stopped`. */
   #stepDown(peer: PeerStatus): void {
     const { clusterId, logEndOffset } = this.#raft;
     if (this.#is('steppingDown', 'stopped')) return;
@@ -286,8 +286,8 @@ export class StartupMachine {
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
-    // This broker may be the only voter, have its own data, and still be waiting for its peers before its first election.
-    // Such a broker will ask its peers again at its next start. So it does not need to store the rejoin request.
+    // Do not store the rejoin request if this broker will ask its peers again at its next start. This applies if the broker is the only
+    // voter, has its own data, and is still deferring its first election.
     const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
     this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
   }
@@ -384,8 +384,8 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the addresses at which to look for a member. Its address in the metadata log may be outdated, and another cluster may now use
-   * that port. So this method returns that address only if `--peers` lists it too. Otherwise it returns all of `--peers`.
+   * Returns the addresses at which to look for a member. If `--peers` lists the member's address from the metadata log, returns only that
+   * address. Otherwise returns all of `--peers`, because the address may be outdated and now belong to another cluster.
    */
   #findPeersOf(member: Member): readonly Address[] {
     const same = this.#broker.peers.filter((address) => isSameAddress(address, member));

@@ -144,8 +144,8 @@ function readFailure(error: unknown): PeerResponse | undefined {
 }
 
 /**
- * Reads the `--peers` addresses that an earlier run has saved. Returns an empty list if the file is unreadable.
- * An empty list is safe. At worst, this broker waits for more peers than necessary before it becomes the controller.
+ * Reads the `--peers` addresses that an earlier run has saved. Returns an empty list if the file is unreadable. At worst, this broker then
+ * waits for more peers than necessary before it becomes the controller.
  */
 function readPeers(disk: Disk, path: string): readonly string[] {
   try {

@@ -1,4 +1,4 @@
-/** The states, events and effects of start-up. docs/internals/raft.md, "Start-up", lists the transitions. */
+/** The states, events and effects of the start-up state machine. For its transitions, see "Start-up" in docs/internals/raft.md. */
 import type { MetadataImage } from '#metadata';
 import type { Address } from '#platform';
 import type { PeerStatus } from '#protocol/extensions/compare-clusters.ts';
@@ -43,8 +43,8 @@ export interface PeerResponse {
 }
 
 /**
- * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster. `expected` is the
- * broker id and address that the sender expects the receiver to have.
+ * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster. `expected` is then
+ * the broker id and address that the receiver should have.
  */
 export interface Call {
   readonly address: Address;

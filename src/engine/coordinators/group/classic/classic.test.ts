@@ -312,7 +312,7 @@ describe('static members (KIP-345)', () => {
     expect(restarted.members).toHaveLength(2);
   });
 
-  test('with JoinGroup version 8, the response to a restarted static group leader contains its old member id as leader id', () => {
+  test('in JoinGroup version 8, a restarted static group leader gets its old member id as the leader id', () => {
     const groups = new TestCoordinator();
     const { leader } = staticGroup(groups);
 

@@ -40,8 +40,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerMember, Assignment> imple
   /** Member id of the owner of each partition, by topic id. A member owns a partition until it has confirmed the revocation. */
   readonly #owners: Map<string, Map<number, string>>;
   /**
-   * Set only if this group is a copy. Tracks copy on write: contains the topics for which this group already has its own map of partition
-   * owners.
+   * Copy-on-write state: the topics whose map of partition owners has already been copied. Undefined unless this group is a copy of another
+   * group.
    */
   readonly #topicsWithCopiedOwners: Set<string> | undefined;
   #emptySince: number;

@@ -29,7 +29,7 @@ export function checkCommitEpoch<Member extends ModernMember>(
   throw epochError(member, epoch, inTransaction ? 'ILLEGAL_GENERATION' : errorOf(member));
 }
 
-/** Checks the member id and member epoch of an OffsetFetch request. @throws KafkaError as {@link checkCommitEpoch} */
+/** Checks the member id and member epoch of an OffsetFetch request. @throws KafkaError in the same cases as {@link checkCommitEpoch} */
 export function checkFetchEpoch<Member extends ModernMember>(
   group: ModernGroup<Member, unknown>,
   memberId: string | null,

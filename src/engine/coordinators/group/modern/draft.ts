@@ -9,8 +9,8 @@ import type { ModernGroup } from './modern-group.ts';
 import type { ModernMember } from './reconcile.ts';
 
 /**
- * Minimum number of members in a large group. A smaller group gets a new target assignment after every change, because the computation is
- * fast.
+ * A group with at least this many members counts as large. Smaller groups get a new target assignment after every change, because computing
+ * it is fast.
  */
 const largeGroupSize = 100;
 /**

@@ -167,7 +167,7 @@ export class ShareRequests {
     return { records: [], response: group instanceof ShareGroup ? [...group.initialized.values()] : [] };
   }
 
-  /** @throws KafkaError GROUP_ID_NOT_FOUND; NON_EMPTY_GROUP */
+  /** @throws KafkaError GROUP_ID_NOT_FOUND if there is no such share group, or NON_EMPTY_GROUP if the group has members */
   checkIsEmpty(groupId: string): GroupDecision<true> {
     this.requireEmpty(groupId);
     return { records: [], response: true };

@@ -15,7 +15,7 @@ export function describeStreamsGroup(group: StreamsGroup, topics: TopicsImage): 
   return {
     groupState: group.stateName,
     groupEpoch: group.groupEpoch,
-    // No assignment is computed for an empty group.
+    // Report the group epoch for an empty group, because no assignment is computed for such a group.
     assignmentEpoch: group.isEmpty ? group.groupEpoch : group.targetEpoch,
     assignorName: 'sticky',
     topology: describeTopology(group, topics),

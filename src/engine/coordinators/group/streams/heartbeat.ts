@@ -36,8 +36,8 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
 }
 
 /**
- * Lets a static member leave temporarily. The member keeps its tasks until its session expires. It immediately loses the tasks that it had
- * to revoke.
+ * Lets a static member leave temporarily. Tasks with a pending revocation are released immediately. The member keeps its other tasks until
+ * its session expires.
  */
 export function leaveTemporarily(draft: StreamsGroupDraft, member: StreamsMember): void {
   const epochs = { memberEpoch: staticLeaveEpoch, previousMemberEpoch: staticLeaveEpoch };

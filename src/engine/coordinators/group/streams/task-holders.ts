@@ -13,7 +13,7 @@ interface Holder {
 export class TaskHolders {
   readonly #byTask: Map<string, readonly Holder[]>;
 
-  /** @param original the instance to copy, in constant time. It must not change while the copy is used. */
+  /** @param original an instance to copy. Copying takes constant time, but the original must not change while the copy is in use. */
   constructor(original?: TaskHolders) {
     this.#byTask = forkOf(original === undefined ? undefined : original.#byTask);
   }

@@ -10,7 +10,7 @@ test.each([
     throttledRate: 100,
     expected: '2 moves, 512 B to copy, time unknown at up to 100 B/s per broker',
   },
-])('the remaining work reads "$expected"', ({ expected, ...work }) => {
+])('the remaining work of a goal is described as "$expected"', ({ expected, ...work }) => {
   expect(describeWork({ remainingMoves: 2, ...work })).toBe(expected);
 });
 

@@ -9,7 +9,7 @@ const protobufToken =
   /("(?:[^"\\]|\\.)*")|^ *(syntax|package|import|option|message|enum|oneof|repeated|optional|required|reserved)\b|\b(\d+)\b|\b(?:[su]?int\d\d|s?fixed\d\d|double|float|bool|string|bytes)\b/g;
 
 export interface CodeProps {
-  /** At most a few thousand characters. JSON text may be cut off anywhere at its end, but must not start inside a string. */
+  /** The text to show, at most a few thousand characters. JSON text may be truncated, but must not start inside a string. */
   readonly text: string;
   readonly isJson: boolean;
   /** True if the text is one line of a Protobuf schema. */

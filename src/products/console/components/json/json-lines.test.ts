@@ -23,6 +23,6 @@ test('a folded object or array is one line', () => {
   expect([...linesOf(text, (_, depth) => depth === 1)].map(({ kind }) => kind)).toEqual(['open', 'folded', 'folded', 'close']);
 });
 
-test('deeply nested JSON has few lines', () => {
+test('JSON that is nested 5,000 levels deep is shown in only 61 lines', () => {
   expect([...linesOf('['.repeat(5_000) + ']'.repeat(5_000), () => false)]).toHaveLength(61);
 });

@@ -10,7 +10,7 @@ const linesPerStep = 100;
 /** Number of characters that are shown before the user clicks "more": `valueLength` for one JSON value, and `textLength` for other text. */
 const valueLength = 500;
 const textLength = 10_000;
-/** Characters that a click on "more" adds. */
+/** Number of additional characters to show after each click on "more". */
 const charactersPerStep = 20_000;
 
 /** A field that the user has clicked. */
@@ -20,7 +20,7 @@ export interface JsonField {
   readonly json: string | undefined;
 }
 
-/** What users can do with the fields of a value. */
+/** The actions that users can apply to the fields of a JSON value. */
 export interface FieldActions {
   /** Paths of the JSON fields that the table shows as columns. */
   readonly columns: readonly string[];

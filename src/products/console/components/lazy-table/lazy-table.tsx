@@ -18,7 +18,7 @@ export interface LazyColumn<Row> extends Column<Row> {
 export interface LazyTableProps<Row> extends Omit<DataTableProps<Row>, 'rows' | 'columns'> {
   readonly columns: readonly LazyColumn<Row>[];
   readonly rows: LazyRows<Row>;
-  /** Height of a row in pixels, as in the style sheet. Default: as in lazy-table.css. */
+  /** Height of a row in pixels. It must match the style sheet. Default: the height in lazy-table.css. */
   readonly rowHeight?: number;
   /** The key of the highlighted row. */
   readonly current?: string | undefined;

@@ -9,7 +9,7 @@ export interface LazyRows<Row> {
   readonly list: unknown;
   /** Undefined if the row is not loaded yet. */
   at(index: number): Row | undefined;
-  /** The table calls this when other rows come into view. */
+  /** Called by the table when the range of visible rows changes. */
   show(start: number, end: number): void;
 }
 
@@ -62,7 +62,7 @@ export function useLazyRows<Row>(
   };
 }
 
-/** Rows that are already loaded. */
+/** Wraps rows that are already loaded as `LazyRows`. */
 export function rowsOf<Row>(rows: readonly Row[]): LazyRows<Row> {
   return { total: rows.length, list: undefined, at: (index) => rows[index], show: () => {} };
 }

@@ -1,7 +1,7 @@
 import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
-/** Rows that are rendered above and below those in view, so that slow scrolling shows no gaps. */
+/** Number of extra rows to render above and below the visible rows, so that slow scrolling shows no gaps. */
 const margin = 10;
 
 /** Number of rows that a new table renders per frame. Rendering all rows at once would block the page. */

@@ -19,7 +19,7 @@ const colors = 4;
 
 interface Series {
   readonly name: string;
-  /** One value for each time. Null if it is unknown. */
+  /** One value for each timestamp; null where the value is unknown. */
   readonly values: readonly (number | null)[];
 }
 

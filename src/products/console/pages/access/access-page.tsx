@@ -15,7 +15,7 @@ const views: readonly { readonly name: string; readonly title: string; readonly 
   { name: 'quotas', title: 'Quotas', View: QuotasView },
 ];
 
-/** `/access/users`, `/access/acls` and `/access/quotas`. */
+/** The page for `/access/users`, `/access/acls` and `/access/quotas`. */
 export default function AccessPage({ parts: [name] }: PageProps): JSX.Element {
   const current = views.find((view) => view.name === name) ?? views[0]!;
   return (

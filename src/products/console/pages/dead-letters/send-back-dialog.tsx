@@ -13,7 +13,7 @@ export interface SendBackDialogProps {
   readonly topic: string;
   /** Default: all dead letters of the topic. */
   readonly records?: readonly { readonly partition: number; readonly offset: number | string }[];
-  /** Further fields, at the top. */
+  /** Additional form fields, shown at the top of the dialog. */
   readonly children?: ComponentChildren;
   onSent?(): void;
   onClose(): void;

@@ -20,7 +20,7 @@ const refreshMs = 5_000;
 
 type Status = Awaited<ReturnType<typeof readStatus>>;
 
-/** The start page: what the cluster is, what is wrong with it, and what it is doing. */
+/** The start page, which shows the cluster's status, problems and activity. */
 export default function OverviewPage(): JSX.Element {
   const server = useServer();
   const mayChange = useMayChange();
@@ -75,7 +75,7 @@ export default function OverviewPage(): JSX.Element {
   );
 }
 
-/** Reads the status information that every user may see, and that a gateway also provides. */
+/** Reads the brokers and the number of topics. Every user may see this data, and a gateway provides it too. */
 async function readStatus(signal: AbortSignal) {
   const [{ brokers }, topics] = await Promise.all([api.listBrokers({}, { signal }), api.listTopics({ limit: 1 }, { signal })]);
   return { brokers, topics: topics.total };

@@ -3,7 +3,7 @@ import { api, useLoad } from '../../api.ts';
 import { hasStatus, registry } from '../../registry.ts';
 import { useMayChange } from '../../server.ts';
 
-/** The changes that the user can make, to a subject or to the whole registry. */
+/** Which changes the user may make to a subject or to the whole registry. */
 export interface RegistryStatus {
   readonly mayRegister: boolean;
   readonly mayDelete: boolean;

@@ -1,6 +1,6 @@
 import { findJsonError, indentJson } from '#text';
 
-/** An object or array is put on a single line only if that line has at most this length. */
+/** Maximum line length for printing an object or array on a single line. */
 const maxJoinedLength = 100;
 
 /** Indents the compact JSON of a registry. A short object or array, such as a field, stays on one line. Protobuf is already formatted. */

@@ -4,7 +4,7 @@ import { CommandList } from '../../components/command-list.tsx';
 import { curlCommand } from '../../components/curl-command.ts';
 import { baseUrl } from '../../connection/base-url.ts';
 
-/** Shown while the cluster has no topics: the commands that create, write and read one. */
+/** Shows the commands to create a topic, write to it and read from it. Displayed while the cluster has no topics. */
 export function FirstSteps(): JSX.Element {
   const brokers = useLoad((signal) => api.listBrokers({}, { signal }), []).data?.brokers ?? [];
   const commands = [

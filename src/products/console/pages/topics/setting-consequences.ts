@@ -24,8 +24,7 @@ async function describeOldRecords(topic: string, retentionMs: string): Promise<s
   if (Number(retentionMs) < 0) return undefined;
   const { partitions } = await api.listPartitions({ topic });
   const toDatetime = new Date(Date.now() - Number(retentionMs)).toISOString();
-  // Find the first offset at or after this time in each partition. To get these offsets, dry-run an offset reset for a group that does not
-  // exist.
+  // Find the first offset at or after this time in each partition, with a dry run of an offset reset for a nonexistent group.
   const { offsets } = await api.resetGroupOffsets({ group: `console-${Date.now()}`, dryRun: true, topics: [topic], toDatetime });
   const first = new Map(offsets.map(({ partition, newOffset }) => [partition, Number(newOffset)]));
   let [old, all] = [0, 0];

@@ -10,7 +10,7 @@ export interface TopicFactsProps {
   readonly topic: string;
   /** Undefined until the first response. */
   readonly data: Topic | undefined;
-  /** A change of this number reloads the retention settings. */
+  /** The component reloads the retention settings whenever this number changes. */
   readonly version: number;
 }
 

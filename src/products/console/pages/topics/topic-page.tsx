@@ -24,7 +24,7 @@ const views = [
   { name: 'settings', title: 'Settings', View: SettingsView },
 ];
 
-/** A view without a tab of its own. */
+/** The history view, which has no tab in the topic page. */
 const history = { name: 'history', View: lazy(async () => (await import('./records/keys/history-view.tsx')).HistoryView) };
 
 const refreshMs = 5_000;

@@ -26,9 +26,9 @@ export const stable: ClassicState = {
   },
 
   /**
-   * A restarted static member keeps its assignment without a rebalance, unless the group would now select another assignment protocol. A
-   * restarted group leader must not compute a new assignment. Since JoinGroup version 9, the response contains `skipAssignment` for this
-   * purpose (KIP-814). In older versions, the response contains the old member id as leader id, so the client does not act as group leader.
+   * Handles the restart of a static member. The member keeps its assignment without a rebalance, unless the group would now select another
+   * assignment protocol. A restarted group leader must not compute a new assignment, so it gets `skipAssignment` (KIP-814). Before
+   * JoinGroup version 9, it gets its old member id as leader id instead, and acts as an ordinary member.
    */
   staticMemberReplaced(group, previous, member, join, builder) {
     const { sessionTimeoutMs, rebalanceTimeoutMs, protocols } = member;

@@ -55,7 +55,7 @@ export class SubscriberPools {
     return least;
   }
 
-  /** Calls `change`, which adds or removes partitions of the member, and updates the pool of the member. */
+  /** Calls `change`, which adds or removes partitions of the member. Then updates the member's position in its pool. */
   change(member: MemberLoad, change: () => unknown): void {
     const pool = this.#bySubscription.get(member.member.topicIds)!;
     pool.remove(member);

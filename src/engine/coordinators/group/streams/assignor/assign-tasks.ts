@@ -23,7 +23,7 @@ export interface AssignableMember {
 interface TaskHistory {
   readonly active: Thread[];
   readonly standby: Thread[];
-  /** The most recent copies of the state, in descending order of their offsets. */
+  /** The most up-to-date copies of the task's state, highest offset first. */
   readonly copies: { readonly process: Process; readonly offset: bigint }[];
 }
 

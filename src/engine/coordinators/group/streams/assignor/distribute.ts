@@ -17,8 +17,8 @@ export interface Holders<Owner> {
 }
 
 /**
- * Limits on how many tasks of one subtopology a process or thread may get. The limit is either its proportional share (rounded down or up),
- * or there is no limit.
+ * Limits on how many tasks of one subtopology a process or thread may get: its proportional share rounded down, its share rounded up, or
+ * any number.
  */
 const spreadLimits = ['rounded down', 'rounded up', 'none'] as const;
 type SpreadLimit = (typeof spreadLimits)[number];
@@ -44,8 +44,8 @@ export function* distribute<Owner>(
 ): Steps<ReadonlyMap<Owner, ReadonlySet<Task>>> {
   if (weights.size === 1) return new Map(weights.keys().map((owner) => [owner, new Set(tasks)]));
   const distribution = new Distribution(tasks, weights, holdersOf);
-  // Start with the tasks whose state exists on only one owner. If an owner has too many tasks, it then loses tasks whose state also exists
-  // on another owner.
+  // First assign the tasks whose state exists on only one owner. An overloaded owner then loses the other tasks, whose state also exists
+  // elsewhere.
   const { single = [], several = [] } = Object.groupBy(tasks, (task) => (holdersOf(task).all.length > 1 ? 'several' : 'single'));
   let open = [...single, ...several];
   for (const kind of ['active', 'recent'] as const)
@@ -107,7 +107,7 @@ class Distribution<Owner> {
   readonly #holdersOf: (task: Task) => Holders<Owner>;
   readonly #total: Shares<Owner>;
   readonly #sharesOf: (task: Task) => Shares<Owner>;
-  /** Owners that have their full share of tasks, and cannot make room through any chain of task swaps. */
+  /** Owners that cannot take another task. They have their full share, and no chain of task swaps can make room. */
   readonly #deadEnds = new Set<Owner>();
   #searchSteps: number;
 
@@ -138,8 +138,8 @@ class Distribution<Owner> {
   }
 
   /**
-   * Gives a task to an owner that already has the task's state. A full owner makes room by passing one of its other tasks on. The receiver
-   * must have the state of the passed task, and may have to make room in the same way. @returns false if no such chain of swaps exists
+   * Gives a task to an owner that already has the task's state. If that owner is full, it passes one of its tasks to another owner that has
+   * the state for it. This can repeat, forming a chain of swaps. @returns false if no such chain exists
    */
   *swapIn(task: Task): Steps<boolean> {
     const swaps = new Map<Owner, Swap<Owner>>();

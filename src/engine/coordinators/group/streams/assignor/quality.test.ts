@@ -83,7 +83,7 @@ test('when processes join one by one, each process stays within two tasks of its
   );
 });
 
-test('after a cold start, no task has to restore its state if a balanced assignment without restores exists', () => {
+test('after a cold start, the assignor finds a balanced assignment that needs no state restore, if one exists', () => {
   const disks = fc.tuple(groups, topologies).chain(([group, topology]) => {
     const before = rebalance(startGroup(group), topology);
     const tasks = group.flatMap((_, process) => tasksOf(before, process));

@@ -115,7 +115,7 @@ test.each<{
     status: statusCodes.incorrectlyPartitionedTopics,
     detail: 'store has 1 partitions, but needs 2',
   },
-])('there are no tasks if $problem', ({ subtopology, topics, status, detail }) => {
+])('a streams group has no tasks if $problem', ({ subtopology, topics, status, detail }) => {
   const { problem, taskGroups } = configure([subtopology], topics);
 
   expect(problem).toEqual({ statusCode: status, statusDetail: expect.stringContaining(detail) });

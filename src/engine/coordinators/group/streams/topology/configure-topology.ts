@@ -67,8 +67,8 @@ function checkSourceTopics(subtopologies: readonly Subtopology[], existing: Coun
 }
 
 /**
- * Checks the limit on the number of tasks. Exceeding the limit is reported as a member status instead of an error, because a running group
- * can reach it when its topics get more partitions.
+ * Checks the limit on the number of tasks. Too many tasks cause a member status, not an error, because a running group can exceed the limit
+ * when its topics get more partitions.
  */
 function checkTaskCount(taskGroups: readonly TaskGroup[]): void {
   const count = taskGroups.reduce((sum, { tasks }) => sum + tasks, 0);

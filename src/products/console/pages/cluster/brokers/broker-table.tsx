@@ -27,7 +27,7 @@ export interface BrokerTableProps {
   /** Empty if brokers cannot be stopped from the page. */
   readonly faults: readonly BrokerFaults[];
   readonly disks: ReadonlyMap<number, readonly LogDir[]> | undefined;
-  /** Undefined in a gateway. */
+  /** The goals of the cluster; undefined if the server is a gateway. */
   readonly goals: Goals | undefined;
   onChanged(): void;
 }

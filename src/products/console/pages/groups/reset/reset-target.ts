@@ -3,7 +3,7 @@ import type { Group } from '../types.ts';
 
 type ResetInput = Omit<Parameters<typeof api.resetGroupOffsets>[0], 'group' | 'dryRun'>;
 
-/** The form of the reset dialog, as text. */
+/** The field values of the dialog that resets offsets, as text. */
 export interface ResetForm {
   /** Empty for all topics. */
   readonly topic: string;
@@ -55,7 +55,7 @@ function toScope({ topic, partitions, to }: ResetForm, offsets: Group['offsets']
   if (given === undefined) return undefined;
   if (given.length > 0) return { topics: [{ topic, partitions: given }] };
   if (to !== 'back' && to !== 'forward') return { topics: [topic] };
-  // A partition without a committed offset cannot be shifted.
+  // Shift only the partitions that have a committed offset.
   const committed = offsets.filter((each) => each.topic === topic && each.currentOffset !== null);
   return { topics: [{ topic, partitions: committed.map(({ partition }) => partition) }] };
 }

@@ -31,7 +31,10 @@ export async function checkSchema(subject: string, content: SchemaContent, signa
   }
 }
 
-/** @param text the schema that was checked */
+/**
+ * Shows the result of checking a schema's validity and compatibility.
+ * @param text the schema that was checked
+ */
 export function CheckResult({ check, text, goTo }: { check: Check; text: string; goTo(position: Position): void }): JSX.Element {
   switch (check.kind) {
     case 'new':

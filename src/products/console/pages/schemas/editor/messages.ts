@@ -1,6 +1,6 @@
 /** Parses the registry's messages. Confluent's API returns them only as text, and other registries word them differently. */
 
-/** Both count from 1. */
+/** A position in a schema's text. Line and column both count from 1. */
 export interface Position {
   readonly line: number;
   readonly column: number;

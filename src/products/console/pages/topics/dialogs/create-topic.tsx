@@ -73,7 +73,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
       setCopied((previous) => previous ?? 0);
       const keepsPartition = Number(partitions) >= original.partitions;
       copy.current ??= copyRecords({ from: original.name, to: name, keepsPartition, signal: closing.signal });
-      // After an error, the next call continues with the records that are still missing.
+      // If the user retries after an error, this call copies only the records that are still missing.
       await copy.current.run({ signal: closing.signal, onProgress: setCopied });
     }
     onCreated(name);
@@ -138,7 +138,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   );
 }
 
-/** The settings that differ from those of a new topic. */
+/** Returns the settings that the topic overrides. */
 async function changedSettings(topic: string, signal: AbortSignal): Promise<Record<string, string>> {
   const { config: settings } = await api.getTopicConfig({ topic, changed: true }, { signal });
   return Object.fromEntries(settings.flatMap(({ name, value, source }) => (source === 'topic' && value !== null ? [[name, value]] : [])));

@@ -20,7 +20,7 @@ export interface DeleteTopicProps {
 
 const shownGroups = 8;
 
-/** Deletes a topic or its records. First says what is lost, and which groups read the topic. */
+/** Dialog that deletes a topic or its records. Before the deletion, it shows what will be lost and which groups read the topic. */
 export function DeleteTopic({ topic, isOnlyRecords = false, onDeleted, onClose }: DeleteTopicProps): JSX.Element {
   const [typed, setTyped] = useState('');
   const { data, error, reload } = useLoad(

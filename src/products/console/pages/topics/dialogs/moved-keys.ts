@@ -3,8 +3,8 @@
  * hash of the key modulo the partition count.
  */
 export function shareOfMovedKeys(before: number, after: number): number {
-  // The pairs of old and new partition repeat after the least common multiple of the two partition counts. Below that multiple, a hash
-  // keeps its partition only if the hash is smaller than both counts.
+  // The mapping from old to new partition repeats with a period: the least common multiple of the two partition counts. Within one period,
+  // only the hashes that are smaller than both counts keep their partition.
   const leastCommonMultiple = (before * after) / greatestCommonDivisor(before, after);
   return 1 - Math.min(before, after) / leastCommonMultiple;
 }

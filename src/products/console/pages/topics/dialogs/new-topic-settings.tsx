@@ -18,7 +18,7 @@ export interface NewTopicSettingsProps {
 /** The settings that most users look for. */
 const common = ['cleanup.policy', 'retention.ms', 'retention.bytes'];
 
-/** The settings of a new topic: common and changed ones first, all others on request. */
+/** Form for the settings of a new topic. Shows common and changed settings first, and the others on request. */
 export function NewTopicSettings({ defaults, values, changed, onChange }: NewTopicSettingsProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const toField = ({ name, value, documentation }: NewTopicSetting) => (

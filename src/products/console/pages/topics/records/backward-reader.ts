@@ -22,7 +22,7 @@ export class BackwardReader implements RecordSource {
   readonly #buffer = new RecordBuffer();
   /** Records of the window that is being read, in the order of the log. */
   #window = new RecordBuffer();
-  /** The position at which the previously read time window starts. The current window ends there. */
+  /** The position at which the current time window ends. This is the start of the window that was read before. */
   #until = 'latest';
   /** Start time of the previously read time window. Undefined until the first window is read. */
   #startedAt: number | undefined;

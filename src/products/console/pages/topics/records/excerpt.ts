@@ -1,6 +1,6 @@
 import { endOfString } from '#text';
 
-/** Characters before a match that an excerpt keeps, if the cell is wide enough. */
+/** Number of characters that an excerpt shows before a match, if the cell is wide enough. */
 const maxContext = 16;
 
 /**

@@ -18,7 +18,9 @@ export class LiveTail {
   received = 0;
   /** Number of records that the topic has deleted before they could be read. */
   deleted = 0;
-  /** How far the view lags behind the producers. This is the age of the last record on arrival, minus the smallest such age seen so far. */
+  /**
+   * How far the view lags behind the producers. Measured as the age of the latest record when it arrived, minus the lowest such age so far.
+   */
   delayMs = 0;
   error: Error | undefined;
   #transactions = new OpenTransactions();
@@ -90,7 +92,7 @@ export class LiveTail {
     this.resume();
   }
 
-  /** Records per second. Call it regularly. */
+  /** Returns the number of records received per second. Call this method regularly, because each call adds a sample. */
   measureRate(): number {
     const now = performance.now();
     this.#history = [...this.#history.filter(({ time }) => time >= now - rateMs), { time: now, received: this.received }];
@@ -144,7 +146,10 @@ export class LiveTail {
 class OpenTransactions {
   readonly #open = new Map<string, NonNullable<KafkaRecord['transaction']>>();
 
-  /** Call it with each record, in the order of its partition. Returns the record to show. */
+  /**
+   * Tracks the transaction of a record, and returns the record to show. Must be called for every record, in offset order within each
+   * partition.
+   */
   track(record: KafkaRecord): KafkaRecord {
     const { partition, transaction } = record;
     if (!transaction) return record;

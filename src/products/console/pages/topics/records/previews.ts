@@ -38,8 +38,8 @@ export function previewOf(record: KafkaRecord, decoder: Decoder): PendingPreview
   const bytes = toBytes(isText ? content.slice(0, checkedLength) : content);
   if (bytes === null) return undefined;
   const remember = ({ text }: Decoded) => {
-    // Use the whole content only if its start was decoded as plain text. Plain text has the same length as its input, while a hex dump is
-    // longer.
+    // Only the start of the content was decoded. If that start is plain text, use the whole content. Plain text is recognized by its
+    // unchanged length, because a hex dump would be longer.
     const whole = isText && text.length === checkedLength && content.length > checkedLength ? content : text;
     const isJson = decoder.format !== 'text' && (whole.length > checkedLength ? /^\s*[{[]/.test(whole) : isJsonStructure(whole));
     const preview = { text: isJson ? readableJson(whole) : whole, isJson };

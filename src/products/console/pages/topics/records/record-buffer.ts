@@ -16,7 +16,7 @@ export class RecordBuffer {
   readonly records: KafkaRecord[] = [];
   /** How many records were removed. */
   removed = 0;
-  /** True to disable trimming. The owner must then stop adding records when the buffer {@link isFull}. */
+  /** True to keep all records, instead of removing the oldest. The caller must then stop adding records when the buffer {@link isFull}. */
   isHeld = false;
   #bytes = 0;
 

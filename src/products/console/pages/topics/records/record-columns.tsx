@@ -81,7 +81,7 @@ export function useRecordColumns(options: ColumnOptions): { columns: Column[]; l
     return {
       title: path,
       class: 'path bytes',
-      // The title needs room for its button.
+      // Make the column wide enough for its title and the title's button.
       width: widthOf(Math.max(lengthOf(path, texts), title.length + 3), 'title', 0.25),
       header: (
         <span class="field-title">
@@ -129,7 +129,7 @@ export function useRecordColumns(options: ColumnOptions): { columns: Column[]; l
   return { columns: [...shown, value, ...(hasHeaders ? [headers] : [])], lines };
 }
 
-/** Returns the first record of a growing list for which `has` is true. */
+/** Returns the first record for which `has` returns true. Keeps that result while the list grows. */
 function useFirst(records: readonly KafkaRecord[], has: (record: KafkaRecord) => boolean): KafkaRecord | undefined {
   const found = useRef<KafkaRecord>(undefined);
   found.current ??= records.find(has);

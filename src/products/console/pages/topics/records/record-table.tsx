@@ -22,12 +22,12 @@ export interface RecordTableProps extends Pick<LazyTableProps<KafkaRecord>, 'isF
   readonly records: readonly KafkaRecord[];
   readonly keys: Decoder;
   readonly values: Decoder;
-  /** Name of the record that is open, see {@link nameOfRecord}. */
+  /** Name of the record that the user has opened; see {@link nameOfRecord}. */
   readonly current: string | undefined;
   readonly selection: RecordSelection;
 }
 
-/** The records with a check mark, by their names. */
+/** The records that the user has selected, by `partition/offset`. */
 export interface RecordSelection {
   readonly records: ReadonlyMap<string, KafkaRecord>;
   toggle(record: KafkaRecord): void;

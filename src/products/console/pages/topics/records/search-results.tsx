@@ -20,7 +20,7 @@ export interface SearchResultsProps extends ListProps {
   readonly version: number;
 }
 
-/** The records that a query has found so far. Render it with a different key when the query changes. */
+/** Shows the records that a search has found so far. Give this component a new `key` when the query changes. */
 export function SearchResults({ topic, query, version, actions, ...table }: SearchResultsProps): JSX.Element {
   const update = useUpdates();
   const search = useMemo(() => new RecordSearch(topic, query, update), [version]);

@@ -6,7 +6,7 @@ import type { Decoded, PartDecoder } from '../../../decode/decoded.ts';
 export interface ShownRecord {
   readonly topic: string;
   readonly partition: number;
-  /** A string above 2^53. */
+  /** The offset is a string if it exceeds 2^53. */
   readonly offset: number | string;
   /** Milliseconds since 1970. */
   readonly timestamp: number | string;

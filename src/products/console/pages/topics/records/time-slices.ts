@@ -2,7 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { TimeSlice } from '../../../pause.ts';
 
 const updateIntervalMs = 100;
-/** The delay before the next update is this multiple of the browser's rendering time. */
+/** The browser's rendering time is multiplied by this factor to get the delay before the next update. */
 const pausePerFrame = 5;
 
 /** Yields the records unchanged, but regularly lets the browser handle user input. A fast stream would otherwise block the page. */
@@ -26,7 +26,7 @@ export function useUpdates(): () => void {
   return updates.request;
 }
 
-/** Calls a function at most every 100 ms, and less often if the browser takes long to show its changes. */
+/** Throttles calls of an update function to one per 100 ms. The calls are less frequent if the browser renders the updates slowly. */
 export class Updates {
   readonly #update: () => void;
   #timer: ReturnType<typeof setTimeout> | undefined;

@@ -21,7 +21,7 @@ export function conditionOf(path: readonly JsonStep[], operator: '=' | '!=', jso
   return name + operator + (json[0] === '"' ? `"${unquote(json)}"` : json);
 }
 
-/** Creates a pattern for the parts of a record that a search has found. Undefined if there is nothing to highlight. */
+/** Creates a regular expression that highlights the search matches in a record. Undefined if there is nothing to highlight. */
 export function patternOf(text: string, where: readonly string[]): RegExp | undefined {
   const sources = [...(text === '' ? [] : [sourceOfText(text)]), ...where.flatMap((condition) => sourceOfCondition(condition) ?? [])];
   return sources.length === 0 ? undefined : new RegExp(sources.join('|'), 'gi');
@@ -32,8 +32,8 @@ function escapePattern(text: string): string {
 }
 
 /**
- * Converts a search text to the source of a regular expression. The expression also matches the JSON-escaped text. It allows the spaces
- * that the viewer adds to JSON.
+ * Converts a search text to a regular expression pattern. The pattern also matches the text with JSON escapes, or with the spaces that the
+ * JSON viewer adds.
  */
 function sourceOfText(text: string): string {
   return `(?:${escapePattern(text).replaceAll(/(":|,) ?/g, '$1 ?')}|${escapePattern(JSON.stringify(text).slice(1, -1))})`;

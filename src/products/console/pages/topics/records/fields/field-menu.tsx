@@ -15,7 +15,7 @@ import { addFilter, RecordList, titleOfField, toggleColumn, useColumns } from '.
 
 const maxCountedRecords = 1_000;
 const maxShownValues = 8;
-/** Limits for building the list of JSON fields, which uses only the first lines of a sample of records. */
+/** Limits for listing the JSON fields of a topic. Only the first lines of a few records are examined. */
 const fieldLimits = { records: 100, lines: 200, fields: 60 };
 
 interface FieldMenuProps {

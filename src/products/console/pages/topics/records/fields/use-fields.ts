@@ -9,7 +9,7 @@ import { patternOf } from './conditions.ts';
 
 /** Shares state between the record table and the views of JSON fields, which are above and beside the table. */
 export const RecordList = createContext<{
-  /** The table keeps this up to date. */
+  /** The records in the table. The table updates this field. */
   records: readonly KafkaRecord[];
   /** Shows the values of a field above the table. */
   showField(path: string): void;

@@ -124,7 +124,7 @@ export class LatestReader implements RecordSource {
     for (const id of latest.keys()) this.#seen.add(id);
     this.#freeBytes = freeBytes;
     this.isFull = isFull;
-    // A search for one key is done with this partition once it has found the key.
+    // When searching for a single key, stop reading this partition once the key is found.
     const end = latest.size > 0 && (this.#query.key !== '' || this.#query.keyBase64 !== '') ? range.start : from;
     this.progress = { ...this.progress, scanned: this.progress.scanned + Number(range.end - end) };
     range.end = end;

@@ -7,7 +7,7 @@ const refreshMs = 5_000;
 
 interface BlockedNoticeProps {
   readonly topic: string;
-  /** The partitions of the list, such as `0,3`. Empty for all. */
+  /** The partitions that the record list shows, such as `0,3`. Empty means all partitions. */
   readonly partition: string;
 }
 

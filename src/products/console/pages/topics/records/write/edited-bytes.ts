@@ -8,7 +8,7 @@ export type EditFormat = 'json' | 'text' | 'hex' | 'file' | 'null';
 export interface EditedBytes {
   readonly format: EditFormat;
   readonly text: string;
-  /** The bytes before the first change, or the content of a file. */
+  /** The original bytes, until the user edits them. For the format `file`, the content of the chosen file. */
   readonly bytes?: Uint8Array;
 }
 

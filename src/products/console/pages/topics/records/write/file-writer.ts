@@ -58,7 +58,7 @@ class BufferedWriter implements FileWriter {
   }
 }
 
-/** Collects blobs, which browsers move to the disk if they are large, and then downloads them as one file. */
+/** Collects the output in blobs, and then downloads them as one file. Browsers move large blobs to the disk. */
 class DownloadWriter implements FileWriter {
   readonly #name: string;
   #parts: Blob[] = [];

@@ -27,7 +27,7 @@ export function ImportDialog({ topic, children, onSent, onClose }: ImportDialogP
   const input = useMemo(() => file ?? new Blob([text]), [file, text]);
   const { data: found, error, isLoading } = useLoad((signal) => checkImport(input, topic, signal), [input]);
   const keepsPartition = keeps.keepsPartition ?? found?.isResend ?? false;
-  // After an error, the same writer continues with the records that are still missing.
+  // Reuse the writer after an error, so that a retry writes only the remaining records.
   const writer = useMemo(() => new RecordWriter(readImport(input, { topic, ...keeps, keepsPartition })), [input, keeps, keepsPartition]);
   const closing = useMemo(() => new AbortController(), []);
   useEffect(() => () => closing.abort(), [closing]);

@@ -4,8 +4,8 @@ import { fetchAsUser } from '../../../../login/session.ts';
 import { pathOf } from '../../../../router.tsx';
 
 /**
- * Writes records that are given as JSON text, for the server to encode with a schema. Does not use the API client, because that client
- * takes only parsed JSON, and parsing rounds large numbers.
+ * Writes records that are given as JSON text. The server encodes them with a schema. Bypasses the API client, which takes only parsed JSON,
+ * because parsing rounds large numbers.
  * @throws KafkaHttpError
  */
 export async function postRecords(
@@ -16,7 +16,7 @@ export async function postRecords(
   const response = await fetchAsUser(`${baseUrl}/v1${pathOf('topics', topic, 'records')}?${new URLSearchParams(query)}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers },
-    // Send a single record without an array, so that its error does not mention an index.
+    // Do not wrap a single record in an array, so that an error message does not mention an array index.
     body: records.length === 1 ? records[0]! : `[${records.join(',')}]`,
   });
   const result = await response.json();

@@ -11,11 +11,11 @@ const SendDialog = lazy(() => import('./send-dialog.tsx').then((module) => modul
 export interface RecordActionsProps {
   /** Records of one topic. */
   readonly records: readonly ShownRecord[];
-  /** Called after records have been written again. */
+  /** Called after records have been resent. */
   onSent(): void;
 }
 
-/** Buttons that write records again. */
+/** Buttons that resend or edit existing records. */
 export function RecordActions({ records, onSent }: RecordActionsProps): JSX.Element | null {
   const [open, setOpen] = useState<'resend' | 'edit'>();
   const mayWrite = useMayChange();

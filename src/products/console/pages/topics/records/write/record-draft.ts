@@ -60,7 +60,7 @@ function findNumberError(text: string, max: number): string | undefined {
   return text === '' || (/^\d+$/.test(text) && Number(text) <= max) ? undefined : `Enter a whole number up to ${max}.`;
 }
 
-/** Yields the draft's record as many times as the user has requested copies. */
+/** Yields the requested number of copies of the draft's record. */
 export function* recordsOf(draft: RecordDraft, defaultPartition?: number): Generator<NewRecord, void, undefined> {
   const { topic, key, value, headers, partition, timestamp } = draft;
   const record: NewRecord = {

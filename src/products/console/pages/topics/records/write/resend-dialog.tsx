@@ -14,7 +14,7 @@ import { RecordWriter } from './record-writer.ts';
 import { usePartitionCount } from './use-partition-count.ts';
 
 export interface ResendDialogProps {
-  /** Records of one topic. */
+  /** The records to resend. They all come from the same topic. */
   readonly records: readonly ShownRecord[];
   onSent(): void;
   onClose(): void;
@@ -98,7 +98,7 @@ interface Keeps {
   readonly keepsErrorHeaders: boolean;
 }
 
-/** Creates the copies of records for a topic that the user has chosen. */
+/** Builds the records to resend: copies of `records` for the topic that the user has chosen. */
 function planResend(records: readonly ShownRecord[], topic: string, partitions: number | undefined, options: Keeps): NewRecord[] {
   return records.map((record) => {
     const { key, value, headers, partition, timestamp } = record;

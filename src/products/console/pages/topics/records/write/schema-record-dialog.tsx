@@ -15,7 +15,7 @@ export interface SchemaRecordDialogProps {
   readonly topic: string;
   /** The schema of the key or the value. Default: the latest version of the topic's subject. */
   readonly versions?: Partial<Record<RecordPart, VersionName>>;
-  /** More fields, above the others. */
+  /** Additional form fields, shown above the dialog's own fields. */
   readonly children?: ComponentChildren;
   onSent?(): void;
   onClose(): void;

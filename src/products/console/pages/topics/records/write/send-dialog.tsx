@@ -31,7 +31,7 @@ const rawInputs = { one: 'One record', several: 'Several records, from a file or
 const schemaInputs = { schema: 'One record, encoded with the schema of the topic', ...rawInputs, one: 'One record, without a schema' };
 const dialogs = { schema: SchemaRecordDialog, one: RecordDialog, several: ImportDialog };
 
-/** Writes new records, or a changed copy of one. */
+/** A dialog that writes new records, or an edited copy of an existing record. */
 export default function SendDialog({ topic, original, ...events }: SendDialogProps): JSX.Element | null {
   const [chosen, choose] = useState<keyof typeof dialogs>();
   const parts = usePartsWithSchema(topic);
@@ -60,7 +60,7 @@ function EditDialog(props: SendDialogProps & { original: ShownRecord }): JSX.Ele
 
 async function readDecodedValue({ topic, partition, offset, value }: ShownRecord, signal: AbortSignal): Promise<DecodedValue | undefined> {
   if (value?.[0] !== 0) return undefined;
-  // Send two requests. The first response names the Protobuf message, and the second response has the exact JSON text.
+  // Two requests are needed. `readRecordsPage` returns the name of the Protobuf message, and `decodeData` returns the exact JSON text.
   const [{ records }, { results }] = await Promise.all([
     api.readRecordsPage({ topic, partition, offset, limit: 1 }, { signal }),
     api.decodeData({ topic, data: [{ base64: toBase64(value) }] }, { signal }),
