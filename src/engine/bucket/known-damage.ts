@@ -54,9 +54,11 @@ export class KnownDamage {
   }
 
   /**
-   * Whether the bucket can be trusted to have all records of `log` below `endOffset`. Normally true. But a catalog that was built with
-   * missing or damaged entries may refer to deleted packs. With such a catalog, returns true only if the uploader has listed the existing
-   * packs and {@link isIntact} accepts the log.
+   * Whether the bucket can be trusted to have all records of `log` below `endOffset`.
+   * The catalog is built from the bucket's entries. If all of them were readable, the result is true.
+   * Otherwise the catalog may refer to deleted packs, so two conditions must hold:
+   * - The uploader has checked which packs exist.
+   * - The log is intact ({@link isIntact}).
    */
   isSelfContained({ unknownSequence }: Catalog, log: StoredLog, endOffset: bigint): boolean {
     return unknownSequence === 0 || (this.#hasListedPacks && this.isIntact(log, endOffset));

@@ -32,9 +32,9 @@ const announcementsPerInterval = 4;
  */
 const checksPerInterval = 2;
 /**
- * Threshold for detecting a paused process. The owner and the successor each poll in a loop. A gap between two iterations counts as a pause
- * if it exceeds both this value and `bucket.idle.interval.ms`. The successor's value is higher, because its loop also waits for bucket
- * requests.
+ * The owner and the successor each run a polling loop. A long gap between two iterations suggests that the process was paused. The gap must
+ * exceed both `bucket.idle.interval.ms` and this minimum.
+ * The successor has a higher minimum, because its loop also waits for responses from the bucket.
  */
 const minPauseMs = { owner: 1200, successor: 2000 };
 /**
@@ -85,14 +85,15 @@ export function describeWriter({ writer }: EntryHead, ownClusterId?: string): st
 }
 
 /**
- * Whether another cluster has taken over this cluster's prefix. Two conditions must hold for the newest bucket entry (`head`). Its writer
- * token is not one of this cluster's tokens, and its sequence number is higher than `known.sequence`.
+ * Whether another cluster has taken over this cluster's prefix. The sign of a takeover is a new entry with an unknown writer token.
+ * @param known what this cluster's metadata log says about the prefix
+ * @param head the newest entry in the bucket
  */
 export function isTakenOver(known: Ownership | undefined, head: EntryHead): boolean {
   return known?.prefixId === head.prefixId && head.sequence > known.sequence && !known.tokens.includes(head.writerToken);
 }
 
-/** Builds the error message for a configured bucket prefix that lacks this cluster's tiered records. */
+/** Builds an error message: the cluster has moved old records to a bucket, but `--bucket` points to a prefix without them. */
 export function explainOtherPrefix(location: string, topics: readonly string[], problem = 'is another bucket'): string {
   return (
     `the old records of ${topics.slice(0, 3).join(', ')}${topics.length > 3 ? ' and other topics' : ''} are only in the bucket of this cluster, and ${location} ${problem}. ` +
@@ -131,8 +132,8 @@ export class Silence {
  */
 export class SuccessorWait {
   /**
-   * Measures the time since the owner last wrote an entry. Starts when this cluster has written to the bucket that it wants to take over.
-   * Undefined before that, and reset by {@link restart}.
+   * Measures how long the current owner has written no entry. Undefined until this cluster has announced its takeover.
+   * {@link restart} makes it undefined again.
    */
   #silence: Silence | undefined;
   #announcedAt = never;
@@ -163,8 +164,8 @@ export class SuccessorWait {
   }
 
   /**
-   * Restarts the wait for the takeover if this cluster has not written its takeover announcement for too long. A paused process or a
-   * hanging request can hide a bucket outage, during which even a live owner cannot write.
+   * Restarts the wait if this successor's last announcement is too old, for example because its process was paused. The bucket may have
+   * been down in the meantime. So the owner may be alive, even if it has written nothing.
    */
   #noticePause(now: number, idleIntervalMs: number): void {
     if (now - this.#announcedAt > Math.max(idleIntervalMs, minPauseMs.successor)) this.restart();
@@ -172,11 +173,15 @@ export class SuccessorWait {
 }
 
 /**
- * The lease state of one of the owner's brokers. The broker acknowledges records only in the first two states.
- * - `uncontested`: the broker knows of no successor, so the lease does not matter.
- * - `contested`: a successor waits, but cannot take over before the lease ends.
- * - `lapsed`: a successor waits, and the lease has ended. The owner's next entry renews the lease.
- * - `checking`: the broker was paused, and must look for a successor that it may have missed.
+ * This cluster owns a bucket prefix, and a new cluster (a successor) may want to take it over. This type is one broker's view of that.
+ *
+ * The broker acknowledges records in these states:
+ * - `uncontested`: the broker knows of no successor, so the owner lease does not matter.
+ * - `contested`: a successor is waiting, but the lease is still valid.
+ *
+ * It acknowledges no records in these states:
+ * - `lapsed`: a successor is waiting, and the lease has expired. This cluster can renew the lease by writing an entry.
+ * - `checking`: the broker's process was paused. The broker must check whether a successor appeared during the pause.
  * - `displaced`: a successor has taken over.
  */
 export type OwnerState = 'uncontested' | 'contested' | 'lapsed' | 'checking' | 'displaced';
@@ -193,25 +198,27 @@ export class OwnerLease {
   #recorded: RecordedState = 'uncontested';
   #endsAt = never;
   /**
-   * The last sign that a new cluster wants to take over the prefix. It is either that cluster's takeover notice in the bucket, or the
-   * writer token of an entry.
+   * The latest evidence of a successor that this broker has read from the bucket. It is one of:
+   * - The content of the successor's takeover announcement.
+   * - The writer token of the newest entry, if this broker does not recognize that token.
    */
   #lastSign: string | undefined;
   /**
-   * When the cluster that waits to take over the prefix was last seen active. Undefined if no cluster seems to be waiting, or if it has
-   * been inactive for too long. {@link renew} can also reset this time.
+   * This broker forgets a successor that stays silent for too long. This field holds the start time of that timeout.
+   * Undefined if no successor seems to be waiting.
    */
   #quietSince: number | undefined;
   #awakeAt: number;
   /** The latest attempt to read the bucket in order to detect a takeover. */
   #attempt = { startedAt: never, isRunning: false };
   /**
-   * The unfinished takeover check, if any. A check finishes only when a read of the bucket succeeds. This can take several attempts.
+   * The broker regularly reads the bucket to check for a takeover. A check stays open until one of its read attempts succeeds.
+   * Undefined if no check is open.
    */
   #openCheck: { readonly since: number; readonly isAfterPause: boolean } | undefined;
 
   /**
-   * @param sign the content of another cluster's takeover request, if the bucket contained such a request just before this broker started
+   * @param sign a successor's takeover announcement, read from the bucket just before this broker started. Undefined if there was none
    */
   constructor(now: number, idleIntervalMs: number, sign?: string) {
     this.#idleIntervalMs = idleIntervalMs;
@@ -249,11 +256,14 @@ export class OwnerLease {
     return this.expectsSuccessor && this.remainingMs(now) <= (leaseIntervals - 1 / checksPerInterval) * this.#idleIntervalMs;
   }
 
-  /** Updates this lease with two values from the metadata log: the recorded ownership state and `bucket.idle.interval.ms`. */
+  /**
+   * Updates this lease with the current values from the metadata log.
+   * @param recorded whether a successor is waiting (`contested`) or has taken over (`displaced`), according to that log
+   * @param idleIntervalMs the value of `bucket.idle.interval.ms`
+   */
   configure(now: number, recorded: RecordedState, idleIntervalMs: number): void {
     if (recorded === 'contested' && this.#recorded !== 'contested') this.#quietSince = now;
-    // After a takeover, clear `#quietSince`, so that `expectsSuccessor` becomes false. Otherwise, if this cluster later owned a prefix
-    // again, this broker would still expect the old successor.
+    // The successor has taken over, so it is no longer waiting. Forget it, because this cluster may own a prefix again later.
     if (recorded === 'displaced') this.#quietSince = undefined;
     this.#recorded = recorded;
     this.#idleIntervalMs = idleIntervalMs;
@@ -264,8 +274,8 @@ export class OwnerLease {
    * @param endsAt the new end of the lease: the time when the owner began to write its latest entry, plus {@link leaseMsOf}
    */
   renew(now: number, endsAt: number): void {
-    // If the lease has expired, restart the timeout after which this broker forgets the successor. The bucket may have been down. A
-    // successor that is still alive could not have written to the bucket in that time.
+    // The lease may have expired because the bucket was down. During an outage, even a live successor cannot write.
+    // So measure the successor's inactivity from now.
     if (now >= this.#endsAt && this.expectsSuccessor) this.#quietSince = now;
     this.#endsAt = endsAt;
   }
@@ -276,7 +286,7 @@ export class OwnerLease {
    * @returns what the caller must do:
    * - undefined: nothing, because no attempt is due.
    * - `routine`: read the takeover announcement.
-   * - `thorough`: read the announcement and the newest entry. After a process pause or a failed attempt, a takeover may be complete.
+   * - `thorough`: also read the newest entry. This broker was paused or its last attempt failed, so it may have missed a takeover.
    */
   startCheck(now: number): 'routine' | 'thorough' | undefined {
     const { startedAt, isRunning } = this.#attempt;
@@ -288,10 +298,8 @@ export class OwnerLease {
   }
 
   /**
-   * Records that a check of the bucket for a takeover has completed. A waiting successor regularly rewrites its takeover announcement. So
-   * if `sign` is unchanged for {@link silentIntervals} intervals, the broker assumes that the successor is gone. This timeout restarts if
-   * the lease expires.
-   * @param sign the successor's takeover announcement, or the writer token in its bucket entry. Undefined if the check found neither
+   * Records the result of a check that {@link startCheck} began.
+   * @param sign the evidence of a successor: its takeover announcement, or the writer token in its entry. Undefined if there was none
    */
   finishCheck(now: number, startedAt: number, sign: string | undefined): void {
     this.#noticePause(now);
@@ -299,6 +307,7 @@ export class OwnerLease {
     this.#attempt.isRunning = false;
     this.#openCheck = undefined;
     if (sign !== undefined && sign !== this.#lastSign) [this.#lastSign, this.#quietSince] = [sign, now];
+    // A waiting successor regularly changes its announcement. If the checks find no change for long enough, assume that it is gone.
     const quietMs = startedAt - (this.#quietSince ?? now);
     if (now < this.#endsAt && quietMs >= silentIntervals * this.#pauseMs) this.#quietSince = undefined;
   }
@@ -325,9 +334,10 @@ export class OwnerLease {
 }
 
 /**
- * Checks and records that an uploader may write entries to the bucket. Before its first write, the uploader stores a random token in the
- * metadata log. Each entry that it writes carries this token. A later controller uses the token to recognize its own cluster's entries,
- * even after a snapshot has replaced the old metadata batches.
+ * Checks whether the controller's uploader may write entries to the bucket.
+ *
+ * Before its first write, the uploader stores a random writer token in the metadata log. Each of its entries carries this token.
+ * So a later controller can recognize the entries that its own cluster wrote.
  */
 export class Tenure {
   readonly #bucket: Bucket;
@@ -398,8 +408,8 @@ export class Tenure {
     }
     const [prefixId, writerToken] = [head?.prefixId || this.#newPrefixId, this.#token];
     if (known?.prefixId === prefixId && earlier[0] === writerToken && known.displacedBy === undefined) return { prefixId, writerToken };
-    // Keep the writer tokens of this cluster's earlier uploaders too. Such an uploader may still have a write in flight, which must not be
-    // mistaken for a write by another cluster.
+    // An earlier controller may still have a write to the bucket in flight. Keep the earlier writer tokens, so that this cluster
+    // recognizes that entry as its own.
     const tokens = [...new Set([writerToken, ...(isOwn ? [head.writerToken] : []), ...earlier])].slice(0, maxTokens);
     this.#isConfirmed = false;
     await saveOwnership({ ...known, prefixId, sequence: head?.sequence ?? 0, tokens, displacedBy: undefined });
@@ -421,8 +431,9 @@ export class Tenure {
    * Whether this cluster wrote the given bucket entry.
    *
    * An operator may have started a clone of this cluster from copied data directories. A clone has the same cluster id and writer tokens.
-   * To tell the two apart, each entry names a batch of its writer's metadata log. This method looks for that batch in the local log.
-   * @param known the ownership from the metadata log. Undefined if it is for another prefix, or is newer than the entry
+   * But its metadata log diverges. So each entry refers to a batch in the writer's metadata log, and this method looks for that batch in
+   * the local metadata log.
+   * @param known the ownership record in the metadata log. Pass undefined if that record describes another prefix or a later entry
    */
   async #isOwnEntry({ writer, writerToken }: EntryHead, known: Ownership | undefined): Promise<boolean> {
     const source = this.#source;
@@ -430,8 +441,8 @@ export class Tenure {
     if (writer.clusterId === successorId) return hasToken;
     if (writer.clusterId !== source.clusterId || writer.metadataOffset > source.image().offset) return false;
     const batch = await source.findMetadataBatch(writer.metadataOffset);
-    // If a snapshot has replaced the metadata batch, compare only the writer token. Do not trust the token after a takeover, because the
-    // new owner may be a clone of this cluster.
+    // A snapshot may have replaced the batch that the entry names. Then only the writer token can show who wrote the entry.
+    // If the prefix was taken over (`displacedBy`), the token proves nothing: the new owner may be a clone with the same tokens.
     if (batch === undefined || batch.baseOffset > writer.metadataOffset) return hasToken && known.displacedBy === undefined;
     // Compare the timestamp too, because a clone of this cluster can reach the same offset in the same epoch.
     return batch.leaderEpoch === writer.metadataEpoch && batch.appendTimestamp === writer.metadataTimeMs;

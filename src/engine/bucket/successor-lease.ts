@@ -11,12 +11,12 @@ const noChanges = { hasCut: false, problems: [], marks: [], ranges: [], logs: []
 
 type Owner = Pick<EntryHead, 'writer' | 'writerToken'>;
 
-/** The fields that an entry copies from the previous entry if it only takes, renews or releases the lease. */
+/** Some entries only take, renew or release the lease. Such an entry copies these fields from the previous entry. */
 export type LeaseBase = Omit<EntryHead, keyof typeof noChanges | 'writer' | 'writerToken' | 'writtenAtMs' | 'isReleased'>;
 
 /**
- * Returns the `LeaseBase` for an empty prefix, which has no previous entry to copy from. The settings in it are placeholders, until the new
- * cluster writes its first entry.
+ * A lease entry normally copies fields from the previous entry. An empty prefix has no such entry, so this function returns placeholders.
+ * The new cluster writes the real values in its first entry.
  */
 export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseBase {
   const points = { latestPoint: { sequence: 0, timeMs: 0 }, oldestSequence: 0, timeMs: 0, retentionMs: 0 };
@@ -25,7 +25,7 @@ export function emptyLeaseBase(prefixId: string, idleIntervalMs: number): LeaseB
 
 /**
  * Writes a bucket entry that takes, renews or releases the successor lease. The entry leaves the backup unchanged.
- * @param releaseTo to release the lease, pass the previous owner of the prefix. The entry then names that owner as its writer
+ * @param releaseTo the previous owner of the prefix. If set, the entry releases the lease, and is written in that owner's name
  * @returns false if another writer has already written an entry with the same sequence number
  * @throws ObjectStoreError
  */
@@ -39,7 +39,7 @@ export function writeSuccessorLease(bucket: Bucket, previous: LeaseBase, writerT
 /**
  * Renews or releases the lease that this broker holds while it restores a backup. Releasing the lease is safe, because this broker has not
  * accepted any records yet.
- * @param releaseTo if set, the lease returns to this previous owner of the prefix, which may then continue its backup
+ * @param releaseTo to release the lease, pass the previous owner of the prefix. That owner may then continue its backup
  * @returns false if another writer has taken over
  * @throws ObjectStoreError, BucketError
  */

@@ -42,8 +42,8 @@ type ReplicaCopy = Copy & { readonly intactEndOffset: bigint };
 export interface CopySources {
   readReplica(brokerId: number, wanted: WantedRange): Promise<ReplicaCopy>;
   /**
-   * Yields the batches that the bucket has for the range. The bucket may hold several versions of a partition's log, with different records
-   * at the same offsets. The batches can come from any version.
+   * Yields the batches that the bucket has for the range. The bucket may hold several diverged versions of the partition's log.
+   * So the caller must verify that the batches match the local log.
    */
   readBucket(wanted: PartitionRange): AsyncIterable<Omit<Copy, 'purgedOffset'>> | readonly [];
 }
@@ -253,8 +253,9 @@ export class RangeRepairs {
     if (replacement === undefined || !this.#canReplace(log, replacement) || !log.segments.damagedRanges.includes(first))
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
-    // The last resort is to discard this log and copy it again from the intact replica (`replacement`). On a leader, that would lose the
-    // latest acks=1 records (P17). So if `replacement` is in the ISR, the leader first waits for it to take over.
+    // No patch fits, but the broker `replacement` has an intact log. As a last resort, discard the local log and replicate it again.
+    // If this broker is the leader, it may have the only copy of the latest acks=1 records (P17).
+    // So wait until `replacement` has become the leader. Do not wait if `replacement` is outside the ISR.
     const { leader, isr } = this.#imageOf(log)!;
     if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
@@ -279,8 +280,8 @@ export class RangeRepairs {
     const state = this.#imageOf(log);
     if (copies === undefined || state === undefined) return search;
     const replica = this.#options.partitions.replica(log.topic, partition)!;
-    // On the leader, treat every range as committed, because a leader never truncates its log.
-    // The high watermark may be stuck below the range, because the followers cannot fetch past the damage.
+    // Followers cannot fetch past damage in the leader's log, so the high watermark may never reach this range.
+    // The leader therefore treats every range as committed. That is safe, because a leader never truncates its log.
     const isCommitted = range.endOffset <= log.highWatermark || state.leader === nodeId;
     if (!isCommitted) search.obstacles.push(pending);
     const missing = () => (search.bytes < maxPatchBytes ? findUncovered(range, search.patches) : []);
@@ -296,8 +297,8 @@ export class RangeRepairs {
       if (patches.length > 0) search.bytes += copy.records.length;
       return patches.length > 0;
     };
-    // If whole segments are missing (`from === to`) and the repair gets too large, a follower replicates the whole log again instead. A
-    // repair would put all missing batches into one segment, and rewrite that segment many times. The segment could also exceed 2 GiB.
+    // `from === to` means that whole segments are missing. A repair would put all their batches into one segment, which could exceed 2 GiB.
+    // So if too much is missing, a follower replicates the whole log again instead.
     const isTooLarge = () => range.from === range.to && search.bytes >= maxPatchBytes && state.leader !== nodeId;
     const askReplica = async (brokerId: number) => {
       for (let { startOffset, endOffset } of missing()) {

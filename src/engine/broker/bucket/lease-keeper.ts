@@ -56,7 +56,11 @@ export class LeaseKeeper {
   #known: Ownership | undefined;
   #timer: Timer | undefined;
   #loggedState: OwnerState = 'uncontested';
-  /** How far the wall clock and `Clock.elapsed` were ahead of the monotonic clock when {@link #now} last measured them. */
+  /**
+   * Cached differences between clocks. {@link #now} measures them again when the wall clock jumps.
+   * - `wallMs`: the wall clock minus the monotonic clock.
+   * - `elapsedMs`: `Clock.elapsed` minus the monotonic clock.
+   */
   #ahead = { wallMs: Number.NEGATIVE_INFINITY, elapsedMs: 0 };
 
   /**
@@ -70,8 +74,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * The reason why the bucket lease forbids this broker to acknowledge records now. Undefined if the lease allows it. Also undefined after
-   * another cluster has taken over the bucket, because `BackupService` reports that case.
+   * An error message if this broker must not acknowledge records now, because a successor could take over the bucket. Otherwise undefined.
+   * This getter ignores a completed takeover, which `BackupService` reports.
    */
   get refusal(): string | undefined {
     return refusals[this.#lease.state(this.#now())];
@@ -114,9 +118,10 @@ export class LeaseKeeper {
   }
 
   /**
-   * Returns the time of `Clock.elapsed`, which keeps running while the machine is suspended, so that the lease can expire then. Reading
-   * that clock for each append would be too slow. So this method adds a cached offset to the monotonic clock. The offset is measured again
-   * when the wall clock jumps.
+   * Returns the current time for the lease. The lease must run out even while the machine is suspended.
+   *
+   * `Clock.elapsed` counts suspended time, but is too slow to read for each append. So this method computes the same value from the
+   * monotonic clock and a cached difference.
    */
   #now(): number {
     const { clock } = this.#options.bucket;
@@ -142,8 +147,8 @@ export class LeaseKeeper {
     this.#logChange(state);
     const depth = this.#lease.startCheck(now);
     if (depth !== undefined) background(this.#check(now, depth === 'thorough'), log, 'look for a successor');
-    // Renew the lease even while there is no successor. Once a successor appears, this broker accepts records only until the lease ends. An
-    // expired lease would then block producers until the controller renews it.
+    // A successor can appear at any time. From then on, this broker needs a valid lease to accept records. So renew the lease even while
+    // there is no successor. Otherwise producers would have to wait for the first renewal.
     if (depth !== undefined || state !== 'uncontested') background(this.#exchange.run(), log, 'renew the lease of the bucket');
   }
 
@@ -155,8 +160,9 @@ export class LeaseKeeper {
       // its request. So at least one of the two reads detects the takeover.
       const announcement = known && (await readAnnouncement(bucket, known.prefixId));
       const head = known && readsHead ? await bucket.readHead() : undefined;
-      // If the newest entry has an unknown writer, treat that writer only as a waiting successor. It could be this cluster's new
-      // controller, if the local metadata lags. The controller's uploader decides whether a takeover has happened.
+      // The newest entry may have a writer token that this broker does not know. That does not prove a takeover: this broker's metadata
+      // may lag, and the token may belong to this cluster's new controller. So treat the writer as a successor that is still waiting.
+      // The controller's uploader decides whether a takeover has happened.
       const foreignWriter = head !== undefined && isTakenOver(known, head) && isTakenOver(this.#known, head) ? head.writerToken : undefined;
       this.#lease.finishCheck(this.#now(), startedAt, foreignWriter ?? announcement);
     } catch (error) {

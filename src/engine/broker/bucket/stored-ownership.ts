@@ -9,8 +9,8 @@ import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { ownFiles } from '#storage/format/own-files.ts';
 
 /**
- * The content of the file `bucket.claim`. With `--restore-if-empty`, a restore runs before the broker starts. The restore takes a lease on
- * the bucket, and saves the lease in this file. The broker reads the file when it starts.
+ * A successor lease, as stored in the file `bucket.claim`. With `--restore-if-empty`, the restore code takes this lease before the broker
+ * starts. The file passes the lease on to the broker.
  */
 export interface StoredLease {
   readonly token: string;

@@ -45,8 +45,8 @@ export class Repairs {
     }
     for (const finding of findings) {
       const { action, means, isNormal } = findingRows[finding.kind];
-      // If a finding is normal after a crash, log only its first occurrence at info level, and the rest at debug level. Thousands of partitions can
-      // have the same finding, for example after Apache Kafka has used the data directory.
+      // If a finding is normal after a crash, log only its first occurrence at info level, and the rest at debug level.
+      // Thousands of partitions can have the same finding, for example after Apache Kafka has used the data directory.
       const level = isNormal ? (this.#logged.has(finding.kind) ? 'debug' : 'info') : 'warn';
       this.#logged.add(finding.kind);
       logger[level]({ finding: finding.kind, file: finding.path }, `${finding.detail}: ${means}`);
@@ -100,8 +100,8 @@ export class Repairs {
     const { disk } = this.#options;
     if (directory !== undefined) disk.removeDirectory(directory);
     for (const file of files) disk.remove(file);
-    // Sync the directory, so that a power failure cannot bring a removed file back. That file would conflict with newer records, or with
-    // the compacted segment that has replaced it.
+    // A power failure could bring a removed file back. The file could then conflict with newer records or with a compacted segment.
+    // So sync the directory.
     const [segment] = rename ? files : files.filter((file) => /(\.log|journal\.\d)$/.test(file));
     if (segment !== undefined) await this.#syncParentOf(segment);
     if (!tail) return;

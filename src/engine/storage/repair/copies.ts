@@ -45,8 +45,8 @@ export type Refusal =
   | 'one of its batches reaches beyond these offsets';
 
 /**
- * Verifies batches from another replica or the bucket (`copy`), and returns those that can replace a damaged range. Checks the CRC, the
- * offsets and the leader epoch of each batch. As in KIP-101, an offset and a leader epoch identify a batch.
+ * Returns the batches of `copy` that can replace a damaged range. Each batch must have a valid CRC and valid offsets.
+ * It must also have the leader epoch that the local log has at that offset. This proves that both logs had the same batch (KIP-101).
  * @returns undefined if the copy lacks the range, is damaged, or has different leader epochs than the local log
  */
 export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedOffset }: LocalLog): Patch | Refusal | undefined {
@@ -71,17 +71,17 @@ export function verifyCopy(copy: Copy, range: Wanted, { epochs, hasGaps, purgedO
   const hasSameSize = startOffset === range.startOffset && endOffset === range.endOffset && sum('sizeInBytes') === range.originalBytes;
   const patch = { startOffset, endOffset, batches };
   if (!batches.some(isFiller) && (hasSameSize || (hasAllRecords && !hasGaps))) return { ...patch, kind: 'original' };
-  // Reject these batches if they could bring a deleted key back (S10). That can happen in two ways:
-  // - The copy still has the key's old value, but the local log has purged the tombstone.
-  // - The local log still has the key's old value, but the copy's source has purged the tombstone.
+  // A deleted key comes back if the repaired log has its old value, but not its tombstone (S10). Reject the copy if that could happen:
+  // - The copy has the old value, and the local cleaner has removed the tombstone.
+  // - The local log has the old value, and the other replica's cleaner has removed the tombstone from the copy.
   const mayUndelete = purgedOffset > startOffset || (!hasAllRecords && copy.purgedOffset > startOffset);
   if (!mayUndelete || (batches.length > 0 && batches.every(isFiller))) return { ...patch, kind: 'equivalent' };
   return 'tombstones or transaction markers were purged, so deleted keys or aborted records could return';
 }
 
 /**
- * Whether `batch` is an intact copy of the damaged local batch. Another replica may have batches in this range that compaction has
- * already removed from the local log. So the offset range alone does not identify the batch.
+ * Whether `batch` is an intact copy of the damaged local batch. In a compacted log, a damaged range can also span the offsets of batches
+ * that the cleaner has removed. Another replica may still have those batches. So it is not enough that `batch` lies within the range.
  */
 function isDamagedBatch(batch: RecordBatch, { head, originalBytes }: Wanted): boolean {
   if (head === undefined || batch.sizeInBytes !== originalBytes || isFiller(batch)) return false;

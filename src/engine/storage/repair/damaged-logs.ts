@@ -33,8 +33,8 @@ export class DamagedLogs {
   get all(): PartitionLog[] {
     for (const log of this.#reported) {
       if (log.failure === undefined && log.segments.damagedRanges.length > 0) continue;
-      // Stop rejecting the producers that were waiting for the first repair attempt. This log will get no more repair attempts, for example
-      // because retention has deleted the damaged range.
+      // A damaged log can reject producers until a repair has been attempted. No attempt will follow now, because this log has failed or
+      // its damage is gone. So stop rejecting them.
       log.producers.stopWaitingForRepair();
       this.#reported.delete(log);
     }
@@ -47,8 +47,8 @@ export class DamagedLogs {
    * @throws KafkaError KAFKA_STORAGE_ERROR if too many files are open
    */
   checkAgain(log: PartitionLog): void {
-    // Keep a damaged range whose `undecidedFrom` is set. The producer states were rebuilt without its batches, and only a repair corrects
-    // those states.
+    // If `undecidedFrom` is set, the broker has rebuilt the producer states without the batches of that range. Only a repair corrects
+    // the states. So the range must stay marked as damaged, even if it is intact.
     for (const segment of log.segments.list)
       segment.damage.remove((range) => range.undecidedFrom === undefined && new DamageScan(segment, log.damageScan).startsIntact(range));
   }

@@ -11,10 +11,9 @@ import type { Copy } from './copies.ts';
 const maxBytes = 1024 * 1024;
 
 /**
- * Another replica has requested a range of offsets to repair its log. Reads about 1 MiB of committed batches from that range. Skips the
- * offsets that are damaged in this log too.
+ * Reads about 1 MiB of committed batches for another replica, which needs them to repair its log. Skips offsets that are damaged here too.
  * @param wanted.isCommitted whether the requester knows that the range is committed. If so, the read may go past the local high watermark.
- * The requester detects divergent batches by their leader epoch
+ * Batches above the high watermark may have diverged, so the requester checks their leader epochs
  * @returns undefined if this log has no intact, committed batch in the range
  * @throws KafkaError KAFKA_STORAGE_ERROR if the log is closed or corrupt; OFFSET_OUT_OF_RANGE if the offsets are deleted during the read
  */
@@ -22,8 +21,8 @@ export async function readCopy(log: PartitionLog, wanted: OffsetRange & { readon
   const upTo = wanted.isCommitted ? log.logEndOffset : log.highWatermark;
   const end = minOffset(wanted.endOffset, upTo);
   for (let fetchOffset = maxOffset(wanted.startOffset, log.segments.localLogStartOffset); fetchOffset < end; ) {
-    // If the fetch offset is in a gap between two segments, start the response after the gap. The records of the gap may be lost. If the
-    // response contained the gap, the requesting replica would assume that compaction had removed them.
+    // An offset gap between two segments can mean that records were lost. But the requesting replica treats any gap in a response as the
+    // result of compaction. So start the response after the gap.
     const [segment, next] = log.segments.view(fetchOffset).segments;
     if (next !== undefined && fetchOffset >= segment!.endOffset) {
       fetchOffset = next.baseOffset;

@@ -108,8 +108,8 @@ export class SegmentRepair {
       const replays = segment.damage.hasUnreplayed || patches.some(({ kind }) => kind === 'equivalent');
       if (replays) {
         await this.#run(this.#replay(copy.segment));
-        // Flush the rebuilt indexes and producer snapshots before the repaired segment replaces the damaged segment. From then on, a
-        // restart uses these files without rebuilding them.
+        // The replay has rebuilt the indexes and producer snapshots. Once the repaired segment is in place, a restarted broker trusts
+        // these files. So flush them first.
         await view.wait(() => log.syncFiles());
         if (log.segments.firstUnsyncedOffset !== undefined) throw new StaleViewError('the new indexes are not on disk');
       } else {
@@ -150,8 +150,8 @@ export class SegmentRepair {
     for (const patch of patches) {
       const { kind, startOffset } = patch;
       if (!compaction.hasGaps && hasOffsetGaps(patch)) await compaction.allowOffsetGaps();
-      // Mark the log as dirty from the start of an `equivalent` patch. Such a patch may bring back old values that the local cleaner had
-      // already removed. The cleaner must remove these values again before it purges their tombstones (S10).
+      // A patch of kind `equivalent` may bring back old values that the local cleaner has already removed. The cleaner must remove them
+      // again before it purges their tombstones (S10). So move the cleaner's checkpoint back to the start of the patch.
       if (kind === 'equivalent' && (compaction.cleanedOffset ?? 0n) > startOffset) await compaction.saveCleanedOffset(startOffset);
     }
   }
@@ -167,8 +167,8 @@ export class SegmentRepair {
       this.#assert(new RecordBatch(bytes).baseOffset >= target.endOffset, 'writes a batch out of order (S18)');
       this.#host.health.runNow(this.#log.directory, () => copy.add(bytes));
     };
-    // The copy may have an offset gap just before an unrepaired range, or at the end of the segment. After a restart, the broker would
-    // mistake such a gap for damage. So this function fills the gap with empty batches.
+    // The new segment may skip offsets at its end, or just before a range that stays damaged. After a restart, the broker would mistake
+    // the skipped offsets for damage. So fill them with empty batches.
     const fillUpTo = (endOffset: bigint) => {
       for (const { buffer } of buildFiller({ startOffset: target.endOffset, endOffset }, this.#epochsAfter(target.lastEpoch))) add(buffer);
     };
@@ -176,7 +176,7 @@ export class SegmentRepair {
       yield;
       if (part instanceof RecordBatch) add(part.buffer);
       if (part instanceof RecordBatch || part === undefined) continue;
-      // Abort the repair in two cases, which would both write some offsets twice:
+      // Abort the repair if this loop would write some offsets twice. That can happen in two cases:
       // - A concurrent read has found new damage in batches that this loop has already copied.
       // - Two damaged ranges overlap, because base offsets are corrupt.
       const { baseOffset, endOffset: segmentEnd, damage } = this.#segment;
@@ -210,8 +210,8 @@ export class SegmentRepair {
   }
 
   /**
-   * Replays the log with the repaired segment, to rebuild the producer states, the producer snapshots and the transaction indexes. The
-   * generator does not yield between reaching the log end and installing the results. So the replay cannot miss a concurrent append.
+   * Replays the log with the repaired segment, to rebuild the producer states, the producer snapshots and the transaction indexes.
+   * Producers can append whenever this generator yields. To miss no append, it must not yield again once it has reached the log end.
    */
   *#replay(copy: Segment): Steps<void> {
     const { segments } = this.#log;
@@ -236,8 +236,8 @@ export class SegmentRepair {
     const isComplete = tail.includes(this.#segment) && tail.every((segment, index) => segment === replayed[index]!.segment);
     this.#assert(isComplete, 'has not replayed every segment up to the log end (S19)');
     for (const [range, offset] of undecided) range.undecidedFrom = offset;
-    // Set `undecidedFrom` in the old segment too, so that its readers know which transaction outcomes are unknown. The old segment stays in
-    // use until the repaired copy replaces it, and that step may fail.
+    // Reads use the old segment until the repaired copy replaces it. The replacement may also fail. So record in the old segment too which
+    // transaction outcomes are unknown.
     for (const range of this.#segment.damage.all)
       range.undecidedFrom ??= copy.damage.all.find(({ startOffset }) => includes(range, startOffset))?.undecidedFrom ?? range.startOffset;
     producers.endOffset = segments.logEndOffset;
@@ -305,8 +305,10 @@ export class SegmentRepair {
   }
 
   /**
-   * Returns the latest producer states that are unaffected by damage. If the log replay has skipped damaged ranges, these are the states
-   * before the first skipped range. A skipped range may contain an abort marker, so an aborted transaction could look committed.
+   * Returns the latest producer states that can be trusted. Normally these are the current states.
+   *
+   * When the broker rebuilt the states from the log, it may have skipped damaged ranges, and so missed an abort marker.
+   * In that case, this method returns a producer snapshot from before the first skipped range.
    */
   #lastReliableStates(): ProducerStates {
     const { segments, producers } = this.#log;
@@ -318,8 +320,8 @@ export class SegmentRepair {
   }
 
   /**
-   * For each given transaction, finds whether the producer's next marker after `from` is a commit or an abort. Returns the marker types by
-   * producer id. The search stops at the next damaged range.
+   * Finds the next transaction marker of each producer in `transactions`. Searches from the offset `from` up to the next damaged range.
+   * @returns the type of each marker (commit or abort), by producer id
    */
   *#findNextMarkers(from: bigint, transactions: readonly OpenTransaction[]): Steps<Map<bigint, LostMarker['type']>> {
     const wanted = new Set(transactions.map(({ producerId }) => producerId));

@@ -51,10 +51,11 @@ export class DamageScan {
   }
 
   /**
-   * Yields the intact batches and the damaged ranges between two file positions. This includes batches that are appended during the scan.
-   * The scan starts at an intact batch from the offset index, which may be before `from`. Newly found damage is recorded in
-   * `Segment.damage`.
-   * @throws CorruptLogError if invalid bytes lie between batches with consecutive offsets
+   * Yields the intact batches and the damaged ranges between two file positions.
+   * - The scan may start before `from`; see {@link #findStart}.
+   * - It includes batches that are appended while it runs.
+   * - It records new damage in `Segment.damage`.
+   * @throws CorruptLogError if the scan finds invalid bytes between two batches, but no offsets are missing there
    */
   *parts(from = 0, until = Number.POSITIVE_INFINITY): Generator<SegmentPart> {
     const segment = this.#segment;
@@ -90,8 +91,8 @@ export class DamageScan {
   }
 
   /**
-   * Returns the intact batch at which a scan starts. Searches the offset index backwards from `from`. A scan must not start inside a
-   * damaged range, because it derives the range's start offset from the preceding batch.
+   * A scan gets the start offset of a damaged range from the batch before that range. So a scan must not start inside the damage.
+   * This method returns a safe place to start. It searches the offset index for an intact batch, going backwards from position `from`.
    */
   *#findStart(from: number): Generator<undefined, Boundary> {
     const { offsetIndex, baseOffset, damage } = this.#segment;
@@ -113,7 +114,7 @@ export class DamageScan {
   /**
    * Searches for the first intact batch after the damage at `start`. Returns the damaged range up to that batch.
    * @param end the limit of the search: the next known damaged range, or the end of the segment
-   * @returns undefined if the damaged bytes cover no offsets, because the intact batch begins at `start.offset`
+   * @returns undefined if no offsets are lost. That is the case if the intact batch has the base offset `start.offset`
    */
   *measure(start: Boundary, end: Boundary, fault: string): Generator<undefined, DamagedRange | undefined> {
     const { position: from, offset: startOffset } = start;

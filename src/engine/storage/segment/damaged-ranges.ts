@@ -34,8 +34,9 @@ export interface DamagedRange extends OffsetRange {
   /** The first bytes of the damaged batch, if the range is a single batch. Any field of that header may be corrupt. */
   readonly head: Buffer | undefined;
   /**
-   * The first offset whose transaction outcome is unknown, at or before the start of this range. Set only if the broker skipped this range
-   * while rebuilding the indexes or producer states, and so may have missed transaction markers. Such a range is called *undecided*.
+   * Set if the broker skipped this range while it rebuilt the indexes or producer states. The range is then called *undecided*, because
+   * the broker may have missed transaction markers in it.
+   * The value is the first offset whose transaction outcome is unknown. It is at most `startOffset`.
    */
   undecidedFrom?: bigint | undefined;
 }
@@ -75,8 +76,8 @@ export class DamagedRanges {
   }
 
   /**
-   * The damaged range for the offsets that are missing between this segment and the next segment, if any. That range covers no bytes of the
-   * file.
+   * Offsets can be missing between the end of this segment and the start of the next segment. Returns the damaged range for that gap, if
+   * there is one. The range has offsets but no bytes, so `from` equals `to`.
    */
   get missing(): DamagedRange | undefined {
     return this.#all.find(({ from, to }) => from === to);
@@ -140,8 +141,9 @@ export function findAffectedTransactions(range: DamagedRange, producers: readonl
   if (head === undefined) return open;
   if (originalBytes > maxMarkerBytes) return [];
   const batch = new RecordBatch(head);
-  // A transaction marker has the control flag and no sequence number. Damage is unlikely to change both fields. So if both fields indicate
-  // a data batch, trust them. The checks of the timestamp and the record count rule out random bytes.
+  // The range had no marker if its damaged header still looks like the header of a data batch:
+  // - It has a sequence number and no control flag. A marker differs in both fields, and damage is unlikely to change both.
+  // - Its timestamp and record count are plausible, so the bytes are not random.
   if (!batch.isControl && batch.baseSequence >= 0 && batch.maxTimestamp > 0n && batch.recordCount > 0 && batch.recordCount <= offsets)
     return [];
   const fitsCrc = ({ producerId }: OpenTransaction) => {

@@ -10,8 +10,8 @@ export interface DamagePlan {
   readonly partition: Pick<OfflinePartition, 'topic' | 'topicId' | 'partition' | 'leaderEpoch'>;
   readonly leader: number;
   /**
-   * A damaged range may have held transaction markers. So transactions from `undecidedOffset` up to the range have an unknown outcome.
-   * If the operator accepts the loss of the range, the leader may abort those transactions.
+   * A transaction may start before a damaged range, and its commit or abort marker may be lost in the range. Its outcome is then unknown.
+   * The leader may abort such transactions if the operator gives up the range. `undecidedOffset` is where the earliest of them starts.
    */
   readonly damagedRanges: readonly (OffsetRange & { readonly undecidedOffset: bigint })[];
   /** The replicas that are down. They may have intact copies. */
@@ -19,8 +19,9 @@ export interface DamagePlan {
   /** Why the leader has not repaired the ranges. */
   readonly obstacles: readonly string[];
   /**
-   * Whether the leader would accept the loss of the damaged ranges. False if it has found intact batches for a repair. Also false while it
-   * cannot read from a live replica or from the bucket.
+   * Whether the leader would let the operator give up the damaged ranges. It refuses while a repair may still be possible:
+   * - The leader has found intact batches, but has not been able to write them yet.
+   * - A live replica or the bucket may have intact batches, but the leader cannot read from it.
    */
   readonly canGiveUp: boolean;
   readonly election?: undefined;

@@ -4,7 +4,7 @@ import { setV8Flag, v8Flags } from './heap-flags.ts';
 import { setInterval } from './real-timers.ts';
 
 const defaultIntervalMs = 5000;
-/** A broker releases memory after it has been idle for this many intervals in a row. The first release needs only one idle interval. */
+/** After a broker has released memory once, it must be idle for this many intervals in a row before it does so again. */
 const idleIntervals = 12;
 /** A broker that uses less than this share of a CPU core is idle. */
 const idleCpuShare = 0.1;

@@ -13,9 +13,10 @@ export type RejoinRequest = {
   /** The addresses of brokers in the cluster to rejoin. The first address is that of the peer that triggered this request. */
   readonly addresses: readonly Address[];
   /**
-   * This broker's address when it stored the request. Set only if this broker was the only voter of a separate cluster. An operator may
-   * have started it on a port of the target cluster by accident. The request therefore expires if this broker gets a new address, or if the
-   * target cluster stops responding.
+   * Set only if this broker was the only voter of its own cluster when it stored the request. Holds the broker's address at that time.
+   *
+   * Such a request can be an accident: an operator may have started a standalone broker at an address that another cluster uses.
+   * So the request can expire; see `checkRejoinRequest` in rules.ts.
    */
   readonly alone?: Address & { readonly hasTopics: boolean };
 };
@@ -67,9 +68,11 @@ export function rejoinError(logDirectory: DataDirectory, clusterId: string | und
 
 /**
  * Executes the stored rejoin request, if there is one. Resets the data directory, so that the broker joins the requested cluster as if it
- * had a new disk. Skips the reset if the broker was the only voter of its cluster and has topics or records. Such a request may have
- * expired, so the broker must check it with its peers before serving clients.
- * @returns the request if the reset was skipped, otherwise undefined
+ * had a new disk.
+ *
+ * Exception: the broker was the only voter of its cluster, and has topics or records. This function then changes nothing.
+ * @returns the request if the exception applies, otherwise undefined. Before serving clients, the broker must ask its peers whether the
+ * returned request is still valid
  * @throws ClusterMismatchError if a reset is due, but the directory has records
  */
 export async function followRejoinRequest(

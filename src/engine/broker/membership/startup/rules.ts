@@ -30,7 +30,8 @@ export function isOtherCluster(own: PeerStatus, other: PeerStatus): boolean {
 }
 
 /**
- * Whether this broker (`own`) agrees to leave its cluster and join the cluster of `sender` (C2). The first matching rule applies:
+ * A broker of another cluster (`sender`) asks this broker (`own`) to switch to that cluster. Returns whether this broker agrees (C2).
+ * The first matching rule applies:
  * 1. This broker's cluster has several voters: refuse.
  * 2. The sender's cluster is older: agree.
  * 3. The sender's cluster is still bootstrapping: agree only if this broker has no records to lose.
@@ -43,18 +44,21 @@ export function acceptsRejoinRequest(own: PeerStatus, sender: PeerStatus, expect
 }
 
 /**
- * Decides which cluster survives if this broker has formed a new cluster while the peer `late` was unreachable. The peer now responds, and
- * belongs to another cluster. The older cluster normally wins. Exception: the new cluster wins if it has topics, and the peer is a sole
- * voter without records.
- * @returns true if this broker must join the peer's cluster, false if it must ask the peer to join the new cluster
+ * This broker formed a cluster while the peer `late` was unreachable. Now the peer responds, and it belongs to another cluster.
+ * Decides which of the two clusters survives. The first matching rule applies:
+ * 1. This broker's cluster has topics, and the peer is a sole voter without records: this broker's cluster survives.
+ * 2. Otherwise: the older cluster survives.
+ * @returns true if this broker must join the peer's cluster, false if it must ask the peer to switch clusters
  */
 export function stepsDownForLateBroker(own: PeerStatus, late: PeerStatus, hasTopics: boolean): boolean {
   return late.sinceMs < own.sinceMs && (late.hasRecords || late.voters.length !== 1 || !hasTopics);
 }
 
 /**
- * After a restart, an observer may have newer metadata batches than a voter. An observer cannot be elected, so it sends those batches to
- * the voter. Returns true if this broker is an observer, and `sender` is a restarted voter that starts no elections yet.
+ * Whether this broker should send its newer metadata batches to `sender`.
+ *
+ * After a restart, an observer may have newer batches than a voter. An observer cannot be elected, so it passes the batches to the voter.
+ * This broker must therefore be an observer, and `sender` must be a voter whose election is deferred.
  */
 export function sharesLaterMetadata(own: PeerStatus, sender: PeerStatus, expected: { readonly id: number }): boolean {
   return (
@@ -87,8 +91,10 @@ export interface StartFacts {
   readonly isEmpty: boolean;
   readonly peers: readonly Peer[];
   /**
-   * How long this broker has waited for its peers. The timer restarts when a peer responds for the first time. A response with more recent
-   * metadata can also restart the timer.
+   * How long this broker has waited for its peers. These events reset the time to 0:
+   * - A peer responds for the first time.
+   * - An observer sends newer metadata batches.
+   * - Another voter reports a more recent log; see {@link extendsWait}.
    */
   readonly waitedMs: number;
   /** The other brokers that are registered in the metadata log. */
@@ -105,8 +111,8 @@ export interface StartFacts {
 export type StartDecision =
   | { readonly action: 'wait'; readonly reason: string }
   /**
-   * The broker may proceed. If `isProvisional` is set, the broker becomes the leader although its metadata log may be stale. It must then
-   * keep comparing its log with the peer's log.
+   * The broker may continue its start-up. `isProvisional` means that its only peer has not confirmed that the local metadata log is
+   * current. The broker then leads anyway, but keeps asking that peer.
    */
   | { readonly action: 'go on'; readonly isProvisional?: boolean }
   /** The broker must leave its cluster, because the peer at `address` has a different cluster id than the local data directory. */
@@ -124,10 +130,11 @@ export function decideStart(facts: StartFacts): StartDecision {
 }
 
 /**
- * In an earlier run, another cluster expected one of its members at this broker's address. So this broker stored a rejoin request.
- * Decides whether that request still applies:
- * - If the other cluster responds, this broker leaves its own cluster.
- * - If the other cluster stays silent for too long, or this broker has a new address, the request expires. The result is then undefined.
+ * Decides whether a rejoin request from an earlier run still applies. The request tells this broker to join another cluster.
+ * @returns
+ * - `leave` if the other cluster responds.
+ * - `wait` if the other cluster has not responded yet.
+ * - undefined if there is no request, or if it has expired. It expires if this broker has a new address, or if the wait times out.
  */
 function checkRejoinRequest({ own, rejoinRequest, peers, waitedMs }: StartFacts): StartDecision | undefined {
   if (rejoinRequest?.alone === undefined || !isSameAddress(rejoinRequest.alone, own)) return undefined;
@@ -155,8 +162,8 @@ function decideAlone(facts: StartFacts): StartDecision {
   const retired = Math.min(facts.retired, silent.filter(({ listed }) => listed === 'former').length);
   const [missing, others] = [silent.length - retired, peers.length - retired];
   const isPeer = (broker: Address) => silent.some(({ address, listed }) => listed === 'former' || isSameAddress(address, broker));
-  // In a cluster of two brokers, this broker is the only voter, so the peer cannot have become leader. This broker can therefore safely
-  // lead if the peer does not respond in time.
+  // If the cluster has only two brokers, the peer is an observer. An observer cannot have become leader while this broker was down.
+  // So if the peer does not respond in time, this broker may become a provisional leader.
   const hasTwoBrokers = others === 1 && brokers.length <= 1 && brokers.every(isPeer);
   const isLimited = hasTwoBrokers || 2 * missing <= others;
   if (missing === 0) return goOn;
@@ -180,8 +187,8 @@ function decideColdStart({ own, peers, waitedMs }: StartFacts): StartDecision {
     reason: `the cluster has no controller: a majority of its voters must be up, and waits up to ${silentPeersGraceMs / 1000} s for ${what}`,
   });
   if (later !== undefined) return waitFor(`broker ${later.id}, which has later metadata`);
-  // Stop waiting if another voter may already start elections, so that the wait never delays a failover. Such a voter either has not
-  // restarted or has finished its own wait.
+  // If another voter is not deferring its election, it has either kept running or finished its own wait.
+  // Stop waiting in that case, so that this voter does not delay a failover.
   if (voters.some(({ isElectionDeferred }) => !isElectionDeferred)) return goOn;
   const lacksVoter = own.voters.some(({ id }) => id !== own.id && !answers.some((answer) => answer.id === id));
   const lacksPeer = waitedMs < silentObserversGraceMs && peers.some(({ answer, listed }) => answer === undefined && listed !== 'no');
@@ -205,16 +212,16 @@ function isFellowVoter(own: StartFacts['own'], { id, clusterId, voters }: PeerSt
  */
 function findOtherCluster({ own, peers }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
-  // Never leave the cluster because of a response from a voter's DNS name. The DNS entry may be stale, and point to a broker of another
-  // cluster.
+  // A voter's address may be a DNS name. A stale DNS entry can point to a broker of another cluster. So a response from such an address is
+  // no reason to leave this cluster.
   const mayBeStale = ({ address }: Peer) => isDnsName(address.host) && own.voters.some((voter) => isSameAddress(voter, address));
   if (listed.length === 0 || !listed.every((peer) => isUnrelated(own, peer) && !mayBeStale(peer))) return undefined;
   return { action: 'leave', address: listed[0]!.address, other: listed[0]!.answer as PeerStatus };
 }
 
 /**
- * Decides whether a new, empty broker leaves a dead cluster. A cluster is dead if its voters have moved to another cluster. A new broker
- * can end up in a dead cluster, because it takes its cluster id from the first peer that responds.
+ * A new, empty broker takes its cluster id from the first peer that responds. That peer's cluster may be dead, because its voters have
+ * moved to another cluster. This function decides whether the new broker leaves the dead cluster.
  */
 function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartDecision | undefined {
   const listed = peers.filter(({ listed }) => listed !== 'no');
@@ -222,7 +229,7 @@ function leaveDeadCluster({ own, isEmpty, peers, waitedMs }: StartFacts): StartD
   const answers = listed.flatMap(({ answer }) => (typeof answer === 'object' ? [answer] : []));
   const members = answers.filter(({ clusterId, logEndOffset }) => clusterId === own.clusterId && logEndOffset > 0n);
   if (!members.every((member) => findReplacedVoters(member, answers) !== undefined)) return undefined;
-  // A single voter might still abandon its cluster. So move only to a cluster with several voters.
+  // Join only a cluster with several voters. A cluster with one voter could die too, because that voter may still move to another cluster.
   const peer = listed.find((each) => isUnrelated(own, each) && (each.answer as PeerStatus).voters.length > 1);
   return peer && { action: 'leave', address: peer.address, other: peer.answer as PeerStatus };
 }
@@ -264,12 +271,13 @@ export function explainConflict(
   if (foreign !== undefined)
     return `the cluster has no controller: another cluster runs in place of its voters (${foreign.join(', ')}). Check --peers and DNS. To join that cluster, ${rejoin}`;
   const older = voters.filter((voter) => voter.clusterId === own.clusterId && voter.logEndOffset > 0n && voter.lastEpoch < own.lastEpoch);
-  // The logs of the `older` voters end in an earlier epoch than the local log. Each of these cases shows that the metadata log has forked:
-  // - An older voter has committed records that this broker lacks.
-  // - An older voter may start elections, and considers itself the only voter.
-  // - An older voter may start elections, and a majority of the voters lacks the last epoch that this broker saw committed.
+  // The voters whose logs end before the epoch of this broker's last committed record.
   const forgetful = new Set(older.filter(({ lastEpoch }) => lastEpoch < own.committed.epoch).map(({ id }) => id));
   const leadsAlone = (voter: PeerStatus) => !voter.isElectionDeferred && isOnlyVoter(voter);
+  // A voter whose log ends in an older epoch may simply be lagging. But the metadata log has forked in each of these cases:
+  // - This broker lacks records that the voter knows to be committed.
+  // - The voter is free to elect itself, because it considers itself the only voter.
+  // - The voter is free to start elections, and the `forgetful` voters are a majority.
   const fork = older.find(
     (voter) => lacks(voter.committed) || leadsAlone(voter) || (!voter.isElectionDeferred && 2 * forgetful.size > own.voters.length),
   );

@@ -38,8 +38,7 @@ export interface LocalBroker {
   /** The addresses in `--peers`. */
   readonly peers: readonly Address[];
   /**
-   * A rejoin request from the previous run that is still pending. A broker normally carries out such a request as soon as it starts. But if
-   * the request may have expired, the broker must check with its peers first.
+   * A stored rejoin request that this broker has not carried out yet. The request may have expired, so the broker must ask its peers first.
    */
   readonly rejoinRequest: RejoinRequest | undefined;
   image(): MetadataImage;
@@ -65,8 +64,9 @@ export class StartupMachine {
    */
   readonly #addresses: readonly Address[];
   /**
-   * The Raft leader epoch when this broker started. If a peer has records from a later epoch, the local log may be stale. The epoch of the
-   * last local record is not used for this check, because a power failure can remove the latest records.
+   * The Raft leader epoch when this broker started. If a peer has records from a later epoch, the local log may be stale.
+   *
+   * A power failure can remove the latest local records, but not this epoch. So this epoch can be higher than that of the last record.
    */
   readonly #epochAtStart: number;
   /**
@@ -81,13 +81,13 @@ export class StartupMachine {
   readonly #responders = new Map<string, PeerStatus>();
   #state: StartupState = { name: 'joining' };
   /**
-   * The value of `--peers` when this broker last registered. After a restart, the broker does not wait for retired peers. Only a peer in
-   * this list can count as retired.
+   * The value of `--peers` when this broker last registered. If one of these peers does not respond after a restart, it may have been
+   * retired. A peer that was added to `--peers` later never counts as retired.
    */
   #formerPeers: readonly string[];
   /**
-   * If this broker is the only voter, it replays its whole metadata log before it may lead. The replay ends at `logEndOffset`.
-   * `image` is the result, and is undefined while the replay runs.
+   * A replay of the whole metadata log, up to `logEndOffset`. A sole voter must finish this replay before it may lead.
+   * `image` is undefined until the replay has finished.
    */
   #replay: { readonly logEndOffset: bigint; readonly image?: MetadataImage } | undefined;
   #startedAt = 0;
@@ -167,8 +167,8 @@ export class StartupMachine {
     const isNew = ![...this.#answers.values()].some((answer) => answer !== 'unknown' && answer.id === sender.id);
     if (isOtherCluster(own, sender)) {
       if (acceptsRejoinRequest(own, sender, expected)) this.#stepDown(sender);
-      // The local cluster has just formed, and the sender belongs to an older cluster. This matters only if the sender is listed in
-      // `--peers`. Its request cannot prove that, so poll the listed brokers now.
+      // This broker's cluster has just formed, and the sender's cluster is older. If the sender is in `--peers`, this broker may have to
+      // join the older cluster. Poll the addresses in `--peers` now, to find out whether the sender is one of them.
       else if (own.isBootstrapping && sender.sinceMs < own.sinceMs) this.#ask(this.#broker.peers, { skipsBackoff: true });
     } else if ((expected.id === own.id || this.#is('provisional')) && this.#leadsStaleLog(sender)) this.#stepDown(sender);
     else if (own.isElectionDeferred && isNew) this.#ask(this.#addresses, { skipsBackoff: true });
@@ -222,8 +222,8 @@ export class StartupMachine {
     if (this.#is('steppingDown', 'stopped')) return;
     const isDeferred = this.#is('electionDeferred');
     if (this.#progress !== 'joining') {
-      // Allow elections, because this broker has registered, so the cluster has a controller. But keep deferring them if the local log
-      // names this broker as the only voter. That log may be stale, so wait until the current voter set is replicated.
+      // This broker has registered, so the cluster has a controller. Elections no longer need to be deferred.
+      // Exception: a local log that names this broker as the only voter may be stale. Wait until that log has the current voter set.
       if (isDeferred && !this.#isOnlyVoter) this.#effects.push({ type: 'allowElection', isProvisional: false });
       return;
     }
@@ -258,9 +258,9 @@ export class StartupMachine {
   }
 
   #leave(address: Address, peer: PeerStatus): void {
-    // The peer belongs to another cluster. Join that cluster in two cases:
-    // - A stored rejoin request names the peer's cluster.
-    // - This broker has no data. It has merely copied its cluster id from some other broker, whose cluster may no longer exist.
+    // The peer belongs to another cluster. This broker joins that cluster in two cases:
+    // - This broker's stored rejoin request names that cluster.
+    // - This broker has no data, so it has nothing to lose. Its current cluster id is only a copy from another broker.
     if (this.#broker.rejoinRequest?.clusterId === peer.clusterId || this.#isEmpty) this.#stepDown(peer);
     else
       this.#fail(
@@ -286,8 +286,8 @@ export class StartupMachine {
     const known = [{ host, port }, ...voters].map(({ host, port }) => [formatAddress({ host, port }), { host, port }] as const);
     const addresses = [...new Map(known).values()].filter((address) => !isSameAddress(address, own));
     const request = { clusterId: clusterId!, addresses, ...(alone && { alone }) };
-    // Do not store the rejoin request if this broker will ask its peers again at its next start. This applies if the broker is the only
-    // voter, has its own data, and is still deferring its first election.
+    // Suppose that this broker is the only voter, has topics or records, and is still deferring its first election. Its next start will
+    // then repeat the same check with its peers. So the broker does not need to store the rejoin request.
     const asksAgain = this.#raft.candidacy === 'deferred' && this.#isOnlyVoter && hasOwnData(logDirectory, request);
     this.#fail(rejoinError(logDirectory, this.#raft.clusterId, request), asksAgain ? undefined : request);
   }
@@ -384,8 +384,10 @@ export class StartupMachine {
   }
 
   /**
-   * Returns the addresses at which to look for a member. If `--peers` lists the member's address from the metadata log, returns only that
-   * address. Otherwise returns all of `--peers`, because the address may be outdated and now belong to another cluster.
+   * Returns the addresses at which to look for a member. The metadata log has an address for the member, but another cluster may use that
+   * address by now.
+   * - If `--peers` also lists the address, returns only that address.
+   * - Otherwise, returns all of `--peers`.
    */
   #findPeersOf(member: Member): readonly Address[] {
     const same = this.#broker.peers.filter((address) => isSameAddress(address, member));
@@ -393,9 +395,9 @@ export class StartupMachine {
   }
 
   /**
-   * Whether a peer's status proves that the local metadata log is stale. There are two proofs:
-   * - The local log lacks records that the peer has committed.
-   * - This broker is still starting, and its log lacks records that the peer has from an epoch after {@link #epochAtStart}.
+   * Whether a peer's status proves that the local metadata log is stale. The peer must have records that the local log lacks.
+   * - Committed records always count.
+   * - Uncommitted records count only while this broker is starting, and only if their epoch is later than {@link #epochAtStart}.
    */
   #provesStale(peer: PeerStatus): boolean {
     const raft = this.#raft;
@@ -410,8 +412,10 @@ export class StartupMachine {
   }
 
   /**
-   * Whether a peer is a current member of this cluster. Only a member's metadata log can be trusted. Retired brokers may still have an old
-   * voter set. Two of them could then elect their own leader, and their logs would diverge from the cluster's log.
+   * Whether a peer belongs to this cluster and is not retired.
+   *
+   * Two retired brokers may still consider themselves voters, and elect their own leader. Their metadata logs then diverge from the
+   * cluster's log. So a retired broker's log cannot be trusted.
    */
   #isMember({ id, directoryId, clusterId }: PeerStatus): boolean {
     return clusterId === this.#raft.clusterId && !isRetired(this.#latestImage, id, directoryId);

@@ -8,8 +8,9 @@ export type StartupState =
   /** A restarted voter compares its log with those of its peers. It votes, but starts no election. */
   | { readonly name: 'electionDeferred'; readonly reason?: string }
   /**
-   * This broker is the only voter in a cluster of two brokers, and its peer has not responded. The broker leads, although its metadata log
-   * may be stale. A peer with more recent metadata must not follow this leader. So the broker hides its leader epoch from such a peer.
+   * The cluster has two brokers, and this broker is the only voter. Its peer has not responded, so the local metadata log may be stale.
+   * This broker leads anyway. If the peer returns with more recent metadata, this broker hides its leader epoch, so that the peer does not
+   * follow it.
    */
   | { readonly name: 'provisional' }
   /**
@@ -42,12 +43,10 @@ export interface PeerResponse {
   readonly laterMetadata?: Buffer;
 }
 
-/**
- * One CompareClusters request. If `expected` is set, the request also asks the receiver to rejoin the sender's cluster. `expected` is then
- * the broker id and address that the receiver should have.
- */
+/** One CompareClusters request. */
 export interface Call {
   readonly address: Address;
+  /** The cluster member that the sender expects at `address`. If set, the request also asks the receiver to rejoin the sender's cluster. */
   readonly expected?: Member;
 }
 
@@ -67,8 +66,8 @@ export type StartupEffect =
   | { readonly type: 'savePeers'; readonly addresses: readonly string[] }
   | { readonly type: 'noteReplica'; readonly replica: PeerStatus }
   /**
-   * An observer has sent metadata batches that this broker lacks. Appends them to the local metadata log.
-   * `own` is this broker's status at the time of its request. Nothing is appended if the end of the local log has changed since then.
+   * This broker sent its status (`own`) to an observer. The observer responded with metadata batches that this broker lacks.
+   * This effect appends them to the local metadata log, but only if the log still ends where `own` says.
    */
   | { readonly type: 'adopt'; readonly own: PeerStatus; readonly batches: Buffer }
   | { readonly type: 'allowElection'; readonly isProvisional: boolean }
