@@ -148,19 +148,25 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
         timeoutMs: 200_000,
       });
 
-    test('the documented tests pass on the first run, with vitest and kafkajs', async () => {
+    test('the documented tests print the documented results on the first run, with vitest and kafkajs', async () => {
       mkdirSync(directory);
       writeFileSync(join(directory, 'package.json'), '{"private":true,"type":"module"}');
       await type(`${install!.command} --ignore-scripts --no-audit --no-fund`);
       const snippets = blocks.filter(({ language }) => language === 'ts');
-      for (const { page, code } of snippets)
-        writeFileSync(join(directory, page === 'README.md' ? 'readme.test.ts' : 'orders.test.ts'), code);
+      expect(snippets.map(({ page }) => page)).toEqual(['README.md', 'docs/getting-started.md']);
+      const [wallet, orders] = snippets;
 
+      writeFileSync(join(directory, 'orders.test.ts'), orders!.code);
       const printed = await type(runTests!.command, userEnvironment);
 
-      expect(snippets).toHaveLength(2);
       expect(printed).toContain(runTests!.prints.trim());
-      expect(printed).toMatch(/Tests +2 passed \(2\)/);
+      expect(printed).toMatch(/Tests +1 passed \(1\)/);
+
+      // The README's example has a bug on purpose.
+      writeFileSync(join(directory, 'wallet.test.ts'), wallet!.code);
+      const report = blocks.slice(blocks.indexOf(wallet!)).find(({ language }) => language === 'text')!;
+
+      await expect(type(runTests!.command, userEnvironment)).rejects.toThrow(report.code.trim());
     });
 
     test('npm i -g adds the command kafka-lite-cluster to the PATH', async () => {
