@@ -83,7 +83,8 @@ test('a failed `up --detach` prints the reason, and leaves no process', async ()
 
 test.each(['SIGINT', 'SIGKILL'] as const)('%s during `up --detach` leaves no process', async (signal) => {
   const program = runCommand(detachArgs(), { cwd });
-  await until(() => existsSync(join(data, '.up', 'report')));
+  // Do not wait for the report of `up`. The command deletes each report at once, so a poll can miss all of them.
+  await until(() => existsSync(join(data, '.up', '.lock-holder')));
 
   program.signal(signal);
 
