@@ -118,7 +118,7 @@ export const carelessMutants: Readonly<Record<string, Mutant>> = {
         (propose) =>
           function (this: Leader, ...args: unknown[]): IsrProposal | undefined {
             // A follower that has just fetched is not silent.
-            const followers = [...this.followers.values()];
+            const { followers } = this;
             for (const each of followers) Object.defineProperty(each, 'lastContactAt', { configurable: true, value: args[1] });
             const proposal = propose.apply(this, args);
             for (const each of followers) Reflect.deleteProperty(each, 'lastContactAt');

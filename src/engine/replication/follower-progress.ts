@@ -6,6 +6,7 @@ export interface FollowerFetchSession {
 
 /** Replication progress of one follower, which the leader derives from the follower's fetches in this leader epoch. */
 export class FollowerProgress {
+  readonly brokerId: number;
   /** Offset of the follower's latest fetch. The follower has flushed all earlier records. -1 before its first fetch. */
   logEndOffset = -1n;
   logStartOffset = -1n;
@@ -21,7 +22,8 @@ export class FollowerProgress {
   #session: FollowerFetchSession;
 
   /** @param now time at which this broker became the leader. Every follower counts as caught up at that time. */
-  constructor(now: number) {
+  constructor(brokerId: number, now: number) {
+    this.brokerId = brokerId;
     this.#caughtUpAt = now;
     this.#session = { lastUsed: now };
   }

@@ -35,16 +35,23 @@ export interface IsrProposal {
  */
 export class IsrState {
   #committed: CommittedIsr;
+  #size: number;
   #proposal: IsrProposal | undefined;
   #maximalIsr: readonly number[];
 
   constructor(committed: CommittedIsr) {
     this.#committed = committed;
+    this.#size = committed.isr.length;
     this.#maximalIsr = committed.isr;
   }
 
   get isr(): readonly number[] {
     return this.#committed.isr;
+  }
+
+  /** Number of replicas in the committed ISR. */
+  get size(): number {
+    return this.#size;
   }
 
   /** Whether the controller may elect this replica. Such a replica must have all committed records. */
@@ -81,6 +88,7 @@ export class IsrState {
   applyCommittedIsr(committed: CommittedIsr): boolean {
     if (committed.partitionEpoch <= this.#committed.partitionEpoch) return false;
     this.#committed = committed;
+    this.#size = committed.isr.length;
     this.#clearProposal();
     return true;
   }

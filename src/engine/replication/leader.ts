@@ -65,6 +65,8 @@ export interface LogOffsets {
   readonly highWatermark: bigint;
 }
 
+const noFollowers: readonly FollowerProgress[] = [];
+
 /**
  * Leader of a partition in one leader epoch. Tracks the ISR and the progress of each follower, and calculates the high watermark. Does no
  * I/O.
@@ -81,7 +83,7 @@ export class Leader {
   readonly #partition: number;
   readonly #context: LeaderContext;
   readonly #isr: IsrState;
-  readonly #followers = new Map<number, FollowerProgress>();
+  #followers = noFollowers;
   readonly #uncleanLeaderEpoch: number;
   /**
    * The follower that should replace this leader, because the follower's log is more recent. `at` is the time of the follower's last fetch.
@@ -129,7 +131,7 @@ export class Leader {
 
   /** Whether the ISR has at least min.insync.replicas members. */
   get hasEnoughReplicas(): boolean {
-    return this.#isr.isr.length >= this.#context.minInsyncReplicas(this.#partition);
+    return this.#isr.size >= this.#context.minInsyncReplicas(this.#partition);
   }
 
   /**
@@ -153,14 +155,13 @@ export class Leader {
     return this.hasEnoughReplicas && this.#isr.maximalIsr.every((id) => !this.#isSilent(id, now));
   }
 
-  /** Progress of the followers, by broker id. */
-  get followers(): ReadonlyMap<number, FollowerProgress> {
+  get followers(): readonly FollowerProgress[] {
     return this.#followers;
   }
 
   /** Progress of one follower; undefined for the leader itself and for brokers without a replica. */
   progressOf(brokerId: number): FollowerProgress | undefined {
-    return this.#followers.get(brokerId);
+    return this.#followers.find((progress) => progress.brokerId === brokerId);
   }
 
   /**
@@ -198,7 +199,7 @@ export class Leader {
     log: LogOffsets,
     now: number,
   ): void {
-    this.#followers.get(fetch.replicaId)?.recordFetch(fetch, log.logEndOffset, now);
+    this.progressOf(fetch.replicaId)?.recordFetch(fetch, log.logEndOffset, now);
   }
 
   /**
@@ -235,9 +236,9 @@ export class Leader {
     const urgency = this.#findUrgency();
     if (urgency === undefined) return (this.#handover = undefined);
     const handover = (this.#handover ??= new Handover(now));
-    const successors = urgency === 'stop' ? this.isr.filter((id) => this.#followers.has(id)) : [this.#plan!.successor!];
+    const successors = urgency === 'stop' ? this.isr.filter((id) => this.progressOf(id) !== undefined) : [this.#plan!.successor!];
     const successor = successors.find((id) => this.isr.includes(id) && this.#hasAllRecords(id, log));
-    const progress = this.#followers.get(successors[0]!);
+    const progress = this.progressOf(successors[0]!);
     const lagMs = successor === undefined ? (progress?.lagMs(log.logEndOffset, now) ?? Number.POSITIVE_INFINITY) : 0;
     const isIdle = this.proposal === undefined;
     const canPropose = isIdle && successor !== undefined;
@@ -256,7 +257,7 @@ export class Leader {
    * all of these records.
    */
   get hasOnlyCopy(): boolean {
-    const followers = [...this.#followers.values()];
+    const followers = this.#followers;
     return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
   }
 
@@ -265,19 +266,19 @@ export class Leader {
    * `maxSilenceMs`.
    */
   awaitsFirstFetch(now: number): boolean {
-    const isAwaited = ([id, { logEndOffset }]: [number, FollowerProgress]) =>
+    const isAwaited = ({ brokerId: id, logEndOffset }: FollowerProgress) =>
       logEndOffset < 0n && !this.#isSilent(id, now) && this.#context.mayJoinIsr(id);
-    return [...this.#followers].some(isAwaited);
+    return this.#followers.some(isAwaited);
   }
 
   /** Whether a follower in the ISR still fetches, so that a handover can succeed. */
   hasLiveSuccessor(now: number): boolean {
-    return this.maximalIsr.some((id) => this.#followers.has(id) && !this.#isSilent(id, now));
+    return this.maximalIsr.some((id) => this.progressOf(id) !== undefined && !this.#isSilent(id, now));
   }
 
   #findUrgency(): Urgency | undefined {
     const { nodeId } = this.#context;
-    if (this.#followers.size > 0 && this.#context.isStopping?.()) return 'stop';
+    if (this.#followers.length > 0 && this.#context.isStopping?.()) return 'stop';
     if (this.#plan === undefined) return undefined;
     const { removingReplicas = [], damagedReplicas = [] } = this.#plan;
     const isSlow = this.#context.slowReplicaRole(nodeId, this.#partition, this.isr) !== undefined;
@@ -289,12 +290,12 @@ export class Leader {
    * @param id a member of the maximal ISR
    */
   #hasAllRecords(id: number, { highWatermark, logEndOffset }: LogOffsets): boolean {
-    return highWatermark === logEndOffset || (this.#followers.get(id)?.logEndOffset ?? logEndOffset) >= logEndOffset;
+    return highWatermark === logEndOffset || (this.progressOf(id)?.logEndOffset ?? logEndOffset) >= logEndOffset;
   }
 
   /** Called before records are appended at `endOffset`; see {@link FollowerProgress.beforeAppend}. */
   beforeAppend(endOffset: bigint, now: number): void {
-    for (const progress of this.#followers.values()) progress.beforeAppend(endOffset, now);
+    for (const progress of this.#followers) progress.beforeAppend(endOffset, now);
   }
 
   /**
@@ -302,7 +303,7 @@ export class Leader {
    * the log contained when this broker became the leader (KAFKA-7128).
    */
   proposeExpansion(replicaId: number, log: LogOffsets): IsrProposal | undefined {
-    const progress = this.#followers.get(replicaId);
+    const progress = this.progressOf(replicaId);
     if (progress === undefined || this.#isr.proposal !== undefined || this.#isr.maximalIsr.includes(replicaId)) return undefined;
     if (progress.logEndOffset < log.highWatermark || progress.logEndOffset < this.startOffset) return undefined;
     if (!this.#context.mayJoinIsr(replicaId, progress.brokerEpoch)) return undefined;
@@ -320,12 +321,12 @@ export class Leader {
     const isUnreachable = this.#watchReachability(now);
     if (this.#isr.proposal !== undefined) return undefined;
     const hasLostRecords = (id: number) => {
-      const offset = this.#followers.get(id)?.logEndOffset ?? -1n;
+      const offset = this.progressOf(id)?.logEndOffset ?? -1n;
       return offset >= 0n && offset < log.highWatermark;
     };
     const stays = (id: number) =>
       id === this.#context.nodeId ||
-      (!hasLostRecords(id) && this.#followers.get(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
+      (!hasLostRecords(id) && this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
     const { isr } = this.#isr;
     if (isr.every(stays)) return isUnreachable ? this.#propose(isr.filter((id) => id !== this.#context.nodeId)) : undefined;
     const staying = isr.filter(stays);
@@ -344,9 +345,9 @@ export class Leader {
     if (!this.hasEnoughReplicas || this.#replacement !== undefined) return undefined;
     let offset = log.flushedOffset;
     const { maximalIsr } = this.#isr;
-    for (const [id, progress] of this.#followers) {
+    for (const progress of this.#followers) {
       if (progress.logEndOffset >= offset) continue;
-      if (maximalIsr.includes(id) || this.#isAboutToJoin(id, progress, log, now)) offset = progress.logEndOffset;
+      if (maximalIsr.includes(progress.brokerId) || this.#isAboutToJoin(progress, log, now)) offset = progress.logEndOffset;
     }
     return offset;
   }
@@ -357,8 +358,8 @@ export class Leader {
    */
   lowWatermark(logStartOffset: bigint): bigint {
     let lowest = logStartOffset;
-    for (const [id, progress] of this.#followers) {
-      if (this.#isr.maximalIsr.includes(id) && progress.logStartOffset < lowest) lowest = progress.logStartOffset;
+    for (const progress of this.#followers) {
+      if (this.#isr.maximalIsr.includes(progress.brokerId) && progress.logStartOffset < lowest) lowest = progress.logStartOffset;
     }
     return lowest;
   }
@@ -368,7 +369,8 @@ export class Leader {
    * never reach the high watermark, and so never join the ISR. A follower with a slow disk also counts if the partition needs it and it
    * keeps pace with the leader.
    */
-  #isAboutToJoin(id: number, progress: FollowerProgress, log: LogOffsets, now: number): boolean {
+  #isAboutToJoin(progress: FollowerProgress, log: LogOffsets, now: number): boolean {
+    const id = progress.brokerId;
     const role = this.#context.slowReplicaRole(id, this.#partition, this.isr);
     return (
       role !== 'spare' &&
@@ -388,7 +390,7 @@ export class Leader {
     const context = this.#context;
     const others = this.isr.filter((id) => id !== context.nodeId);
     // A follower that has never fetched may still be creating its log.
-    const isCutOff = (id: number) => this.#isSilent(id, now) && this.#followers.get(id)!.logEndOffset >= 0n && context.mayJoinIsr(id);
+    const isCutOff = (id: number) => this.#isSilent(id, now) && this.progressOf(id)!.logEndOffset >= 0n && context.mayJoinIsr(id);
     const canTakeOver = others.every(isCutOff) && others.length >= Math.max(2, context.minInsyncReplicas(this.#partition));
     if (!canTakeOver || !this.#mayStepDown || !context.hasBrokerSession()) {
       this.#unreachableSince = undefined;
@@ -402,22 +404,22 @@ export class Leader {
   }
 
   #isSilent(id: number, now: number, forMs = this.#context.maxSilenceMs): boolean {
-    return now - (this.#followers.get(id)?.lastContactAt ?? now) > forMs;
+    return now - (this.progressOf(id)?.lastContactAt ?? now) > forMs;
   }
 
   #propose(isr: readonly number[], handover?: { successor: number }): IsrProposal {
     const members = isr.map(
       (brokerId): InSyncReplica => ({
         brokerId,
-        brokerEpoch: brokerId === this.#context.nodeId ? this.#context.brokerEpoch() : (this.#followers.get(brokerId)?.brokerEpoch ?? -1n),
+        brokerEpoch: brokerId === this.#context.nodeId ? this.#context.brokerEpoch() : (this.progressOf(brokerId)?.brokerEpoch ?? -1n),
       }),
     );
     return this.#isr.propose(this.epoch, members, handover);
   }
 
   #updateFollowers(replicas: readonly number[], now: number): void {
-    const followerIds = new Set(replicas.filter((id) => id !== this.#context.nodeId));
-    for (const id of this.#followers.keys()) if (!followerIds.has(id)) this.#followers.delete(id);
-    for (const id of followerIds) if (!this.#followers.has(id)) this.#followers.set(id, new FollowerProgress(now));
+    const followerIds = replicas.filter((id) => id !== this.#context.nodeId);
+    this.#followers =
+      followerIds.length === 0 ? noFollowers : followerIds.map((id) => this.progressOf(id) ?? new FollowerProgress(id, now));
   }
 }

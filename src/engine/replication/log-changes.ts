@@ -5,24 +5,22 @@ type Callback = () => void;
  * appended records.
  */
 export class LogChanges {
-  /** All callbacks, including those of followers. */
-  readonly #callbacks = new Set<Callback>();
-  /** Created lazily for the first follower, because a set for each of thousands of unused partitions would need too much memory. */
+  /** All callbacks, including those of followers. Both sets are created on first use, because most partitions may have no readers. */
+  #callbacks: Set<Callback> | undefined;
   #followers: Set<Callback> | undefined;
 
   /** Calls `callback` when consumers can read more records, or when records were removed. Returns a function that removes the callback. */
   watch(callback: Callback): () => void {
-    this.#callbacks.add(callback);
-    return () => this.#callbacks.delete(callback);
+    (this.#callbacks ??= new Set()).add(callback);
+    return () => this.#callbacks?.delete(callback);
   }
 
   /** Calls `callback` after each append. Also calls it for every change that {@link watch} reports. */
   watchAppends(callback: Callback): () => void {
-    this.#callbacks.add(callback);
-    this.#followers ??= new Set();
-    this.#followers.add(callback);
+    (this.#callbacks ??= new Set()).add(callback);
+    (this.#followers ??= new Set()).add(callback);
     return () => {
-      this.#callbacks.delete(callback);
+      this.#callbacks?.delete(callback);
       this.#followers?.delete(callback);
     };
   }
@@ -32,7 +30,7 @@ export class LogChanges {
    * instead. Notifying them here could fill their fetch responses with thousands of errors, and delay the records of other topics.
    */
   removeFollowers(): void {
-    for (const callback of this.#followers ?? []) this.#callbacks.delete(callback);
+    for (const callback of this.#followers ?? []) this.#callbacks?.delete(callback);
     this.#followers?.clear();
   }
 
@@ -41,6 +39,6 @@ export class LogChanges {
   }
 
   notifyAll(): void {
-    for (const callback of this.#callbacks) callback();
+    if (this.#callbacks !== undefined) for (const callback of this.#callbacks) callback();
   }
 }

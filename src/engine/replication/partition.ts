@@ -85,7 +85,7 @@ export interface PartitionDependencies extends LeaderContext {
  * This broker's replica of one partition: leader, follower, or neither. Consumers can read only records below the high watermark. A produce
  * request with acks=all is acknowledged only when all its records are below the high watermark.
  */
-export class Partition {
+export class Partition implements FlushListener {
   readonly topic: string;
   readonly topicId: string;
   readonly index: number;
@@ -94,7 +94,6 @@ export class Partition {
   readonly changes = new LogChanges();
   readonly #host: PartitionDependencies;
   #createdWrites: PendingWrites | undefined;
-  #flushListener: FlushListener | undefined;
   #leader: Leader | undefined;
   #following: Follower | undefined;
   #tier: TieredLog | undefined;
@@ -159,7 +158,7 @@ export class Partition {
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
-    return leader !== undefined && leader.followers.size > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
+    return leader !== undefined && leader.followers.length > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
   }
 
   /**
@@ -606,6 +605,19 @@ export class Partition {
     this.#raiseHighWatermark();
   }
 
+  handleFlush(): void {
+    this.#raiseHighWatermark();
+  }
+
+  handleFlushFailure(error: KafkaError): void {
+    if (this.#closed) return;
+    this.#host.logger.error(
+      { partition: this.name, error: String(error) },
+      'flushing the partition log to disk failed, the partition is offline',
+    );
+    this.close(new KafkaError('KAFKA_STORAGE_ERROR', `${this.name}: flushing records to disk failed`, { cause: error }));
+  }
+
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
     this.#createdWrites?.expire(this.#now());
@@ -656,7 +668,7 @@ export class Partition {
       this.log.assertAcceptsRecords();
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
-    if (leader.followers.size > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
+    if (leader.followers.length > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
     const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
     if (!info.duplicate) {
       this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;
@@ -665,8 +677,7 @@ export class Partition {
     const waits = acks === -1 && timeoutMs !== undefined && info.lastOffset >= this.highWatermark;
     const committed = waits ? this.#writes().producers.add(info.lastOffset, this.#now() + timeoutMs) : undefined;
     if (acks === 1 && info.lastOffset >= leader.acknowledgedOffset) leader.acknowledgedOffset = info.lastOffset + 1n;
-    this.#flushListener ??= { flushed: () => this.#raiseHighWatermark(), failed: (error) => this.#handleFlushFailure(error) };
-    this.log.flushInBackground(this.#flushListener);
+    this.log.flushInBackground(this);
     this.changes.notifyFollowers();
     return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, committed };
   }
@@ -747,15 +758,6 @@ export class Partition {
     this.#completeDeletions();
     this.advanceHandover();
     this.changes.notifyFollowers(); // a follower that has left the ISR can rejoin only with a new fetch, so respond to its waiting fetch now
-  }
-
-  #handleFlushFailure(error: unknown): void {
-    if (this.#closed) return;
-    this.#host.logger.error(
-      { partition: this.name, error: String(error) },
-      'flushing the partition log to disk failed, the partition is offline',
-    );
-    this.close(new KafkaError('KAFKA_STORAGE_ERROR', `${this.name}: flushing records to disk failed`, { cause: error }));
   }
 
   #stopFollowing(): void {

@@ -43,6 +43,7 @@ export class RecordBatch {
   #baseTimestamp: bigint | undefined;
   #baseOffset: bigint | undefined;
   #lastOffset: bigint | undefined;
+  #nextOffset: bigint | undefined;
   #maxTimestamp: bigint | undefined;
   #producerId: bigint | undefined;
 
@@ -83,6 +84,11 @@ export class RecordBatch {
 
   get lastOffset(): bigint {
     return (this.#lastOffset ??= this.baseOffset + BigInt(this.lastOffsetDelta));
+  }
+
+  /** The offset after the last record. */
+  get nextOffset(): bigint {
+    return (this.#nextOffset ??= this.lastOffset + 1n);
   }
 
   /** Base of the timestamp deltas: each record stores only the difference from this timestamp. */
@@ -203,6 +209,7 @@ export class RecordBatch {
     writeInt64(this.#source, this.position + layout.baseOffset, baseOffset);
     this.#baseOffset = baseOffset;
     this.#lastOffset = undefined;
+    this.#nextOffset = undefined;
     this.partitionLeaderEpoch = leaderEpoch;
     this.#source.writeInt32BE(leaderEpoch, this.position + layout.partitionLeaderEpoch);
   }

@@ -83,11 +83,11 @@ export class BackgroundWrites {
       this.#waiting.delete(file);
       this.#due.add(file);
       this.#start();
-    } else if (!this.#due.has(file)) {
-      this.#waiting.add(file);
-      this.#startTimer();
-      if (this.#isNearlyFull()) this.#start();
+      return;
     }
+    // A file with earlier buffered bytes is already scheduled.
+    if (file.unwrittenBytes === bytes) this.#writeLater(file);
+    if (this.#waiting.size > 0 && this.#isNearlyFull()) this.#start();
   }
 
   /** Call this when appended bytes of a file were written or dropped. */
@@ -104,6 +104,11 @@ export class BackgroundWrites {
     this.#isStopped = true;
     this.#timer?.cancel();
     await this.#running;
+  }
+
+  #writeLater(file: PendingFile): void {
+    this.#waiting.add(file);
+    this.#startTimer();
   }
 
   #startTimer(): void {
@@ -139,6 +144,7 @@ export class BackgroundWrites {
         this.#retryLater(file);
         continue;
       }
+      if (file.unwrittenBytes > 0 && !this.#due.has(file)) this.#writeLater(file);
       await scheduler.pause();
     }
   }

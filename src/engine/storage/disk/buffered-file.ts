@@ -34,7 +34,9 @@ export class BufferedFile implements DiskFile {
   readonly #verifiedParts: VerifiedParts;
   #writes: BackgroundWrites | undefined;
   /** The appended bytes that are still in memory, ordered by file position, without gaps. */
-  #unwritten: Unwritten[] = [];
+  readonly #unwritten: Unwritten[] = [];
+  /** The last element of {@link #unwritten}. */
+  #last: Unwritten | undefined;
   /** File size including the bytes in memory. */
   #size: number;
   /** Number of appended bytes that are not in the page cache yet. Only this class changes it. */
@@ -81,12 +83,13 @@ export class BufferedFile implements DiskFile {
     this.#size += bytes.length;
     this.unwrittenBytes += bytes.length;
     const from = bytes.byteOffset;
-    const last = this.#unwritten.at(-1);
+    const last = this.#last;
     if (last?.memory === memory && last.to === from) {
       last.to += bytes.length;
     } else {
       memory.retain();
-      this.#unwritten.push({ memory, from, to: from + bytes.length });
+      this.#last = { memory, from, to: from + bytes.length };
+      this.#unwritten.push(this.#last);
     }
     writes.added(this, bytes.length);
   }
@@ -259,6 +262,7 @@ export class BufferedFile implements DiskFile {
       left -= length;
       if (first.from === first.to) this.#unwritten.shift()!.memory.release();
     }
+    this.#last = this.#unwritten.at(-1);
     this.#writes!.written(this, bytes);
   }
 

@@ -65,7 +65,8 @@ export class Durability {
   /** The log offset up to which records were fsynced in the journal. */
   #journaledOffset = 0n;
   /** One offset range that covers all records missing from the journal. The range is ignored once `syncedOffset` reaches its end. */
-  #hole: { from: bigint; to: bigint };
+  #holeStart: bigint;
+  #holeEnd: bigint;
   /**
    * Records below this offset may have been buffered in memory instead of being written to their log file at once; see {@link
    * mayDeferWrites}.
@@ -82,7 +83,8 @@ export class Durability {
     this.#logEndOffset = options.logEndOffset;
     this.#syncedOffset = options.syncedOffset;
     this.#durableOffset = options.syncedOffset;
-    this.#hole = { from: options.syncedOffset, to: options.logEndOffset };
+    this.#holeStart = options.syncedOffset;
+    this.#holeEnd = options.logEndOffset;
     this.#isDirectoryDurable = options.logEndOffset > 0n;
     this.#isTruncating = options.isTruncating;
   }
@@ -147,7 +149,10 @@ export class Durability {
   /** Call this after records were appended. @param journaledBytes size of the records if they were added to the journal, otherwise 0 */
   appended(logEndOffset: bigint, journaledBytes: number): void {
     if (this.mayDeferWrites) this.#deferredOffset = logEndOffset;
-    if (journaledBytes === 0) this.#hole = { from: this.#hasHole() ? this.#hole.from : this.#logEndOffset, to: logEndOffset };
+    if (journaledBytes === 0) {
+      if (!this.#hasHole()) this.#holeStart = this.#logEndOffset;
+      this.#holeEnd = logEndOffset;
+    }
     this.#journaledBytesSinceSync += journaledBytes;
     this.#logEndOffset = logEndOffset;
     this.#assertOrder();
@@ -161,7 +166,8 @@ export class Durability {
 
   /** Call this when the journal could not write the records that were added to it, because the disk is full. */
   journalRefused(): void {
-    this.#hole = { from: this.#durableOffset, to: this.#logEndOffset };
+    this.#holeStart = this.#durableOffset;
+    this.#holeEnd = this.#logEndOffset;
   }
 
   syncStarted(): void {
@@ -196,14 +202,15 @@ export class Durability {
     this.#syncingOffset = minOffset(this.#syncingOffset, logEndOffset);
     this.#journaledOffset = minOffset(this.#journaledOffset, logEndOffset);
     this.#deferredOffset = minOffset(this.#deferredOffset, logEndOffset);
-    this.#hole = { from: this.#syncedOffset, to: logEndOffset };
+    this.#holeStart = this.#syncedOffset;
+    this.#holeEnd = logEndOffset;
     this.#isTruncating = true;
     this.#assertOrder();
   }
 
   /** Advances the durable offset according to the two rules at the top of this file. */
   #advance(): void {
-    const journaled = this.#hasHole() ? minOffset(this.#journaledOffset, this.#hole.from) : this.#journaledOffset;
+    const journaled = this.#hasHole() ? minOffset(this.#journaledOffset, this.#holeStart) : this.#journaledOffset;
     this.#durableOffset = maxOffset(this.#durableOffset, maxOffset(this.#syncedOffset, journaled));
     this.#assertOrder();
   }
@@ -215,7 +222,7 @@ export class Durability {
   }
 
   #hasHole(): boolean {
-    return this.#syncedOffset < this.#hole.to;
+    return this.#syncedOffset < this.#holeEnd;
   }
 
   /**

@@ -10,7 +10,10 @@ async function startLog() {
   const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 1000 });
   await produce(log, 'first');
   const reports: (bigint | KafkaError)[] = [];
-  const listener = { flushed: () => void reports.push(log.flushedOffset), failed: (error: KafkaError) => void reports.push(error) };
+  const listener = {
+    handleFlush: () => void reports.push(log.flushedOffset),
+    handleFlushFailure: (error: KafkaError) => void reports.push(error),
+  };
   const append = (text: string) => {
     log.append(batchOf([text]), producer);
     log.flushInBackground(listener);

@@ -28,9 +28,9 @@ export interface FlusherOptions {
 /** Receives the results of {@link LogFlusher.flushInBackground}. */
 export interface FlushListener {
   /** The flushed offset may have advanced. */
-  flushed(): void;
+  handleFlush(): void;
   /** Called when a flush has failed permanently. Not called for a full disk, because the flush is then retried. */
-  failed(error: KafkaError): void;
+  handleFlushFailure(error: KafkaError): void;
 }
 
 /**
@@ -239,7 +239,7 @@ export class LogFlusher implements JournaledLog {
     this.#runningSync?.reject(error);
     this.#nextSync?.reject(error);
     this.#nextSync = undefined;
-    if (listener) void Promise.resolve().then(() => listener.failed(error));
+    if (listener) void Promise.resolve().then(() => listener.handleFlushFailure(error));
   }
 
   /** Fsyncs the files of this log. Called by the Flusher when this log reaches the front of the queue. */
@@ -293,7 +293,7 @@ export class LogFlusher implements JournaledLog {
     if (!this.#flusher.failure) {
       while (this.#flushes[0] && durability.isFlushed(this.#flushes[0].offset)) this.#flushes.shift()!.resolve();
       if (durability.nextOperation === undefined) this.#listener = undefined;
-      listener?.flushed();
+      listener?.handleFlush();
     }
     this.#continue();
   }

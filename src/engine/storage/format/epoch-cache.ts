@@ -7,6 +7,7 @@ import { type EpochEntry, writeEpochCheckpoint } from './checkpoint-files.ts';
  */
 export class EpochCache {
   #entries: EpochEntry[] = [];
+  #latestEpoch: number | undefined;
   /** The entries in the checkpoint file; undefined if writing the file has failed. */
   #saved: readonly EpochEntry[] | undefined;
   #hasChanged = false;
@@ -33,17 +34,16 @@ export class EpochCache {
 
   /** The latest leader epoch in the log; undefined if the log has none. */
   get latestEpoch(): number | undefined {
-    return this.#entries.at(-1)?.epoch;
+    return this.#latestEpoch;
   }
 
   /** Adds a leader epoch that starts at `startOffset`. Ignores an epoch that is not above the latest epoch in the log. */
   assign(epoch: number, startOffset: bigint): void {
-    const last = this.#entries.at(-1);
-    if (epoch < 0 || (last && epoch <= last.epoch)) return;
+    if (epoch <= (this.#latestEpoch ?? -1)) return;
     // Remove epochs in which no record was appended.
     while (this.#entries.length > 0 && this.#entries.at(-1)!.startOffset >= startOffset) this.#entries.pop();
     this.#entries.push({ epoch, startOffset });
-    this.#hasChanged = true;
+    this.#change(this.#entries);
   }
 
   /** The leader epoch in which the record at `offset` was appended; undefined below the first known epoch. */
@@ -75,9 +75,7 @@ export class EpochCache {
   /** Removes the leader epochs that start at or after `offset`, after a truncation to `offset`. */
   truncateFromEnd(offset: bigint): void {
     const kept = this.#entries.filter((entry) => entry.startOffset < offset);
-    if (kept.length === this.#entries.length) return;
-    this.#entries = kept;
-    this.#hasChanged = true;
+    if (kept.length < this.#entries.length) this.#change(kept);
   }
 
   /**
@@ -89,13 +87,11 @@ export class EpochCache {
     if (containing < 0 || (containing === 0 && this.#entries[0]!.startOffset === offset)) return;
     const kept = this.#entries.slice(containing);
     kept[0] = { epoch: kept[0]!.epoch, startOffset: offset };
-    this.#entries = kept;
-    this.#hasChanged = true;
+    this.#change(kept);
   }
 
   clear(): void {
-    this.#hasChanged ||= this.#entries.length > 0;
-    this.#entries = [];
+    if (this.#entries.length > 0) this.#change([]);
   }
 
   /** Writes and fsyncs the leader epoch checkpoint. */
@@ -109,5 +105,11 @@ export class EpochCache {
       this.#hasChanged = true;
       throw error;
     }
+  }
+
+  #change(entries: EpochEntry[]): void {
+    this.#entries = entries;
+    this.#latestEpoch = entries.at(-1)?.epoch;
+    this.#hasChanged = true;
   }
 }

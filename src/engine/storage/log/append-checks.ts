@@ -46,7 +46,7 @@ export function splitFetchedBatches(
         `The leader sent a batch with leader epoch ${epoch} after a batch with the higher leader epoch ${lastEpoch}`,
       );
     lastEpoch = epoch;
-    expected = batch.lastOffset + 1n;
+    expected = batch.nextOffset;
     batches.push(batch);
     at += size;
   }

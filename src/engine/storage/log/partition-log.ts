@@ -232,7 +232,7 @@ export class PartitionLog implements ReplicaLog {
       );
     const now = this.#host.clock.now();
     const stampsTime = config.messageTimestampType === 'LogAppendTime' && origin !== 'raft-leader' && origin !== 'restore';
-    const staged = tail.stage(records);
+    const staged = tail.stage(records, received.length);
     let position = 0;
     let offset = firstOffset;
     for (const batch of received) {
@@ -240,7 +240,7 @@ export class PartitionLog implements ReplicaLog {
       batch.assignOffsets(offset, leaderEpoch);
       if (stampsTime) batch.setLogAppendTime(now);
       position += batch.sizeInBytes;
-      offset = batch.lastOffset + 1n;
+      offset = batch.nextOffset;
     }
     this.#write(staged, received, now);
     return this.#appendInfo(firstOffset, stampsTime ? now : -1);
@@ -600,8 +600,8 @@ export class PartitionLog implements ReplicaLog {
         segments.active.size + bytes + sizeInBytes <= this.#config.segmentBytes && lastOffset - baseOffset <= maxRelativeOffset;
       do bytes += batches[next++]!.sizeInBytes;
       while (next < batches.length && fits(batches[next]!));
-      const staged = tail.stage(records.subarray(start, start + bytes));
       const written = batches.slice(first, next);
+      const staged = tail.stage(bytes === records.length ? records : records.subarray(start, start + bytes), written.length);
       for (const batch of written) batch.moveTo(staged, batch.position - start);
       this.#write(staged, written, now);
     }
@@ -625,7 +625,7 @@ export class PartitionLog implements ReplicaLog {
       // After an offset gap, let the leader epoch start at the beginning of the gap, because its real start is unknown. A start that is too
       // low only makes followers truncate more than necessary. A start that is too high could make their logs diverge.
       epochs.assign(batch.partitionLeaderEpoch, offset);
-      offset = batch.lastOffset + 1n;
+      offset = batch.nextOffset;
       const aborted = producers.apply(batch, now);
       if (aborted) segments.active.abortedTransactions.push(aborted);
     }

@@ -163,7 +163,7 @@ export class ProducerStates {
 
   /** Updates the producer states after a batch was appended. @returns the aborted transaction if the batch is an abort marker */
   apply(batch: RecordBatch, now: number): AbortedTransaction | undefined {
-    this.endOffset = batch.lastOffset + 1n;
+    this.endOffset = batch.nextOffset;
     if (batch.producerId < 0n) return undefined;
     const state = this.#producers.get(batch.producerId) ?? this.#add(newProducerState(batch.producerId));
     state.lastSeenMs = now;

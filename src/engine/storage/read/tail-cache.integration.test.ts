@@ -5,7 +5,7 @@ import { batchOf, textsOf } from '../testing.ts';
 import { type PartitionTail, TailCache } from './tail-cache.ts';
 
 function add(tail: PartitionTail, offset: bigint, text: string): void {
-  const batch = new RecordBatch(tail.stage(batchOf([text])));
+  const batch = new RecordBatch(tail.stage(batchOf([text]), 1));
   batch.assignOffsets(offset, 0);
   tail.publish([batch]);
 }
@@ -64,7 +64,7 @@ test('a buffer that a read has returned does not change if the first append afte
   for (let i = 0; i < 4; i++) add(tail, BigInt(i), `old ${i}`);
   const view = tail.read(0n, 10_000, 4n, true)!;
   tail.truncateTo(2n);
-  tail.stage(batchOf(['no']));
+  tail.stage(batchOf(['no']), 1);
   tail.discard();
 
   add(tail, 2n, 'new 2');
@@ -74,12 +74,12 @@ test('a buffer that a read has returned does not change if the first append afte
 
 test('a read never returns batches whose append has failed', () => {
   const tail = new TailCache(1_000_000).tail();
-  tail.stage(batchOf(['no']));
+  tail.stage(batchOf(['no']), 1);
   tail.discard();
   expect(tail.firstOffset).toBeUndefined();
 
   add(tail, 0n, 'a');
-  tail.stage(batchOf(['no']));
+  tail.stage(batchOf(['no']), 1);
   tail.discard();
   add(tail, 1n, 'b');
 
@@ -88,7 +88,7 @@ test('a read never returns batches whose append has failed', () => {
 
 test('the memory of evicted batches is freed immediately, unless a read has returned some of these batches', () => {
   const tail = new TailCache(20_000).tail();
-  const unread = tail.stage(batchOf(['unread']));
+  const unread = tail.stage(batchOf(['unread']), 1);
   const batch = new RecordBatch(unread);
   batch.assignOffsets(0n, 0);
   tail.publish([batch]);

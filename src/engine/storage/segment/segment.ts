@@ -85,6 +85,7 @@ export class Segment implements ReadableSegment {
   readonly #directory: string;
   readonly #config: SegmentOptions['config'];
   #indexedUpTo = 0;
+  #hasFullIndex = false;
   #lastCrc = 0;
   #file: BufferedFile | undefined;
   #openCount = 0;
@@ -101,6 +102,7 @@ export class Segment implements ReadableSegment {
     this.createdMs = createdMs;
     this.offsetIndex = new OffsetIndex(new IndexFile(offsetIndexEntryBytes, options, () => this.path('.index')), config.segmentIndexBytes);
     this.timeIndex = new TimeIndex(new IndexFile(timeIndexEntryBytes, options, () => this.path('.timeindex')), config.segmentIndexBytes);
+    this.#indexesChanged();
   }
 
   get location(): string {
@@ -110,6 +112,11 @@ export class Segment implements ReadableSegment {
   /** Time of the newest record in milliseconds since 1970, for retention and compaction. */
   get newestMs(): number {
     return this.maxTimestamp >= 0n ? Number(this.maxTimestamp) : this.createdMs;
+  }
+
+  /** Whether the offset index or the time index has reached segment.index.bytes. */
+  get hasFullIndex(): boolean {
+    return this.#hasFullIndex;
   }
 
   /** Memory that the offset index and the time index use now. */
@@ -261,6 +268,7 @@ export class Segment implements ReadableSegment {
       this.offsetIndex.append(this.relative(batch.lastOffset), this.size);
       this.timeIndex.append(this.maxTimestamp, this.relative(this.maxTimestampOffset));
       this.#indexedUpTo = this.size;
+      this.#indexesChanged();
     }
     this.size += batch.sizeInBytes;
     this.#setLastBatch(batch);
@@ -311,6 +319,7 @@ export class Segment implements ReadableSegment {
   /** Writes the index files and returns them. The caller must fsync and close them. */
   writeIndexes({ followsUnreplayed = false } = {}): DiskFile[] {
     this.timeIndex.append(this.maxTimestamp, this.relative(this.maxTimestampOffset), true);
+    this.#indexesChanged();
     const files: DiskFile[] = [];
     const write = (suffix: SegmentSuffix, bytes: Buffer) => {
       const file = this.#disk.open(this.path(suffix), 'create');
@@ -438,7 +447,7 @@ export class Segment implements ReadableSegment {
   }
 
   #setLastBatch(batch: RecordBatch): void {
-    this.endOffset = batch.lastOffset + 1n;
+    this.endOffset = batch.nextOffset;
     this.lastEpoch = batch.partitionLeaderEpoch;
     this.#lastCrc = batch.crc;
   }
@@ -472,6 +481,11 @@ export class Segment implements ReadableSegment {
     this.maxTimestamp = timestamp;
     this.maxTimestampOffset = this.baseOffset + BigInt(relativeOffset);
     this.#indexedUpTo = this.offsetIndex.lastPosition;
+    this.#indexesChanged();
+  }
+
+  #indexesChanged(): void {
+    this.#hasFullIndex = this.offsetIndex.isFull || this.timeIndex.isFull;
   }
 
   #markIndexesAsWritten(): void {

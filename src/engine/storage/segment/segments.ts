@@ -82,6 +82,8 @@ export class Segments {
   readonly #topicId: string;
   readonly #snapshots: SnapshotFiles;
   #list: readonly Segment[];
+  /** The last segment of the list. */
+  #active: Segment;
   /** Counts the changes that make all views stale: truncations, compactions and {@link close}. */
   #version = 0;
   #logStartOffset: bigint;
@@ -124,6 +126,7 @@ export class Segments {
     this.#topicId = topicId;
     this.#snapshots = new SnapshotFiles(host.disk, directory, recovered?.snapshots ?? []);
     this.#list = recovered?.segments ?? [this.#newSegment(0n)];
+    this.#active = this.#list.at(-1)!;
     this.#logStartOffset = recovered?.logStartOffset ?? 0n;
     this.#savedLogStartOffset = this.#logStartOffset;
     this.#logEndOffset = recovered?.logEndOffset ?? 0n;
@@ -142,7 +145,7 @@ export class Segments {
   }
 
   get active(): Segment {
-    return this.#list[this.#list.length - 1]!;
+    return this.#active;
   }
 
   /** The first offset that clients can read. */
@@ -339,7 +342,7 @@ export class Segments {
   baseOffsetOfNextSegment(batches: readonly RecordBatch[], bytes: number, now: number): bigint | undefined {
     const { active, config } = this;
     const { lastOffset } = batches[batches.length - 1]!;
-    const isFull = active.closed || active.offsetIndex.isFull || active.timeIndex.isFull || active.size + bytes > config.segmentBytes;
+    const isFull = active.closed || active.hasFullIndex || active.size + bytes > config.segmentBytes;
     let maxTimestamp = -1n;
     for (const batch of batches) if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp;
     if (active.canIndex(lastOffset) && (active.size === 0 || !(isFull || this.isActiveExpired(maxTimestamp, now)))) return undefined;
@@ -674,6 +677,7 @@ export class Segments {
 
   #activate(before: readonly Segment[], segment: Segment): void {
     this.#list = [...before, segment];
+    this.#active = segment;
     this.#activeFile = segment.openFile;
     this.#isActiveFileUnsynced = true;
     this.#isDirectoryUnsynced = true;

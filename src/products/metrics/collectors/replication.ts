@@ -126,12 +126,12 @@ async function collectReplicationMetrics(scrape: ScrapeContext): Promise<void> {
 }
 
 function addFollowerLags({ leader, log }: Partition, now: number, lags: Map<number, Lag>): void {
-  for (const [follower, progress] of leader?.followers ?? []) {
-    const lag = lags.get(follower) ?? { records: 0, ms: 0 };
+  for (const progress of leader?.followers ?? []) {
+    const lag = lags.get(progress.brokerId) ?? { records: 0, ms: 0 };
     // The log end offset of a follower is unknown before its first fetch. Until then, calculate its lag from the log start offset.
     const followerEndOffset = progress.logEndOffset < 0n ? log.logStartOffset : progress.logEndOffset;
     lag.records += Math.max(0, Number(log.logEndOffset - followerEndOffset));
     lag.ms = Math.max(lag.ms, progress.lagMs(log.logEndOffset, now));
-    lags.set(follower, lag);
+    lags.set(progress.brokerId, lag);
   }
 }
