@@ -35,10 +35,8 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
         Partition.prototype,
         'append',
         (append) =>
-          function (this: Partition, ...args: unknown[]) {
-            const { info, committed }: AppendResult = append.apply(this, args);
-            committed?.catch(() => {});
-            return { info, committed: undefined };
+          function (this: Partition, records: unknown, acks: number): AppendResult {
+            return { ...append.call(this, records, acks), mustWait: false };
           },
       );
     },

@@ -96,7 +96,7 @@ function changeRead(change: (read: Read, options: ReadOptions, partition: Partit
     'read',
     (read) =>
       function (this: Partition, options: ReadOptions) {
-        return change(read.bind(this), options, this);
+        return change(async (changed) => read.call(this, changed), options, this);
       },
   );
 }

@@ -2,6 +2,7 @@ import type { MetadataImage } from '#metadata';
 import { type DiskFile, SimulatedDisk, ThreadPool } from '#platform';
 import { crc32c, RecordBatch } from '#protocol';
 import { LogDirectory, PartitionLog } from '#storage';
+import type { Waiter } from '#util';
 import { DiskReport } from '../../src/engine/broker/membership/disk-report.ts';
 import { DiskComparison } from '../../src/engine/metadata/controller/disk-comparison.ts';
 import { SyncSampler } from '../../src/engine/storage/disk/sync-sampler.ts';
@@ -13,7 +14,7 @@ export const storageMutants: Readonly<Record<string, Mutant>> = {
   'respond-before-sync': {
     breaks: 'records are acknowledged, and metadata records are committed, before they are on disk',
     plant() {
-      replaceMethod(PartitionLog.prototype, 'flush', () => () => Promise.resolve());
+      replaceMethod(PartitionLog.prototype, 'flushFor', () => (waiter: Waiter) => waiter.resolve());
       replaceGetter(
         PartitionLog.prototype,
         'flushedOffset',

@@ -3,7 +3,7 @@
  * it is awaited. Returns the same promise, so a later `await` still throws its error. Use it if a loop starts promises and also awaits
  * other work.
  */
-export function awaitLater<Result>(promise: Promise<Result>): Promise<Result> {
-  promise.catch(() => {});
+export function awaitLater<Result>(promise: Result): Result {
+  if (promise instanceof Promise) promise.catch(() => {});
   return promise;
 }

@@ -12,6 +12,8 @@ export { getOrInsert } from './get-or-insert.ts';
 export { Heap } from './heap.ts';
 export { IdMap, IdSet, idKey, maxHashedLength } from './id-map.ts';
 export { InFlight } from './in-flight.ts';
+export { andThen, type MaybePromise, orElse, type Waiter } from './maybe-promise.ts';
+export { PartitionMap } from './partition-map.ts';
 export { compileClientRe2, compileRe2, expandedSizeOf, lastAlternationOf, translateToRe2 } from './re2.ts';
 export { Semaphore } from './semaphore.ts';
 export { shortText } from './short-text.ts';

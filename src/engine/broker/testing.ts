@@ -29,7 +29,7 @@ import { type WriteTxnMarkersRequestInput, type WriteTxnMarkersResponse, writeTx
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Raft } from '#raft';
 import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, ValidatedBytes } from '#replication';
-import { assumeValid } from '#replication/testing.ts';
+import { appendTo, assumeValid } from '#replication/testing.ts';
 import type { SchemaCodecs } from '#schemas';
 import type { Authorizer } from '#security';
 import { LogDirectory } from '#storage';
@@ -458,7 +458,7 @@ export class TestBroker {
 
   /** Appends record batches to orders-0, and waits until they are committed. */
   async appendCommitted(...batches: readonly Buffer[]): Promise<void> {
-    for (const batch of batches) await this.done(this.leader().append(assumeValid(batch), -1, 60_000).committed!);
+    for (const batch of batches) await this.done(appendTo(this.leader(), assumeValid(batch), -1, 60_000).committed!);
   }
 
   /**
@@ -484,8 +484,8 @@ export class TestBroker {
     return decodeFrame(api, version, result);
   }
 
-  done<T>(promise: Promise<T>): Promise<T> {
-    return this.world.finish(promise);
+  done<T>(work: T | Promise<T>): Promise<T> {
+    return this.world.finish(Promise.resolve(work));
   }
 
   pass(ms: number): Promise<unknown> {

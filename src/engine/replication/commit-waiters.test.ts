@@ -8,7 +8,7 @@ async function runPendingPromises(): Promise<void> {
 
 test('a produce request is acknowledged only when the high watermark is above the offset of its last record', async () => {
   const waiters = new CommitWaiters();
-  const waiting = new ObservedPromise(waiters.add(4n, 1000));
+  const waiting = new ObservedPromise(waiters.wait(4n, 1000));
 
   waiters.release(4n);
   await runPendingPromises();
@@ -22,8 +22,8 @@ test('a produce request is acknowledged only when the high watermark is above th
 
 test('a duplicate batch is acknowledged when the original batch is committed, even if later batches still wait', async () => {
   const waiters = new CommitWaiters();
-  const later = new ObservedPromise(waiters.add(9n, 1000));
-  const duplicate = new ObservedPromise(waiters.add(2n, 1000));
+  const later = new ObservedPromise(waiters.wait(9n, 1000));
+  const duplicate = new ObservedPromise(waiters.wait(2n, 1000));
 
   waiters.release(3n);
   await runPendingPromises();
@@ -33,8 +33,8 @@ test('a duplicate batch is acknowledged when the original batch is committed, ev
 
 test('a produce request fails with REQUEST_TIMED_OUT at its deadline, and the other requests keep waiting', async () => {
   const waiters = new CommitWaiters();
-  const expired = new ObservedPromise(waiters.add(1n, 1000));
-  const other = new ObservedPromise(waiters.add(1n, 1001));
+  const expired = new ObservedPromise(waiters.wait(1n, 1000));
+  const other = new ObservedPromise(waiters.wait(1n, 1001));
 
   waiters.expire(1000);
   await runPendingPromises();
@@ -44,9 +44,9 @@ test('a produce request fails with REQUEST_TIMED_OUT at its deadline, and the ot
 
 test('fail() rejects all waiting produce requests, but not those that are added later', async () => {
   const waiters = new CommitWaiters();
-  const first = new ObservedPromise(waiters.add(1n, 1000));
+  const first = new ObservedPromise(waiters.wait(1n, 1000));
   waiters.fail(new Error('gone'));
-  const second = new ObservedPromise(waiters.add(1n, 1000));
+  const second = new ObservedPromise(waiters.wait(1n, 1000));
   await runPendingPromises();
 
   expect([first.state, second.state]).toEqual(['rejected', 'waiting']);

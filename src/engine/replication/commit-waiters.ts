@@ -1,10 +1,10 @@
 import { KafkaError } from '#protocol';
+import type { Waiter } from '#util';
 
-interface Waiter {
+interface Wait {
   readonly offset: bigint;
   readonly deadline: number;
-  resolve(): void;
-  reject(error: unknown): void;
+  readonly waiter: Waiter;
 }
 
 /**
@@ -14,7 +14,7 @@ interface Waiter {
  */
 export class CommitWaiters {
   readonly #timeoutMessage: (offset: bigint) => string;
-  #waiters: Waiter[] = [];
+  #waits: Wait[] = [];
 
   /** @param timeoutMessage creates the error message for a request whose deadline has passed */
   constructor(timeoutMessage = (offset: bigint) => `offset ${offset} was appended, but not committed in time; it may still be committed`) {
@@ -22,40 +22,44 @@ export class CommitWaiters {
   }
 
   get size(): number {
-    return this.#waiters.length;
+    return this.#waits.length;
   }
 
-  /** Waits until {@link release} is called with an offset above `offset`. Rejects with REQUEST_TIMED_OUT at `deadline` (monotonic time). */
-  add(offset: bigint, deadline: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#waiters.push({ offset, deadline, resolve, reject });
-    });
+  /**
+   * Resolves `waiter` when {@link release} is called with an offset above `offset`. Rejects it with REQUEST_TIMED_OUT at `deadline`
+   * (monotonic time).
+   */
+  add(offset: bigint, deadline: number, waiter: Waiter): void {
+    this.#waits.push({ offset, deadline, waiter });
+  }
+
+  /** Like {@link add}, with a promise. */
+  wait(offset: bigint, deadline: number): Promise<void> {
+    return new Promise((resolve, reject) => this.add(offset, deadline, { resolve, reject }));
   }
 
   release(highWatermark: bigint): void {
-    const waiters = this.#waiters;
+    const waits = this.#waits;
     let kept = 0;
-    for (const waiter of waiters) {
-      if (waiter.offset < highWatermark) waiter.resolve();
-      else waiters[kept++] = waiter;
+    for (const wait of waits) {
+      if (wait.offset < highWatermark) wait.waiter.resolve();
+      else waits[kept++] = wait;
     }
     // Use pop() instead of setting the length. Setting the length would free the array's storage, which the next batch would have to
     // allocate again.
-    while (waiters.length > kept) waiters.pop();
+    while (waits.length > kept) waits.pop();
   }
 
   /** Rejects requests whose deadline has passed. Their records stay in the log and may be committed later. */
   expire(now: number): void {
-    if (this.#waiters.length === 0) return;
-    const expired = this.#waiters.filter((waiter) => waiter.deadline <= now);
+    if (this.#waits.length === 0) return;
+    const expired = this.#waits.filter(({ deadline }) => deadline <= now);
     if (expired.length === 0) return;
-    this.#waiters = this.#waiters.filter((waiter) => waiter.deadline > now);
-    for (const waiter of expired) waiter.reject(new KafkaError('REQUEST_TIMED_OUT', this.#timeoutMessage(waiter.offset)));
+    this.#waits = this.#waits.filter(({ deadline }) => deadline > now);
+    for (const { offset, waiter } of expired) waiter.reject(new KafkaError('REQUEST_TIMED_OUT', this.#timeoutMessage(offset)));
   }
 
   fail(error: unknown): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const waiter of waiters) waiter.reject(error);
+    for (const { waiter } of this.#waits.splice(0)) waiter.reject(error);
   }
 }

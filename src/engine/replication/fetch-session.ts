@@ -1,5 +1,6 @@
 import { zeroUuid } from '#protocol';
 import type { FetchRequestInput } from '#protocol/apis/fetch.ts';
+import { PartitionMap } from '#util';
 
 /** Fetch offset, log start offset and epochs of one partition, as in a fetch request. */
 export interface FetchPosition {
@@ -11,6 +12,11 @@ export interface FetchPosition {
   readonly logStartOffset: bigint;
   readonly highWatermark: bigint;
   readonly commonEndOffset?: bigint;
+}
+
+/** A partition in a fetch session. */
+interface Entry<Position> {
+  position: Position;
 }
 
 type RequestedTopics = FetchRequestInput['topics'];
@@ -32,18 +38,17 @@ export class FetchSession<Position extends FetchPosition = FetchPosition> {
   #id = 0;
   #epoch = 0;
   #hasLeaderDeclinedSession = false;
-  /** Fetch positions of all partitions in the session, by {@link partitionKey}. */
-  readonly #positions = new Map<string, Position>();
+  readonly #entries = new PartitionMap<Entry<Position>>();
   /** Partitions whose position has changed since the last request. */
-  readonly #changed = new Set<Position>();
+  readonly #changed = new Set<Entry<Position>>();
   /** Partitions that are not in the leader's session yet. */
-  readonly #added = new Set<Position>();
+  readonly #added = new Set<Entry<Position>>();
   /** Partitions that the leader must remove from the session. */
-  readonly #forgotten = new Map<string, Position>();
+  readonly #forgotten = new PartitionMap<Position>();
 
   /** Number of partitions in the session. */
   get size(): number {
-    return this.#positions.size;
+    return this.#entries.size;
   }
 
   /** Whether the next request continues an open session. */
@@ -65,27 +70,31 @@ export class FetchSession<Position extends FetchPosition = FetchPosition> {
   }
 
   get(topicId: string, partition: number): Position | undefined {
-    return this.#positions.get(partitionKey({ topicId, partition }));
+    return this.#entries.get(topicId, partition)?.position;
   }
 
   /** Adds a partition, or updates its fetch position. */
   set(position: Position): void {
-    const key = partitionKey(position);
-    const previous = this.#positions.get(key);
-    this.#positions.set(key, position);
-    const isKnownToLeader = this.#forgotten.delete(key) || (previous !== undefined && !this.#added.delete(previous));
-    if (!isKnownToLeader) this.#added.add(position);
-    else if (previous === undefined || this.#changed.delete(previous) || !isSamePosition(previous, position)) this.#changed.add(position);
+    const { topicId, partition } = position;
+    const entry = this.#entries.get(topicId, partition);
+    if (entry === undefined) {
+      const added = { position };
+      this.#entries.set(topicId, partition, added);
+      const isKnownToLeader = this.#forgotten.delete(topicId, partition);
+      (isKnownToLeader ? this.#changed : this.#added).add(added);
+    } else {
+      if (!isSamePosition(entry.position, position) && !this.#added.has(entry)) this.#changed.add(entry);
+      entry.position = position;
+    }
   }
 
   /** Removes a partition from the session. */
-  delete(position: Pick<FetchPosition, 'topicId' | 'partition'>): void {
-    const key = partitionKey(position);
-    const previous = this.#positions.get(key);
-    if (previous === undefined) return;
-    this.#positions.delete(key);
-    this.#changed.delete(previous);
-    if (!this.#added.delete(previous)) this.#forgotten.set(key, previous);
+  delete({ topicId, partition }: Pick<FetchPosition, 'topicId' | 'partition'>): void {
+    const entry = this.#entries.get(topicId, partition);
+    if (entry === undefined) return;
+    this.#entries.delete(topicId, partition);
+    this.#changed.delete(entry);
+    if (!this.#added.delete(entry)) this.#forgotten.set(topicId, partition, entry.position);
   }
 
   /** Builds the next fetch request: session id, session epoch and partitions. */
@@ -93,19 +102,19 @@ export class FetchSession<Position extends FetchPosition = FetchPosition> {
     if (!this.isOpen) {
       this.#changed.clear();
       this.#forgotten.clear();
-      for (const position of this.#positions.values()) this.#added.add(position);
+      for (const entry of this.#entries.values()) this.#added.add(entry);
     }
     const maxAdded = this.#hasLeaderDeclinedSession ? Number.POSITIVE_INFINITY : maxNewPartitions;
-    const added: Position[] = [];
-    for (const position of this.#added) {
-      if (added.length >= maxAdded) break;
-      this.#added.delete(position);
-      added.push(position);
+    const positions = [...this.#changed].map(({ position }) => position);
+    for (const entry of this.#added) {
+      if (positions.length - this.#changed.size >= maxAdded) break;
+      this.#added.delete(entry);
+      positions.push(entry.position);
     }
     const request = {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
-      topics: groupRequestedByTopic([...this.#changed, ...added], maxBytes),
+      topics: groupRequestedByTopic(positions, maxBytes),
       forgottenTopicsData: groupForgottenByTopic(this.#forgotten.values()),
     };
     this.#changed.clear();
@@ -139,10 +148,6 @@ export class FetchSession<Position extends FetchPosition = FetchPosition> {
     this.handleResponse(0);
     return sessionId === 0 ? undefined : { sessionId, sessionEpoch: finalSessionEpoch, topics: [], forgottenTopicsData: [] };
   }
-}
-
-function partitionKey({ topicId, partition }: Pick<FetchPosition, 'topicId' | 'partition'>): string {
-  return `${topicId}/${partition}`;
 }
 
 function isSamePosition(a: FetchPosition, b: FetchPosition): boolean {

@@ -5,7 +5,7 @@
 
 export type { LocalLogs } from './local-logs.ts';
 export type { LocalPartitions } from './local-partitions.ts';
-export { type AppendResult, HandoverError, Partition } from './partition.ts';
+export { type CommitWait, HandoverError, Partition } from './partition.ts';
 export type { CopySources } from './range-repairs.ts';
 export type { ReadOptions, ReadResult } from './read-log.ts';
 export type { FetcherSettings } from './replica-fetcher.ts';

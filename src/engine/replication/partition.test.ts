@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { buildEndTransactionMarker, KafkaError } from '#protocol';
 import type { Partition } from './partition.ts';
-import { assumeValid, batchOf, Host, nodeId, ObservedPromise, readOptions, soleReplicaLeadership, textsOf } from './testing.ts';
+import { appendTo, assumeValid, batchOf, Host, nodeId, ObservedPromise, readOptions, soleReplicaLeadership, textsOf } from './testing.ts';
 
 const all = -1;
 const minuteMs = 60_000;
@@ -11,7 +11,7 @@ describe('appends on the leader', () => {
     const host = await Host.start();
     const partition = await host.leader();
 
-    const { info, committed } = partition.append(batchOf(['paid', 'sent']), all, minuteMs);
+    const { info, committed } = appendTo(partition, batchOf(['paid', 'sent']), all, minuteMs);
     const waiting = new ObservedPromise(committed);
     await Promise.resolve();
 
@@ -26,7 +26,7 @@ describe('appends on the leader', () => {
     let reason: string | undefined;
     const partition = host.createPartition((await host.replica()).log, { explainReadOnly: () => reason });
     await host.finish(partition.becomeLeader(soleReplicaLeadership(1)));
-    const { committed } = partition.append(batchOf(['paid']), all, minuteMs);
+    const { committed } = appendTo(partition, batchOf(['paid']), all, minuteMs);
 
     reason = 'the lease has ended';
 
@@ -36,11 +36,11 @@ describe('appends on the leader', () => {
   test('consumers read only below the high watermark, which never decreases (P3, P10)', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    await host.finish(partition.append(batchOf(['first']), all, minuteMs).committed!);
+    await host.finish(appendTo(partition, batchOf(['first']), all, minuteMs).committed!);
     let last = partition.highWatermark;
 
     for (let i = 0; i < 20; i++) {
-      const { committed } = partition.append(batchOf([`number ${i}`]), all, minuteMs);
+      const { committed } = appendTo(partition, batchOf([`number ${i}`]), all, minuteMs);
       const read = await host.finish(partition.read(readOptions(0n)));
       const offsets = textsOf(read.records).map((text) => BigInt(text.split(':')[0]!));
       expect(offsets.every((offset) => offset < read.highWatermark)).toBe(true);
@@ -56,7 +56,7 @@ describe('appends on the leader', () => {
     const partition = await host.leader();
     const order: number[] = [];
 
-    const appended = Array.from({ length: 50 }, (_, i) => partition.append(batchOf([`${i}`]), all, minuteMs));
+    const appended = Array.from({ length: 50 }, (_, i) => appendTo(partition, batchOf([`${i}`]), all, minuteMs));
     const committed = appended.map(({ committed }, i) => committed!.then(() => order.push(i)));
     await host.finish(Promise.all(committed));
 
@@ -71,13 +71,13 @@ describe('appends on the leader', () => {
     partition.changes.watch(() => woken++);
 
     host.disk.failNext('sync', 'EIO', { path: '.log' });
-    const waiting = new ObservedPromise(partition.append(batchOf(['lost?']), all, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['lost?']), all, minuteMs).committed);
     await host.advance(100);
 
     expect(waiting.errorName).toBe('KAFKA_STORAGE_ERROR');
     expect(partition.highWatermark).toBe(0n);
     expect(woken).toBeGreaterThan(0);
-    expect(() => partition.append(batchOf(['more']), all, minuteMs)).toThrow(
+    expect(() => appendTo(partition, batchOf(['more']), all, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'NOT_LEADER_OR_FOLLOWER' }),
     );
   });
@@ -87,7 +87,7 @@ describe('appends on the leader', () => {
     const partition = await host.leader();
     host.disk.setSlowness(100_000);
 
-    const waiting = new ObservedPromise(partition.append(batchOf(['slow']), all, 500).committed);
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['slow']), all, 500).committed);
     await host.advance(400);
     partition.tick();
     await host.advance(1);
@@ -105,22 +105,22 @@ describe('appends on the leader', () => {
     const partition = await host.leader();
     const batch = () => batchOf(['once'], { producerId: 7n, producerEpoch: 0, baseSequence: 0 });
 
-    const first = partition.append(batch(), all, minuteMs);
-    const second = partition.append(batch(), all, minuteMs);
+    const first = appendTo(partition, batch(), all, minuteMs);
+    const second = appendTo(partition, batch(), all, minuteMs);
     const waiting = new ObservedPromise(second.committed);
 
     expect([second.info.firstOffset, second.info.duplicate, partition.log.logEndOffset]).toEqual([first.info.firstOffset, true, 1n]);
     await Promise.resolve();
     expect(waiting.state).toBe('waiting');
     await host.finish(second.committed!);
-    expect(partition.append(batch(), all, minuteMs).committed).toBeUndefined();
+    expect(appendTo(partition, batch(), all, minuteMs).committed).toBeUndefined();
   });
 
   test('a batch with acks=1 is acknowledged before the fsync, and consumers can read it after the fsync', async () => {
     const host = await Host.start();
     const partition = await host.leader();
 
-    expect(partition.append(batchOf(['quick']), 1, minuteMs).committed).toBeUndefined();
+    expect(appendTo(partition, batchOf(['quick']), 1, minuteMs).committed).toBeUndefined();
     expect(partition.highWatermark).toBe(0n);
     await host.advance(100);
 
@@ -130,10 +130,10 @@ describe('appends on the leader', () => {
   test('a read at an uncommitted offset is empty, and a read above the log end offset fails with OFFSET_OUT_OF_RANGE', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    partition.append(batchOf(['quick']), 1, minuteMs);
+    appendTo(partition, batchOf(['quick']), 1, minuteMs);
 
     expect((await host.finish(partition.read(readOptions(1n)))).records).toHaveLength(0);
-    await expect(host.finish(partition.read(readOptions(2n)))).rejects.toMatchObject({ errorName: 'OFFSET_OUT_OF_RANGE' });
+    expect(() => partition.read(readOptions(2n))).toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
   });
 
   test('an append to a full disk fails with a retriable error, and succeeds once there is free space (S6)', async () => {
@@ -141,11 +141,11 @@ describe('appends on the leader', () => {
     const partition = await host.leader();
     host.disk.setCapacity(1);
 
-    expect(() => partition.append(batchOf(['no room']), all, minuteMs)).toThrow(
+    expect(() => appendTo(partition, batchOf(['no room']), all, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' }),
     );
     host.disk.setCapacity(undefined);
-    await host.finish(partition.append(batchOf(['room']), all, minuteMs).committed!);
+    await host.finish(appendTo(partition, batchOf(['room']), all, minuteMs).committed!);
 
     expect(textsOf((await host.finish(partition.read(readOptions(0n)))).records)).toEqual(['0:room']);
   });
@@ -155,7 +155,7 @@ describe('leadership changes', () => {
   test('a new leader flushes recovered records before consumers can read them', async () => {
     const host = await Host.start();
     const before = await host.leader();
-    before.append(batchOf(['in the page cache']), 1, minuteMs);
+    appendTo(before, batchOf(['in the page cache']), 1, minuteMs);
     host.world.node('broker').kill();
     await host.openDirectory();
     const log = host.directory.partition('orders', 0)!;
@@ -175,7 +175,7 @@ describe('leadership changes', () => {
     const partition = await host.leader();
     let woken = 0;
     partition.changes.watch(() => woken++);
-    const waiting = new ObservedPromise(partition.append(batchOf(['whose?']), all, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['whose?']), all, minuteMs).committed);
 
     partition.resign();
     await Promise.resolve();
@@ -202,7 +202,7 @@ describe('leadership changes', () => {
   test('a newly elected leader never serves requests if it loses leadership before its log is flushed (P11)', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    partition.append(batchOf(['not flushed']), 1, minuteMs);
+    appendTo(partition, batchOf(['not flushed']), 1, minuteMs);
     partition.resign();
 
     const becomingLeader = partition.becomeLeader(soleReplicaLeadership(2));
@@ -215,10 +215,10 @@ describe('leadership changes', () => {
   test('a re-elected leader uses the new leader epoch immediately, and still acknowledges waiting produce requests', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    const waiting = partition.append(batchOf(['before']), all, minuteMs).committed!;
+    const waiting = appendTo(partition, batchOf(['before']), all, minuteMs).committed!;
 
     void partition.becomeLeader(soleReplicaLeadership(2));
-    partition.append(batchOf(['after']), 1, minuteMs);
+    appendTo(partition, batchOf(['after']), 1, minuteMs);
     await host.finish(waiting);
 
     expect(partition.log.epochs.entries).toEqual([
@@ -249,7 +249,7 @@ describe('leadership changes', () => {
       mayJoinIsr: () => false,
     });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));
-    await host.finish(partition.append(batchOf(['before the reboot']), all, minuteMs).committed!);
+    await host.finish(appendTo(partition, batchOf(['before the reboot']), all, minuteMs).committed!);
     const fetch = { replicaId: 2, currentLeaderEpoch: 1, lastFetchedEpoch: -1, logStartOffset: 0n, session: { lastUsed: 0 } };
     const next = { ...fetch, fetchOffset: 1n, lastFetchedEpoch: 1 };
     partition.handleFollowerFetch({ ...fetch, brokerEpoch: 8n, fetchOffset: 0n });
@@ -266,7 +266,7 @@ describe('leadership changes', () => {
     const host = await Host.start();
     const partition = host.createPartition((await host.replica()).log, { maxSilenceMs: 3000 });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));
-    partition.append(batchOf(['first']), 1, minuteMs);
+    appendTo(partition, batchOf(['first']), 1, minuteMs);
 
     const highWatermarks = [];
     for (const ms of [2900, 200]) {
@@ -281,7 +281,7 @@ describe('leadership changes', () => {
   test('a closed partition never becomes the leader, and its waiting produce requests fail', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    const waiting = new ObservedPromise(partition.append(batchOf(['gone']), all, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['gone']), all, minuteMs).committed);
 
     partition.close(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION'));
     partition.close(new KafkaError('KAFKA_STORAGE_ERROR'));
@@ -309,7 +309,7 @@ describe('reads from the log', () => {
     const transactional = (producerId: bigint) => ({ isTransactional: true, producerId, producerEpoch: 0, baseSequence: 0 });
     const partition = await createLeaderWithBatches(host, [batchOf(['aborted'], transactional(5n)), batchOf(['plain'])]);
     partition.log.append(buildAbortMarker(5n), { leaderEpoch: 1, origin: 'coordinator' });
-    await host.finish(partition.append(batchOf(['open'], transactional(6n)), all, minuteMs).committed!);
+    await host.finish(appendTo(partition, batchOf(['open'], transactional(6n)), all, minuteMs).committed!);
 
     const read = await host.finish(partition.read(readOptions(0n, 'read_committed')));
 
@@ -350,7 +350,7 @@ describe('DeleteRecords', () => {
 
 async function createLeaderWithBatches(host: Host, batches: readonly Buffer[]): Promise<Partition> {
   const partition = await host.leader();
-  for (const batch of batches) await host.finish(partition.append(assumeValid(batch), all, minuteMs).committed!);
+  for (const batch of batches) await host.finish(appendTo(partition, assumeValid(batch), all, minuteMs).committed!);
   return partition;
 }
 

@@ -10,6 +10,7 @@ import {
   type ReplicaLog,
   type TimestampedOffset,
 } from '#storage';
+import { type MaybePromise, orElse, type Waiter } from '#util';
 import { type FollowedLeader, Follower } from './follower.ts';
 import type { Handover } from './handover.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
@@ -28,11 +29,14 @@ import type { ValidatedBatch, ValidatedBytes } from './validated-batch.ts';
 /** Result of an append to the log of the leader. */
 export interface AppendResult {
   readonly info: AppendInfo;
-  /**
-   * Resolves when the records are committed. A produce request with acks=all is then acknowledged. Rejects if this leader cannot commit the
-   * records.
-   */
-  readonly committed: Promise<void> | undefined;
+  /** Whether the records may be acknowledged only after they are committed. If so, the `CommitWait` of the append reports the outcome. */
+  readonly mustWait: boolean;
+}
+
+/** Waits for the records of an append. Resolved when they are committed, and rejected if this leader cannot commit them. */
+export interface CommitWait extends Waiter {
+  /** After this time, the wait is rejected with REQUEST_TIMED_OUT, although the records may still be committed. */
+  readonly timeoutMs: number;
 }
 
 /**
@@ -337,32 +341,24 @@ export class Partition implements FlushListener {
 
   /**
    * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns.
-   * @param acks if -1, the caller must wait for `committed` before it responds to the client; if 0 or 1, the caller does not wait
-   * @param timeoutMs after this time `committed` rejects with REQUEST_TIMED_OUT, although the batch may still be committed
+   * @param wait used only if the result has `mustWait`, and never before this method returns
    * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the log rejects the batch or the disk is full. In all these cases, nothing was
    * appended.
    */
-  append(records: ValidatedBatch | ValidatedBytes, acks: number, timeoutMs: number): AppendResult {
-    return this.#append(records, acks, timeoutMs, 'client', 0);
+  append(records: ValidatedBatch | ValidatedBytes, acks: number, wait: CommitWait): AppendResult {
+    return this.#append(records, acks, wait, 'client', 0);
   }
 
   /**
-   * Appends a transactional batch of a client; see {@link append}. Before the first batch of a transaction, verifies with the transaction
-   * coordinator that the partition was added to the transaction (KIP-890). Batches of the same producer keep their order.
+   * Calls `append`, which must pass a transactional batch to {@link append}. Before the first batch of a transaction, verifies with the
+   * transaction coordinator that the partition was added to the transaction (KIP-890). Batches of the same producer keep their order.
    * @throws KafkaError as {@link append}, or an error of the transaction coordinator. The returned promise can reject with the same errors.
    */
-  appendTransactional(
-    records: ValidatedBatch | ValidatedBytes,
-    acks: number,
-    timeoutMs: number,
-    verification: TransactionVerification,
-  ): AppendResult | Promise<AppendResult> {
+  appendTransactional(batch: ValidatedBatch, verification: TransactionVerification, append: () => void): MaybePromise<void> {
     this.checkLeader();
-    const append = () => this.append(records, acks, timeoutMs);
     // Check the leader's lease before the transaction is verified. If the verification failed first, the producer would retry at this
     // broker instead of looking for the new leader.
     if (this.hasLostLease) throw this.#lostLeaseError();
-    const batch = records instanceof RecordBatch ? records : new RecordBatch(records);
     return this.#writes().transactional.append(batch, verification, this.#now(), append);
   }
 
@@ -395,12 +391,13 @@ export class Partition implements FlushListener {
 
   /**
    * Appends records or a transaction marker for a group or transaction coordinator, with acks=all.
-   * @param timeoutMs after this time `committed` rejects with REQUEST_TIMED_OUT; without a timeout, `committed` is undefined
    * @throws KafkaError as {@link append}
    */
-  appendAsCoordinator(records: Buffer, options: { timeoutMs?: number; transactionVersion?: number } = {}): AppendResult {
-    const { timeoutMs, transactionVersion = 0 } = options;
-    const appended = this.#append(records, -1, timeoutMs, 'coordinator', transactionVersion);
+  appendAsCoordinator(
+    records: Buffer,
+    { wait, transactionVersion = 0 }: { wait?: CommitWait; transactionVersion?: number } = {},
+  ): AppendResult {
+    const appended = this.#append(records, -1, wait, 'coordinator', transactionVersion);
     const batch = new RecordBatch(records);
     if (batch.isControl) this.#writes().transactional.handleTransactionEnd(batch, transactionVersion);
     return appended;
@@ -423,7 +420,7 @@ export class Partition implements FlushListener {
   async waitUntilLogIsCommitted(timeoutMs: number): Promise<bigint> {
     this.checkLeader();
     const end = this.log.logEndOffset;
-    if (end > this.highWatermark) await this.#writes().producers.add(end - 1n, this.#now() + timeoutMs);
+    if (end > this.highWatermark) await this.#writes().producers.wait(end - 1n, this.#now() + timeoutMs);
     return end;
   }
 
@@ -437,7 +434,7 @@ export class Partition implements FlushListener {
     const end = this.#leader?.acknowledgedOffset ?? 0n;
     if (end > this.highWatermark)
       await this.#writes()
-        .producers.add(end - 1n, this.#now() + timeoutMs)
+        .producers.wait(end - 1n, this.#now() + timeoutMs)
         .catch(ignoreError);
   }
 
@@ -446,19 +443,21 @@ export class Partition implements FlushListener {
    * @throws KafkaError OFFSET_OUT_OF_RANGE. On a follower, an offset above the log end offset causes OFFSET_NOT_AVAILABLE instead, because
    * the leader may have more records. If the log was closed, throws the errors of {@link checkReplica}.
    */
-  async read<Options extends FileReadOptions>(options: Options): Promise<ReadResult<RecordsFor<Options>>> {
+  read<Options extends FileReadOptions>(options: Options): MaybePromise<ReadResult<RecordsFor<Options>>> {
     if (this.#following !== undefined && options.fetchOffset > this.log.logEndOffset)
       throw new KafkaError(
         'OFFSET_NOT_AVAILABLE',
         `this broker is a follower of ${this.name} and has not fetched offset ${options.fetchOffset} yet`,
       );
-    try {
-      if (this.#tier === undefined) return await readLog(this.log, options);
-      return (await this.#tier.read(options, (local) => readLog(this.log, local))) as ReadResult<RecordsFor<Options>>;
-    } catch (error) {
-      if (this.#closed) this.checkReplica();
-      throw error;
-    }
+    const readLocal = (local: FileReadOptions) => readLog(this.log, local);
+    const reading = orElse(
+      () => (this.#tier === undefined ? readLocal(options) : this.#tier.read(options, async (local) => readLocal(local))),
+      (error) => {
+        if (this.#closed) this.checkReplica();
+        throw error;
+      },
+    );
+    return reading as MaybePromise<ReadResult<RecordsFor<Options>>>;
   }
 
   /** Finds the first record whose timestamp is at least `timestamp`; undefined if there is none. */
@@ -580,7 +579,7 @@ export class Partition implements FlushListener {
     } finally {
       this.#runningDeletions--;
     }
-    if (this.#lowWatermark() < target) await this.#writes().deletions.add(target - 1n, this.#now() + timeoutMs);
+    if (this.#lowWatermark() < target) await this.#writes().deletions.wait(target - 1n, this.#now() + timeoutMs);
     return this.logStartOffset;
   }
 
@@ -649,7 +648,7 @@ export class Partition implements FlushListener {
   #append(
     records: Buffer | RecordBatch,
     requestedAcks: number,
-    timeoutMs: number | undefined,
+    wait: CommitWait | undefined,
     origin: AppendOptions['origin'],
     transactionVersion: number,
   ): AppendResult {
@@ -674,12 +673,12 @@ export class Partition implements FlushListener {
       this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;
       this.traffic.bytesIn += records instanceof RecordBatch ? records.sizeInBytes : records.length;
     }
-    const waits = acks === -1 && timeoutMs !== undefined && info.lastOffset >= this.highWatermark;
-    const committed = waits ? this.#writes().producers.add(info.lastOffset, this.#now() + timeoutMs) : undefined;
+    const mustWait = acks === -1 && info.lastOffset >= this.highWatermark;
+    if (mustWait && wait !== undefined) this.#writes().producers.add(info.lastOffset, this.#now() + wait.timeoutMs, wait);
     if (acks === 1 && info.lastOffset >= leader.acknowledgedOffset) leader.acknowledgedOffset = info.lastOffset + 1n;
     this.log.flushInBackground(this);
     this.changes.notifyFollowers();
-    return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, committed };
+    return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, mustWait };
   }
 
   /**

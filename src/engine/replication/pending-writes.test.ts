@@ -12,7 +12,7 @@ test('all waiting requests fail with the same error object, and no error is crea
   };
   writes.fail(createError);
   expect(created).toBe(0);
-  const waiting = [writes.producers, writes.deletions].map((requests) => new ObservedPromise(requests.add(1n, 1000)));
+  const waiting = [writes.producers, writes.deletions].map((requests) => new ObservedPromise(requests.wait(1n, 1000)));
   const producer = { producerId: 7n, producerEpoch: 0, baseSequence: 0 };
   const verification = Promise.withResolvers<void>();
   const verified = writes.transactional.appendWhenVerified(producer, { adds: true, verify: () => verification.promise }, 0, () => {});
@@ -28,7 +28,7 @@ test('all waiting requests fail with the same error object, and no error is crea
 
 test('a DeleteRecords request that times out says that the followers have not deleted the records yet', async () => {
   const writes = await createPendingWrites();
-  const waiting = new ObservedPromise(writes.deletions.add(4n, 1000));
+  const waiting = new ObservedPromise(writes.deletions.wait(4n, 1000));
 
   writes.expire(1000);
   await new Promise(setImmediate);

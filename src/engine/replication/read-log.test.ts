@@ -3,7 +3,7 @@ import { batchesIn, buildEndTransactionMarker } from '#protocol';
 import { LogDirectory } from '#storage';
 import type { Partition } from './partition.ts';
 import type { ReadOptions } from './read-log.ts';
-import { batchOf, Host, readOptions } from './testing.ts';
+import { appendTo, batchOf, Host, readOptions } from './testing.ts';
 
 const batchBytes = batchOf(['x'.repeat(1000)]).length;
 
@@ -12,7 +12,7 @@ async function createPartitionWithManySegments(): Promise<{ host: Host; partitio
   const host = await Host.start();
   host.directory = await host.finish(LogDirectory.open({ platform: host.platform, path: '/small-cache', tailCacheBytes: 16_384 }));
   const partition = await host.leader({ segmentBytes: 5 * batchBytes });
-  for (let i = 0; i < 40; i++) await host.finish(partition.append(batchOf(['x'.repeat(1000)]), -1, 60_000).committed!);
+  for (let i = 0; i < 40; i++) await host.finish(appendTo(partition, batchOf(['x'.repeat(1000)]), -1, 60_000).committed!);
   return { host, partition };
 }
 
@@ -65,7 +65,10 @@ test('a read_committed read returns all records below the last stable offset, an
   const host = await Host.start();
   const partition = await host.leader({ segmentBytes: 5 * batchBytes });
   const producer = { producerId: 7n, producerEpoch: 0 };
-  const write = (records: Buffer) => host.finish(partition.appendAsCoordinator(records, { timeoutMs: 60_000 }).committed!);
+  const write = (records: Buffer) => {
+    partition.appendAsCoordinator(records);
+    return host.finish(partition.waitUntilLogIsCommitted(60_000));
+  };
   for (let i = 0; i < 12; i++) {
     await write(batchOf(['x'.repeat(1000)], { ...producer, baseSequence: i, isTransactional: true }));
     if (i === 9) await write(buildEndTransactionMarker({ ...producer, type: 'ABORT', coordinatorEpoch: 0, timestamp: 0 }));

@@ -1,4 +1,5 @@
 import type { RecordsFor, ReplicaLog } from '#storage';
+import { andThen, type MaybePromise } from '#util';
 
 export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 
@@ -46,10 +47,7 @@ export interface FileReadOptions extends ReadOptions {
  * offset for followers. Returns no batches if `fetchOffset` is not committed yet.
  * @throws KafkaError OFFSET_OUT_OF_RANGE below the log start offset or above the log end offset; KAFKA_STORAGE_ERROR
  */
-export async function readLog<Options extends FileReadOptions>(
-  log: ReplicaLog,
-  options: Options,
-): Promise<ReadResult<RecordsFor<Options>>> {
+export function readLog<Options extends FileReadOptions>(log: ReplicaLog, options: Options): MaybePromise<ReadResult<RecordsFor<Options>>> {
   const { fetchOffset, maxBytes, minBytes = 1, atLeastOne, isolationLevel, acceptsFileRange = false } = options;
   const { highWatermark, lastStableOffset } = log;
   const isReadCommitted = isolationLevel === 'read_committed';
@@ -67,22 +65,16 @@ export async function readLog<Options extends FileReadOptions>(
     acceptsFileRange,
     listsAbortedTransactions: isReadCommitted,
   };
-  const reading = log.read(request);
-  const { records, isLimited, abortedTransactions: aborted } = reading instanceof Promise ? await reading : reading;
-  // Check the read limit again after an asynchronous read. The log may have been truncated during the read, so the offsets below the old
-  // limit may now hold uncommitted records.
-  if (reading instanceof Promise && readableUpTo(log, isolationLevel) < upTo) return readLog(log, options);
-  const abortedTransactions = isReadCommitted
-    ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })).sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1))
-    : null;
-  return {
-    records: records as RecordsFor<Options>,
-    highWatermark,
-    lastStableOffset,
-    logStartOffset: log.logStartOffset,
-    abortedTransactions,
-    isLimited,
-  };
+  return andThen(log.read(request), ({ records, isLimited, abortedTransactions: aborted }) => {
+    // Check the read limit again. If the read has waited for the disk, the log may have been truncated, and the offsets below the old
+    // limit may now hold uncommitted records.
+    if (readableUpTo(log, isolationLevel) < upTo) return readLog(log, options);
+    const abortedTransactions = isReadCommitted
+      ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })).sort((a, b) => (a.firstOffset < b.firstOffset ? -1 : 1))
+      : null;
+    const { logStartOffset } = log;
+    return { records: records as RecordsFor<Options>, highWatermark, lastStableOffset, logStartOffset, abortedTransactions, isLimited };
+  });
 }
 
 function readableUpTo(log: ReplicaLog, isolationLevel: ReadOptions['isolationLevel']): bigint {

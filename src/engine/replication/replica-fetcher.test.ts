@@ -6,7 +6,7 @@ import { defaultLogConfig } from '#storage';
 import type { Partition } from './partition.ts';
 import { ReplicaFetcher } from './replica-fetcher.ts';
 import { ReplicationThrottle } from './replication-throttle.ts';
-import { batchOf, Host, nodeId, ordersId, readOptions, textsOf } from './testing.ts';
+import { appendTo, batchOf, Host, nodeId, ordersId, readOptions, textsOf } from './testing.ts';
 
 const leaderId = 2;
 const leaderEpoch = 5;
@@ -89,7 +89,7 @@ describe('fetch requests of a follower', () => {
     const { leader, host, partition, fetcher } = await startFetcher({}, { follows: false });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, partitionEpoch: 0, isr: [1], replicas: [1, 2] }));
     host.disk.setSlowness(1000);
-    partition.append(batchOf(['in the page cache']), 1, 1000);
+    appendTo(partition, batchOf(['in the page cache']), 1, 1000);
 
     partition.becomeFollower({ leaderId, leaderEpoch });
     fetcher.add(partition);

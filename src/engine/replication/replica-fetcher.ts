@@ -3,7 +3,7 @@ import { backoffMs, backoffs, type Clock, type Logger, NetworkError, sleep, type
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
-import { awaitLater } from '#util';
+import { andThen, awaitLater, type MaybePromise, orElse } from '#util';
 import { type FetchPosition, FetchSession } from './fetch-session.ts';
 import { CommittedRecordsMissingError, type FetchedRecords, type Follower } from './follower.ts';
 import type { LogChanges } from './log-changes.ts';
@@ -166,7 +166,7 @@ export class ReplicaFetcher {
     if ([...this.#changed].some(isDirty)) await this.#options.clock.nextTurn();
     const changed = [...this.#changed];
     this.#changed.clear();
-    await Promise.all(changed.filter(isDirty).map((partition) => this.#runForPartition(partition, () => partition.log.flush())));
+    for (const [partition, error] of await flushAll(changed.filter(isDirty))) this.#handleFailure(partition, error);
     const { scheduler } = this.#options.clock;
     for (const partition of changed) {
       const { following: follower, log } = partition;
@@ -243,8 +243,9 @@ export class ReplicaFetcher {
         if (requested === undefined) continue;
         this.#changed.add(requested.replica);
         this.#options.throttle.count(requested.replica, partitionResponse.records?.length ?? 0);
-        if (this.#matchesReplica(requested))
-          work.push(awaitLater(this.#runForPartition(requested.replica, () => this.#applyPartition(requested, partitionResponse))));
+        const applying =
+          this.#partitions.has(requested.replica) && isCurrent(requested) ? this.#applyPartition(requested, partitionResponse) : undefined;
+        if (applying !== undefined) work.push(awaitLater(applying));
         const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
@@ -252,42 +253,36 @@ export class ReplicaFetcher {
     await Promise.all(work);
   }
 
-  async #applyPartition(requested: RequestedPosition, response: PartitionResponse): Promise<void> {
-    await applyFetchResponse(requested, response);
-    this.#failures.delete(requested.replica);
+  #applyPartition(requested: RequestedPosition, response: PartitionResponse): MaybePromise<void> {
+    const { replica } = requested;
+    return orElse(
+      () => andThen(applyFetchResponse(requested, response), () => void this.#failures.delete(replica)),
+      (error) => void this.#handleFailure(replica, error),
+    );
   }
 
-  /** Whether the replica still follows the same leader, and its log still ends at the requested fetch offset. */
-  #matchesReplica({ replica, follower, fetchOffset }: RequestedPosition): boolean {
-    return this.#partitions.has(replica) && replica.following === follower && replica.log.logEndOffset === fetchOffset;
-  }
-
-  /** Runs an operation on one partition. If it fails, schedules a retry for this partition, so that the other partitions continue. */
-  async #runForPartition(partition: Partition, act: () => Promise<void>): Promise<void> {
+  /** Schedules a retry for a partition that has failed, so that the other partitions continue. */
+  #handleFailure(partition: Partition, thrown: unknown): void {
     const { logger, onFatalError, onFailed, settings } = this.#options;
-    try {
-      await act();
-    } catch (thrown) {
-      if (thrown instanceof AssertionError) {
-        this.close();
-        onFatalError(thrown);
-        return;
-      }
-      const error = asKafkaError(thrown);
-      if (!this.#partitions.has(partition) || partition.isClosed) return;
-      if (thrown instanceof CorruptLogError || thrown instanceof CommittedRecordsMissingError) {
-        this.remove(partition);
-        onFailed(partition, thrown);
-        return;
-      }
-      const failures = this.#failures.get(partition) ?? 0;
-      const fields = { partition: partition.name, leader: this.leaderId, error: error.message };
-      if (failures === failuresBeforeWarning) logger.warn(fields, 'could not fetch a partition many times in a row, still retrying');
-      else logger.debug(fields, 'could not fetch a partition, retrying');
-      this.#failures.set(partition, failures + 1);
-      const policy = { initialMs: settings.backoffMs, maxMs: maxBackoffFactor * settings.backoffMs };
-      this.#excludeFor(partition, backoffMs(thrown instanceof NoSpaceError ? backoffs.storage : policy, failures));
+    if (thrown instanceof AssertionError) {
+      this.close();
+      onFatalError(thrown);
+      return;
     }
+    const error = asKafkaError(thrown);
+    if (!this.#partitions.has(partition) || partition.isClosed) return;
+    if (thrown instanceof CorruptLogError || thrown instanceof CommittedRecordsMissingError) {
+      this.remove(partition);
+      onFailed(partition, thrown);
+      return;
+    }
+    const failures = this.#failures.get(partition) ?? 0;
+    const fields = { partition: partition.name, leader: this.leaderId, error: error.message };
+    if (failures === failuresBeforeWarning) logger.warn(fields, 'could not fetch a partition many times in a row, still retrying');
+    else logger.debug(fields, 'could not fetch a partition, retrying');
+    this.#failures.set(partition, failures + 1);
+    const policy = { initialMs: settings.backoffMs, maxMs: maxBackoffFactor * settings.backoffMs };
+    this.#excludeFor(partition, backoffMs(thrown instanceof NoSpaceError ? backoffs.storage : policy, failures));
   }
 
   /** Excludes throttled replicas from the next requests while the replication quota is used up. */
@@ -326,6 +321,30 @@ function isDirty({ log }: Partition): boolean {
   return log.flushedOffset < log.logEndOffset;
 }
 
+/** Flushes the logs of partitions in parallel. @returns the error of each partition whose flush has failed */
+function flushAll(partitions: readonly Partition[]): Promise<[Partition, unknown][]> {
+  return new Promise((resolveAll) => {
+    const failures: [Partition, unknown][] = [];
+    let pending = partitions.length;
+    const resolve = () => {
+      if (--pending === 0) resolveAll(failures);
+    };
+    if (pending === 0) resolveAll(failures);
+    for (const partition of partitions) {
+      const reject = (error: unknown) => {
+        failures.push([partition, error]);
+        resolve();
+      };
+      partition.log.flushFor({ resolve, reject });
+    }
+  });
+}
+
+/** Whether the replica still follows the same leader, and its log still ends at the requested fetch offset. */
+function isCurrent({ replica, follower, fetchOffset }: RequestedPosition): boolean {
+  return replica.following === follower && replica.log.logEndOffset === fetchOffset;
+}
+
 function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosition {
   const { topicId, index, log } = replica;
   return {
@@ -344,18 +363,19 @@ function fetchPositionOf(replica: Partition, follower: Follower): RequestedPosit
   };
 }
 
-/** Applies the fetch response of one partition to its log. Truncations are durable when the promise resolves, appended records are not. */
-async function applyFetchResponse(
-  { replica: partition, follower, fetchOffset }: RequestedPosition,
-  response: PartitionResponse,
-): Promise<void> {
+/**
+ * Applies the fetch response of one partition to its log. Returns a promise only if the log needs more than an append. Truncations are
+ * durable when that promise resolves, appended records are not.
+ */
+function applyFetchResponse(requested: RequestedPosition, response: PartitionResponse): MaybePromise<void> {
+  const { replica, follower, fetchOffset } = requested;
   // OFFSET_NOT_AVAILABLE also counts as contact with the leader. A leader returns this error when it is about to step down in favor of this
   // replica.
   if (follower.contact === 'none' && ['NONE', 'OFFSET_NOT_AVAILABLE'].includes(response.errorCode)) follower.contact = 'reached';
-  if (response.isLogStartGuessed) {
-    await follower.adoptGuessedStart(response.logStartOffset);
-    if (partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;
-  }
+  if (response.isLogStartGuessed)
+    return follower
+      .adoptGuessedStart(response.logStartOffset)
+      .then(() => (isCurrent(requested) ? applyFetchResponse(requested, { ...response, isLogStartGuessed: false }) : undefined));
   if (response.errorCode === 'OFFSET_OUT_OF_RANGE' && response.logStartOffset > fetchOffset)
     return follower.restartLogAt(response.logStartOffset);
   if (response.errorCode === 'OFFSET_MOVED_TO_TIERED_STORAGE' && response.localLogStart.offset >= fetchOffset)
@@ -366,35 +386,30 @@ async function applyFetchResponse(
       isInGap: response.compactionGapEnd >= 0n,
       logStartOffset: response.logStartOffset,
     });
-  const { endOffset: purgedBefore, sequence: purge } = response.purgedTombstones;
-  if (purge > 0) {
-    const hasRestarted = await follower.restartLogIfTombstonesMissing(purge, purgedBefore, response.logStartOffset);
-    if (hasRestarted || partition.following !== follower || partition.log.logEndOffset !== fetchOffset) return;
-  }
-  const fetched = {
-    records: response.records ?? noRecords,
-    highWatermark: response.highWatermark,
-    logStartOffset: response.logStartOffset,
-  };
-  await appendFetched(partition, follower, fetched);
+  const { records, highWatermark, logStartOffset, purgedTombstones } = response;
+  const fetched = { records: records ?? noRecords, highWatermark, logStartOffset };
+  if (purgedTombstones.sequence <= 0) return appendFetched(replica, follower, fetched);
+  return follower
+    .restartLogIfTombstonesMissing(purgedTombstones.sequence, purgedTombstones.endOffset, logStartOffset)
+    .then((hasRestarted) => (!hasRestarted && isCurrent(requested) ? appendFetched(replica, follower, fetched) : undefined));
 }
 
 /**
  * Appends fetched records. The log may reject them because of an offset gap, or because the log starts within the first batch. In these
  * cases, adjusts the log and tries again.
  */
-async function appendFetched(partition: Partition, follower: Follower, fetched: FetchedRecords): Promise<void> {
+function appendFetched(partition: Partition, follower: Follower, fetched: FetchedRecords): MaybePromise<void> {
   try {
     follower.append(fetched);
     partition.traffic.replicationBytesIn += fetched.records.length;
   } catch (error) {
-    // Allow offset gaps, because the leader has compacted its log. It may have done so under an earlier cleanup.policy.
-    if (error instanceof OffsetGapError) await partition.log.compaction.allowOffsetGaps();
-    // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
-    else if (error instanceof LogStartWithinBatchError) await follower.restartLogAt(error.baseOffset);
-    else throw error;
     // Append the same records again instead of fetching them again. A new fetch could fail, because this log may now end below the leader's
     // log start offset.
-    if (partition.following === follower) await appendFetched(partition, follower, fetched);
+    const appendAgain = () => (partition.following === follower ? appendFetched(partition, follower, fetched) : undefined);
+    // Allow offset gaps, because the leader has compacted its log. It may have done so under an earlier cleanup.policy.
+    if (error instanceof OffsetGapError) return partition.log.compaction.allowOffsetGaps().then(appendAgain);
+    // After DeleteRecords, the leader's log can start within a batch. This follower copies the whole batch, so its log starts earlier.
+    if (error instanceof LogStartWithinBatchError) return follower.restartLogAt(error.baseOffset).then(appendAgain);
+    throw error;
   }
 }

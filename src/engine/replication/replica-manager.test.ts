@@ -5,6 +5,7 @@ import { defaultLogConfig } from '#storage';
 import { Partition } from './partition.ts';
 import type { ReplicaManager, ReplicaManagerOptions } from './replica-manager.ts';
 import {
+  appendTo,
   batchOf,
   billsId,
   Host,
@@ -90,7 +91,7 @@ describe('leadership changes', () => {
 
   test('a leader resigns as soon as the metadata names another leader', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic();
-    const waiting = new ObservedPromise(manager.partitions.leader('orders', 0).append(batchOf(['?']), -1, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(manager.partitions.leader('orders', 0), batchOf(['?']), -1, minuteMs).committed);
 
     metadata.commit(newLeaderRecord(ordersId, 0, -1));
 
@@ -140,7 +141,7 @@ describe('leadership changes', () => {
 
   test('a re-elected leader has the new leader epoch and keeps all records', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
 
     metadata.commit(newLeaderRecord(ordersId, 0, -1));
     metadata.commit(newLeaderRecord(ordersId, 0, nodeId));
@@ -157,7 +158,7 @@ describe('topic deletion', () => {
     const partition = manager.partitions.leader('orders', 0);
     let woken = 0;
     partition.changes.watch(() => woken++);
-    const waiting = new ObservedPromise(partition.append(batchOf(['?']), -1, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['?']), -1, minuteMs).committed);
 
     metadata.commit(removeTopicRecord(ordersId));
     await waitUntilApplied(host, manager, metadata);
@@ -171,7 +172,7 @@ describe('topic deletion', () => {
 
   test('deleting a topic during an fsync does not take the data directory offline', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic(12);
-    for (let index = 0; index < 12; index++) manager.partitions.leader('orders', index).append(batchOf(['?']), 1, minuteMs);
+    for (let index = 0; index < 12; index++) appendTo(manager.partitions.leader('orders', index), batchOf(['?']), 1, minuteMs);
 
     metadata.commit(removeTopicRecord(ordersId));
     for (let index = 0; index < 4; index++)
@@ -187,7 +188,7 @@ describe('topic deletion', () => {
 
   test('a recreated topic is empty, even if one metadata change both deletes and creates it (M3)', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['from the old topic']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['from the old topic']), -1, minuteMs).committed!);
 
     metadata.commit(removeTopicRecord(ordersId), ...topicRecords('orders', recreatedOrdersId, [nodeId]));
     expect(errorNameOf(manager, 'orders', 0, recreatedOrdersId)).toBe('NOT_LEADER_OR_FOLLOWER');
@@ -200,7 +201,7 @@ describe('topic deletion', () => {
 
   test('a topic that was recreated while this broker was down is empty (M3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['from the old topic']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['from the old topic']), -1, minuteMs).committed!);
 
     const restarted = await restart(host);
     restarted.metadata.commit(...topicRecords('orders', recreatedOrdersId, [nodeId]));
@@ -211,7 +212,7 @@ describe('topic deletion', () => {
 
   test('a topic that was deleted while this broker was down is removed from disk after the broker has caught up (M7)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['deleted']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['deleted']), -1, minuteMs).committed!);
 
     let isRegistered = false;
     const restarted = await restart(host, undefined, { isCurrentIncarnation: () => isRegistered });
@@ -233,7 +234,7 @@ describe('topic deletion', () => {
     topicId,
   }) => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
 
     const restarted = await restart(host);
     restarted.metadata.commit(...topicRecords(topic, topicId, [nodeId]));
@@ -246,7 +247,7 @@ describe('topic deletion', () => {
 
   test('a log is quarantined if the metadata was rolled back and no longer assigns the partition to this broker (C3)', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
 
     const restarted = await restart(host);
     restarted.metadata.commit(...topicRecords('bills', billsId, [nodeId]));
@@ -258,7 +259,7 @@ describe('topic deletion', () => {
 
   test('a deleted topic is removed from disk even if its log is corrupt', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['truncated later']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['truncated later']), -1, minuteMs).committed!);
     await host.finish(host.directory.checkpoint());
 
     const restarted = await restart(host, () => corruptFile(host, '/data/orders-0/00000000000000000000.log'));
@@ -271,7 +272,7 @@ describe('topic deletion', () => {
 
   test('a restart keeps the records of an existing topic', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['kept']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['kept']), -1, minuteMs).committed!);
 
     const restarted = await restart(host);
     restarted.metadata.commit(...topicRecords('orders', ordersId, [nodeId]));
@@ -286,7 +287,7 @@ describe('topic deletion', () => {
     metadata.commit(removeTopicRecord(ordersId));
     metadata.commit(...topicRecords('orders', recreatedOrdersId, [nodeId]));
     await waitUntilApplied(host, manager, metadata);
-    await host.finish(manager.partitions.leader('orders', 0).append(batchOf(['from the new topic']), -1, minuteMs).committed!);
+    await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['from the new topic']), -1, minuteMs).committed!);
 
     let isRegistered = false;
     const restarted = await restart(host, undefined, { isCurrentIncarnation: () => isRegistered });
@@ -308,7 +309,7 @@ describe('partitions that cannot be opened', () => {
     const { host, manager } = await startBrokerWithOrdersTopic(2);
     for (const index of [0, 1]) {
       for (let i = 0; i < 3; i++) {
-        await host.finish(manager.partitions.leader('orders', index).append(batchOf(['some text to damage']), -1, minuteMs).committed!);
+        await host.finish(appendTo(manager.partitions.leader('orders', index), batchOf(['some text to damage']), -1, minuteMs).committed!);
       }
     }
     await host.finish(host.directory.checkpoint());
@@ -346,7 +347,7 @@ describe('disk failures', () => {
   test('a failed disk takes all partitions offline, including partitions created later (S5)', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic();
     host.disk.failNext('sync', 'EIO', { path: 'orders-0' });
-    const waiting = new ObservedPromise(manager.partitions.leader('orders', 0).append(batchOf(['?']), -1, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(manager.partitions.leader('orders', 0), batchOf(['?']), -1, minuteMs).committed);
     await host.advance(100);
 
     expect(waiting.errorName).toBe('KAFKA_STORAGE_ERROR');
@@ -390,7 +391,7 @@ test('a changed broker config applies to the logs of all topics, a few topics in
 test('a waiting producer fails with REQUEST_TIMED_OUT within 1 s after its timeout', async () => {
   const { host, manager } = await startBrokerWithOrdersTopic();
   host.disk.setSlowness(100_000);
-  const waiting = new ObservedPromise(manager.partitions.leader('orders', 0).append(batchOf(['slow']), -1, 1000).committed);
+  const waiting = new ObservedPromise(appendTo(manager.partitions.leader('orders', 0), batchOf(['slow']), -1, 1000).committed);
 
   await host.advance(1900);
 
@@ -440,7 +441,7 @@ test('a broker starts to fetch the partitions of a new topic only when it has op
 test('closing the replica manager fails waiting produce requests', async () => {
   const { host, manager } = await startBrokerWithOrdersTopic();
   host.disk.setSlowness(100_000);
-  const waiting = new ObservedPromise(manager.partitions.leader('orders', 0).append(batchOf(['?']), -1, minuteMs).committed);
+  const waiting = new ObservedPromise(appendTo(manager.partitions.leader('orders', 0), batchOf(['?']), -1, minuteMs).committed);
 
   void manager.close();
   await host.advance(1);

@@ -11,7 +11,7 @@ import {
 import type { FetchRequestInput } from '#protocol/apis/fetch.ts';
 import { CorruptLogError } from '#storage';
 import type { ReplicaManager, ReplicaManagerOptions } from './replica-manager.ts';
-import { batchOf, directoryOf, Host, nodeId, ObservedPromise, ordersId, TestMetadataLog } from './testing.ts';
+import { appendTo, batchOf, directoryOf, Host, nodeId, ObservedPromise, ordersId, TestMetadataLog } from './testing.ts';
 
 const minuteMs = 60_000;
 const own = directoryOf(nodeId);
@@ -59,13 +59,13 @@ describe('followers and leaders on this broker', () => {
     const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => 2 });
     metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2, 3]));
     await waitUntilApplied(host, manager, metadata);
-    const waiting = new ObservedPromise(manager.partitions.leader('orders', 0).append(batchOf(['?']), -1, minuteMs).committed);
+    const waiting = new ObservedPromise(appendTo(manager.partitions.leader('orders', 0), batchOf(['?']), -1, minuteMs).committed);
 
     metadata.commit(partitionChangeRecord(ordersId, { isr: [nodeId] }));
     await Promise.resolve();
 
     expect(waiting.errorName).toBe('NOT_ENOUGH_REPLICAS_AFTER_APPEND');
-    expect(() => manager.partitions.leader('orders', 0).append(batchOf(['!']), -1, minuteMs)).toThrow(
+    expect(() => appendTo(manager.partitions.leader('orders', 0), batchOf(['!']), -1, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'NOT_ENOUGH_REPLICAS' }),
     );
   });
@@ -75,7 +75,7 @@ describe('followers and leaders on this broker', () => {
     const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => minimum });
     metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2], { isr: [nodeId] }));
     await waitUntilApplied(host, manager, metadata);
-    const append = () => manager.partitions.leader('orders', 0).append(batchOf(['a']), -1, minuteMs);
+    const append = () => appendTo(manager.partitions.leader('orders', 0), batchOf(['a']), -1, minuteMs);
     const accepted = new ObservedPromise(append().committed);
     await host.advance(100);
     expect(accepted.errorName).toBeUndefined();
@@ -127,7 +127,7 @@ describe('followers and leaders on this broker', () => {
       const fetch = { replicaId: 2, brokerEpoch: 20n, currentLeaderEpoch: 0, fetchOffset, lastFetchedEpoch: -1, logStartOffset: 0n };
       partition.handleFollowerFetch({ ...fetch, session: { lastUsed: 0 } });
     };
-    partition.append(batchOf(['committed']), 1, minuteMs);
+    appendTo(partition, batchOf(['committed']), 1, minuteMs);
     await host.finish(partition.log.flush());
     fetched(1n);
 
@@ -163,14 +163,14 @@ async function startLeaderWithCorruptLog({ duringFlush = false } = {}) {
   await waitUntilApplied(host, manager, metadata);
 
   if (duringFlush) {
-    manager.partitions.leader('orders', 0).append(batchOf(['being flushed']), 1, minuteMs);
+    appendTo(manager.partitions.leader('orders', 0), batchOf(['being flushed']), 1, minuteMs);
     for (let turn = 0; turn < 10; turn++) await Promise.resolve();
-    manager.partitions.leader('orders', 0).append(batchOf(['for the next flush']), 1, minuteMs);
+    appendTo(manager.partitions.leader('orders', 0), batchOf(['for the next flush']), 1, minuteMs);
   }
   host.directory.partition('orders', 0)!.markCorrupt(new CorruptLogError('/data/orders-0', 'no copy fits into this log'));
-  const reading = new ObservedPromise(
-    manager.partitions.leader('orders', 0).read({ fetchOffset: 0n, maxBytes: 1000, atLeastOne: true, isolationLevel: 'all' }),
-  );
+  const read = async () =>
+    manager.partitions.leader('orders', 0).read({ fetchOffset: 0n, maxBytes: 1000, atLeastOne: true, isolationLevel: 'all' });
+  const reading = new ObservedPromise(read());
   await host.advance(1000);
   return { host, metadata, manager, peers, reading };
 }

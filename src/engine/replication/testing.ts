@@ -28,6 +28,13 @@ export function soleReplicaLeadership(leaderEpoch: number): Leadership {
   return { partition: 0, leaderEpoch, replicas: [nodeId], isr: [nodeId], partitionEpoch: leaderEpoch };
 }
 
+/** Appends records to a leader. `committed` is undefined if the producer need not wait. */
+export function appendTo(partition: Partition, records: ValidatedBytes, acks: number, timeoutMs: number) {
+  const wait = { ...Promise.withResolvers<void>(), timeoutMs };
+  const { info, mustWait } = partition.append(records, acks, wait);
+  return { info, committed: mustWait ? wait.promise : undefined };
+}
+
 export class Host {
   readonly world: SimulatedWorld;
   directory!: LogDirectory;
@@ -125,8 +132,8 @@ export class Host {
   }
 
   /** Advances the simulated time until the promise is settled. */
-  finish<T>(promise: Promise<T>): Promise<T> {
-    return this.world.finish(promise);
+  finish<T>(work: T | Promise<T>): Promise<T> {
+    return this.world.finish(Promise.resolve(work));
   }
 
   advance(ms: number): Promise<unknown> {

@@ -6,6 +6,7 @@ import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import { type DescribeTopicPartitionsResponse, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
+import { appendTo } from '#replication/testing.ts';
 import { billsId, buildBatch, clusterId, ordersId, TestBroker } from '../testing.ts';
 
 async function startWithOrdersTopic(leaders: readonly number[] = [1]): Promise<TestBroker> {
@@ -306,7 +307,7 @@ describe('DescribeLogDirs', () => {
   test('DescribeLogDirs returns KAFKA_STORAGE_ERROR for an offline log directory', async () => {
     const broker = await startWithOrdersTopic();
     broker.disk.failNext('sync', 'EIO', { path: 'orders-0' });
-    await broker.leader().append(buildBatch(['x']), 1, 1000);
+    await appendTo(broker.leader(), buildBatch(['x']), 1, 1000);
     await broker.pass(100);
 
     expect((await broker.send(describeLogDirs, 4, { topics: null })).results).toMatchObject([

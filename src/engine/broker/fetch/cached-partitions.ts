@@ -1,6 +1,6 @@
 import { type ResponseInput, zeroUuid } from '#protocol';
 import type { FetchRequest, fetch } from '#protocol/apis/fetch.ts';
-import type { Steps } from '#util';
+import { PartitionMap, type Steps } from '#util';
 
 export type FetchedPartition = ResponseInput<typeof fetch>['responses'][number]['partitions'][number];
 
@@ -27,7 +27,6 @@ const noop = (): void => {};
 
 /** One partition of a fetch session: the latest fetch offset of the client, and the offsets in the last response. */
 export class CachedPartition {
-  readonly key: string;
   #latestRequest: RequestedPartition;
   #highWatermark = -1n;
   #logStartOffset = -1n;
@@ -44,8 +43,7 @@ export class CachedPartition {
   #stopWatching = noop;
   readonly #onChange: () => void;
 
-  constructor(key: string, requested: RequestedPartition, onChange: (target: CachedPartition) => void) {
-    this.key = key;
+  constructor(requested: RequestedPartition, onChange: (target: CachedPartition) => void) {
     this.#latestRequest = requested;
     this.#onChange = () => {
       this.stopWatching();
@@ -112,7 +110,7 @@ export function needsClientAction({ errorCode, divergingEpoch, preferredReadRepl
  * available records.
  */
 export class CachedPartitions {
-  readonly #targets = new Map<string, CachedPartition>();
+  readonly #targets = new PartitionMap<CachedPartition>();
   readonly #changed = new Set<CachedPartition>();
   #lastReadPosition = 0;
   /** Called when a partition changes, to wake a pending fetch. */
@@ -135,7 +133,7 @@ export class CachedPartitions {
   *update({ topics, forgottenTopicsData }: Pick<FetchRequest, 'topics' | 'forgottenTopicsData'>): Steps<void> {
     for (const topic of topics) for (const partition of topic.partitions) yield this.#set(toRequestedPartition(topic, partition));
     for (const { topic, topicId, partitions } of forgottenTopicsData) {
-      for (const partition of partitions) yield this.#remove(partitionKey({ topic, topicId, partition }));
+      for (const partition of partitions) yield this.#remove(topicKeyOf({ topic, topicId }), partition);
     }
   }
 
@@ -160,7 +158,7 @@ export class CachedPartitions {
 
   /** Whether the session still contains the partition. */
   has(target: CachedPartition): boolean {
-    return this.#targets.get(target.key) === target;
+    return this.#targets.get(topicKeyOf(target.requested), target.requested.partition) === target;
   }
 
   /** Makes the next fetch read the partition even if it does not change. */
@@ -180,18 +178,18 @@ export class CachedPartitions {
   };
 
   #set(requested: RequestedPartition): void {
-    const key = partitionKey(requested);
-    let target = this.#targets.get(key);
+    const topicKey = topicKeyOf(requested);
+    let target = this.#targets.get(topicKey, requested.partition);
     if (target !== undefined) target.update(requested);
-    else this.#targets.set(key, (target = new CachedPartition(key, requested, this.#onChange)));
+    else this.#targets.set(topicKey, requested.partition, (target = new CachedPartition(requested, this.#onChange)));
     this.#changed.add(target);
   }
 
-  #remove(key: string): void {
-    const target = this.#targets.get(key);
+  #remove(topicKey: string, partition: number): void {
+    const target = this.#targets.get(topicKey, partition);
     if (target === undefined) return;
     target.stopWatching();
-    this.#targets.delete(key);
+    this.#targets.delete(topicKey, partition);
     this.#changed.delete(target);
   }
 }
@@ -213,6 +211,7 @@ function toRequestedPartition({ topic, topicId }: RequestedTopic, requested: Req
   };
 }
 
-function partitionKey({ topic, topicId, partition }: Pick<RequestedPartition, 'topic' | 'topicId' | 'partition'>): string {
-  return `${topicId === zeroUuid ? topic : topicId}/${partition}`;
+/** The id of a requested topic, or its name if the request has no topic ids. */
+export function topicKeyOf({ topic, topicId }: Pick<RequestedPartition, 'topic' | 'topicId'>): string {
+  return topicId === zeroUuid ? topic : topicId;
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { newLeaderRecord } from '#metadata/testing.ts';
 import { batchesIn } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
+import { appendTo } from '#replication/testing.ts';
 import { buildBatch, decodeFrame, ordersId, TestBroker } from '../testing.ts';
 
 const path = '/data/orders-0/00000000000000000000.log';
@@ -54,7 +55,7 @@ async function startWithColdPartitions(sizes: readonly number[]) {
   await broker.createTopic('orders', ordersId, [1, 1, 1, 1]);
   for (const [partition, size] of sizes.entries()) {
     for (const bytes of [size, 60_000, 60_000])
-      await broker.done(broker.leader('orders', partition).append(buildBatch(['x'.repeat(bytes)]), -1, 60_000).committed!);
+      await broker.done(appendTo(broker.leader('orders', partition), buildBatch(['x'.repeat(bytes)]), -1, 60_000).committed!);
   }
   /** @returns the number of batches of each partition */
   const fetchAll = async (fetchOffsets: readonly bigint[], limits: { maxBytes: number; partitionMaxBytes: number }) => {

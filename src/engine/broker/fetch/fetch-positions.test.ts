@@ -10,7 +10,7 @@ test('the number of tracked fetch positions is limited, and closing a connection
     const fetch = (fetchOffset: bigint) => {
       const requested = { topic: '', topicId: 'id', partition: 0, fetchOffset } as RequestedPartition;
       const found = { partitionIndex: 0, errorCode: 'NONE', highWatermark: 9n, records: Buffer.alloc(1) } as const;
-      positions.record(connection, { clientId, maxWaitMs: 500 }, new Map([[{ key: 'id/0', requested }, { found }]]), () => 'orders');
+      positions.record(connection, { clientId, maxWaitMs: 500 }, new Map([[{ requested }, { found }]]), () => 'orders');
     };
     return { fetch, close: () => close() };
   };

@@ -2,7 +2,8 @@ import { nameOf } from '#client/metadata.ts';
 import type { Clock } from '#platform';
 import type { FetchingConsumer } from '#protocol/extensions/broker-report.ts';
 import type { ClientConnection } from '#transport';
-import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
+import { PartitionMap } from '#util';
+import { type CachedPartition, type FetchedPartition, topicKeyOf } from './cached-partitions.ts';
 
 /** Maximum number of stored fetch positions, about 10 MB. Further positions are not tracked. */
 const defaultMaxPositions = 50_000;
@@ -20,7 +21,7 @@ interface Consumer {
   /** The time by which the client's next fetch will be answered, if the client fetches again immediately. */
   dueAt: number;
   /** The fetch position in each partition. Uses the same partition keys as a fetch session. */
-  readonly positions: Map<string, Position>;
+  readonly positions: PartitionMap<Position>;
 }
 
 type Connection = Pick<ClientConnection, 'remote' | 'onClose'>;
@@ -46,18 +47,18 @@ export class FetchPositions {
   record(
     connection: Connection,
     { clientId, maxWaitMs }: { readonly clientId: string | null; readonly maxWaitMs: number },
-    reads: ReadonlyMap<Pick<CachedPartition, 'key' | 'requested'>, { readonly found: FetchedPartition }>,
+    reads: ReadonlyMap<Pick<CachedPartition, 'requested'>, { readonly found: FetchedPartition }>,
     topicOf: (topicId: string) => string,
   ): void {
     const now = this.#clock.monotonic();
     const consumer = this.#consumers.get(connection) ?? this.#add(connection, clientId ?? '');
     if (!this.#consumers.has(connection)) return;
     consumer.dueAt = now + maxWaitMs;
-    for (const [{ key, requested }, { found }] of reads) {
+    for (const [{ requested }, { found }] of reads) {
       if (found.errorCode !== 'NONE' || (found.preferredReadReplica ?? -1) >= 0) continue;
       const offset = requested.fetchOffset;
       const limit = found.records?.length ? found.highWatermark! : offset;
-      const position = consumer.positions.get(key);
+      const position = consumer.positions.get(topicKeyOf(requested), requested.partition);
       if (position !== undefined) {
         position.offset = offset;
         position.limit = limit;
@@ -65,7 +66,7 @@ export class FetchPositions {
       } else if (this.#room > 0) {
         this.#room--;
         const name = nameOf({ topic: requested.topic || topicOf(requested.topicId), partition: requested.partition });
-        consumer.positions.set(key, { name, firstOffset: offset, offset, limit, at: now });
+        consumer.positions.set(topicKeyOf(requested), requested.partition, { name, firstOffset: offset, offset, limit, at: now });
       }
     }
   }
@@ -89,7 +90,7 @@ export class FetchPositions {
   }
 
   #add(connection: Connection, clientId: string): Consumer {
-    const consumer: Consumer = { clientId, dueAt: 0, positions: new Map() };
+    const consumer: Consumer = { clientId, dueAt: 0, positions: new PartitionMap() };
     this.#consumers.set(connection, consumer);
     connection.onClose(() => {
       this.#consumers.delete(connection);

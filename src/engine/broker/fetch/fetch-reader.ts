@@ -4,6 +4,7 @@ import { asKafkaError, type KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { Partition, ReadOptions, ReadResult } from '#replication';
 import type { FileBatches } from '#storage';
+import type { MaybePromise } from '#util';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import type { Context } from '../requests/handler.ts';
 import { currentLeaderOf } from '../requests/leader-hints.ts';
@@ -47,7 +48,7 @@ export abstract class FetchReader {
   }
 
   /** Reads one partition, and watches it for the next change. The result contains any error of the partition. */
-  abstract read(target: CachedPartition, limits: ReadLimits, memory: ResponseMemory): Promise<PartitionRead>;
+  abstract read(target: CachedPartition, limits: ReadLimits, memory: ResponseMemory): MaybePromise<PartitionRead>;
 
   /** Updates the metrics for a response that will be sent. */
   abstract countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void;

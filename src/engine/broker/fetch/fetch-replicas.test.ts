@@ -4,6 +4,7 @@ import { KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
+import { appendTo } from '#replication/testing.ts';
 import { buildBatch, decodeFrame, ordersId, recordTexts, registerBrokerRecord, TestBroker } from '../testing.ts';
 
 type RequestedPartition = Partial<FetchRequest['topics'][number]['partitions'][number]>;
@@ -31,7 +32,7 @@ function only(response: ResponseOf<typeof fetch>) {
 }
 
 async function appendTexts(broker: TestBroker, ...texts: string[]): Promise<void> {
-  for (const text of texts) broker.leader().append(buildBatch([text]), 1, 1000);
+  for (const text of texts) appendTo(broker.leader(), buildBatch([text]), 1, 1000);
   await broker.done(broker.leader().log.flush());
 }
 
@@ -107,7 +108,7 @@ describe('Fetch requests of followers', () => {
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, { replicaState: followerState, maxWaitMs: 500 }));
     await broker.pass(10);
 
-    broker.leader().append(buildBatch(['new']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['new']), 1, 1000);
 
     const result = decodeFrame(fetch, 18, await broker.done(Promise.resolve(waiting)));
     expect(recordTexts(only(result).records)).toEqual(['0:new']);
@@ -119,9 +120,9 @@ describe('Fetch requests of followers', () => {
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, { replicaState: followerState, maxWaitMs: 500 }));
     await broker.pass(10);
 
-    broker.leader().append(buildBatch(['first']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['first']), 1, 1000);
     for (let microtask = 0; microtask < 50; microtask++) await Promise.resolve();
-    broker.leader().append(buildBatch(['second']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['second']), 1, 1000);
 
     const result = decodeFrame(fetch, 18, await broker.done(Promise.resolve(waiting)));
     expect(recordTexts(only(result).records)).toEqual(['0:first', '1:second']);
@@ -144,7 +145,7 @@ describe('Fetch requests of followers', () => {
     { fetchOffset: 0n, end: 0n, because: 'a lagging follower delays ListOffsets for up to 500 ms' },
   ])('after a follower fetches from offset $fetchOffset, ListOffsets returns $end: $because', async ({ fetchOffset, end }) => {
     const broker = await startLeader();
-    broker.leader().append(buildBatch(['a']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['a']), 1, 1000);
     const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1n }] }];
     const waiting = broker.dispatch(listOffsets, 11, { replicaId: -1, topics });
     await broker.pass(10);

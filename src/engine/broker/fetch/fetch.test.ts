@@ -3,6 +3,7 @@ import { newLeaderRecord, removeTopicRecord, topicRecords } from '#metadata/test
 import { batchesIn, type RequestInput, type ResponseOf } from '#protocol';
 import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { metadataTopicId, metadataTopicName } from '#raft';
+import { appendTo } from '#replication/testing.ts';
 import { settlePromises } from '#transport/testing.ts';
 import { billsId, buildBatch, decodeFrame, FakeClient, ordersId, recordTexts, recreatedOrdersId, TestBroker } from '../testing.ts';
 
@@ -41,7 +42,7 @@ async function startWithOrdersTopic(leaders: readonly number[] = [1]): Promise<T
 }
 
 async function appendText(broker: TestBroker, partition: number, text: string): Promise<void> {
-  await broker.done(broker.leader('orders', partition).append(buildBatch([text]), -1, 60_000).committed!);
+  await broker.done(appendTo(broker.leader('orders', partition), buildBatch([text]), -1, 60_000).committed!);
 }
 
 describe('Fetch', () => {
@@ -114,7 +115,7 @@ describe('Fetch', () => {
   test('Fetch returns no records above the high watermark to a consumer (P10)', async () => {
     const broker = await startWithOrdersTopic();
     await broker.appendCommitted(buildBatch(['committed']));
-    broker.leader().append(buildBatch(['not yet']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['not yet']), 1, 1000);
 
     const response = await broker.dispatch(fetch, 12, buildFetchRequest(12));
 

@@ -6,7 +6,7 @@ import { type Context, handler } from '../requests/handler.ts';
 import { nodeEndpointsOf } from '../requests/leader-hints.ts';
 import { followerIdOf } from '../requests/sender.ts';
 import type { FetchDependencies } from '../services.ts';
-import type { CachedPartition, FetchedPartition } from './cached-partitions.ts';
+import { type CachedPartition, type FetchedPartition, topicKeyOf } from './cached-partitions.ts';
 import { ConsumerReader } from './consumer-reader.ts';
 import { type FetchReader, noRecords } from './fetch-reader.ts';
 import { type FetchContext, isFullFetch, type PartitionResult } from './fetch-sessions.ts';
@@ -167,7 +167,7 @@ function buildResponse(
     if (!plan.mustInclude(target, found)) continue;
     if (found.currentLeader !== undefined) leaders.add(found.currentLeader.leaderId!);
     const { topic: name, topicId } = target.requested;
-    const key = `${topicId}/${name}`;
+    const key = topicKeyOf(target.requested);
     let topic = byTopic.get(key);
     if (topic === undefined) byTopic.set(key, (topic = { topic: name, topicId, partitions: [] }));
     topic.partitions.push(found);

@@ -1,6 +1,7 @@
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import { findDivergingEpoch, type Partition } from '#replication';
+import { andThen, type MaybePromise, orElse } from '#util';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
 import type { CachedPartition, FetchedPartition, RequestedPartition } from './cached-partitions.ts';
@@ -67,36 +68,13 @@ export class FollowerReader extends FetchReader {
     return rejected;
   }
 
-  async read(target: CachedPartition, limits: ReadLimits): Promise<PartitionRead> {
+  read(target: CachedPartition, limits: ReadLimits): MaybePromise<PartitionRead> {
     const { requested } = target;
     let partition: Partition | undefined;
-    try {
-      const replica = (partition = this.findPartition(requested, 'leader'));
-      partition.checkFollower(this.#replicaId);
-      if (partition.tier?.isMovedFor(requested.fetchOffset, requested.lastFetchedEpoch))
-        throw new KafkaError('OFFSET_MOVED_TO_TIERED_STORAGE');
-      // Register the callback before reading, so that no append is missed.
-      target.watch((changed) => replica.changes.watchAppends(changed));
-
-      const divergingEpoch = findDivergingEpoch(partition, requested.lastFetchedEpoch, requested.fetchOffset);
-      // Do not read if the logs have diverged, because the fetch offset may be beyond the end of this log.
-      if (divergingEpoch !== undefined) {
-        const compactionGapEnd = (await findCompactionGapEnd(divergingEpoch.endOffset, partition)) ?? -1n;
-        return this.#resultOf(requested, partition, { ...responseWithoutRecords(requested, partition), divergingEpoch, compactionGapEnd });
-      }
-      if (this.#isThrottled(partition))
-        return { ...this.#resultOf(requested, partition, responseWithoutRecords(requested, partition)), hasNewOffsets: false };
-
-      const read = await partition.read(this.readOptionsOf(requested.fetchOffset, 'all', limits));
-      // The leader may have changed while the read waited for the disk.
-      partition.checkLeader(requested.currentLeaderEpoch);
-      const found = responseWithRecords(requested, read);
-      if (read.download !== undefined) return this.#resultOf(requested, partition, found);
-      const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);
-      return this.#resultOf(requested, partition, purgedTombstones === undefined ? found : { ...found, purgedTombstones }, read.isLimited);
-    } catch (error) {
-      return this.#resultOf(requested, partition, this.errorResponse(requested, error, partition));
-    }
+    return orElse(
+      () => this.#read(target, (partition = this.findPartition(requested, 'leader')), limits),
+      (error) => this.#resultOf(requested, partition, this.errorResponse(requested, error, partition)),
+    );
   }
 
   countResponse(reads: ReadonlyMap<CachedPartition, PartitionResult>): void {
@@ -109,6 +87,33 @@ export class FollowerReader extends FetchReader {
       traffic.replicationBytesOut += bytes;
       replicationThrottle.count({ topic, index: requested.partition }, bytes);
     }
+  }
+
+  #read(target: CachedPartition, partition: Partition, limits: ReadLimits): MaybePromise<PartitionRead> {
+    const { requested } = target;
+    partition.checkFollower(this.#replicaId);
+    if (partition.tier?.isMovedFor(requested.fetchOffset, requested.lastFetchedEpoch))
+      throw new KafkaError('OFFSET_MOVED_TO_TIERED_STORAGE');
+    // Register the callback before reading, so that no append is missed.
+    target.watch((changed) => partition.changes.watchAppends(changed));
+
+    const divergingEpoch = findDivergingEpoch(partition, requested.lastFetchedEpoch, requested.fetchOffset);
+    // Do not read if the logs have diverged, because the fetch offset may be beyond the end of this log.
+    if (divergingEpoch !== undefined)
+      return findCompactionGapEnd(divergingEpoch.endOffset, partition).then((compactionGapEnd = -1n) =>
+        this.#resultOf(requested, partition, { ...responseWithoutRecords(requested, partition), divergingEpoch, compactionGapEnd }),
+      );
+    if (this.#isThrottled(partition))
+      return { ...this.#resultOf(requested, partition, responseWithoutRecords(requested, partition)), hasNewOffsets: false };
+
+    return andThen(partition.read(this.readOptionsOf(requested.fetchOffset, 'all', limits)), (read) => {
+      // The leader may have changed while the read waited for the disk.
+      partition.checkLeader(requested.currentLeaderEpoch);
+      const found = responseWithRecords(requested, read);
+      if (read.download !== undefined) return this.#resultOf(requested, partition, found);
+      const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);
+      return this.#resultOf(requested, partition, purgedTombstones === undefined ? found : { ...found, purgedTombstones }, read.isLimited);
+    });
   }
 
   /** Whether the replication quota (KIP-73) is exhausted for this follower. In-sync followers are never throttled. */

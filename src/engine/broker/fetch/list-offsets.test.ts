@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { newLeaderRecord } from '#metadata/testing.ts';
 import type { RequestInput, ResponseOf } from '#protocol';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
+import { appendTo } from '#replication/testing.ts';
 import { buildBatch, decodeFrame, ordersId, startTimeMs, TestBroker } from '../testing.ts';
 
 const listOffsetsVersions = Array.from({ length: 11 }, (_, i) => 1 + i);
@@ -122,7 +123,7 @@ describe('ListOffsets', () => {
 
   test('ListOffsets does not return offsets and timestamps of uncommitted records (P10)', async () => {
     const broker = await startWithOrdersTopic();
-    broker.leader().append(buildBatch(['later'], { timestamp: startTimeMs + 1000 }), -1, 1000);
+    appendTo(broker.leader(), buildBatch(['later'], { timestamp: startTimeMs + 1000 }), -1, 1000);
 
     const responses = [latestTimestamp, -3n, BigInt(startTimeMs + 900)].map((timestamp) =>
       broker.dispatch(listOffsets, 11, buildListOffsetsRequest(11, timestamp)),
@@ -136,7 +137,7 @@ describe('ListOffsets', () => {
 
   test('ListOffsets waits until a record that was acknowledged with acks=1 is below the high watermark', async () => {
     const broker = await startWithOrdersTopic();
-    broker.leader().append(buildBatch(['later'], { timestamp: startTimeMs + 1000 }), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['later'], { timestamp: startTimeMs + 1000 }), 1, 1000);
 
     const responses = [latestTimestamp, -3n].map((timestamp) => broker.dispatch(listOffsets, 11, buildListOffsetsRequest(11, timestamp)));
     const found = (await broker.done(Promise.all(responses))).map((result) => only(decodeFrame(listOffsets, 11, result)));

@@ -1,4 +1,4 @@
-import { awaitLater } from '#util';
+import { awaitLater, type MaybePromise } from '#util';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
 import { type CachedPartition, needsClientAction } from './cached-partitions.ts';
@@ -30,7 +30,7 @@ export class PendingFetch {
   readonly #context: Context;
   readonly #dependencies: FetchDependencies;
   /** Read-ahead: the reads that were already started for later partitions, while {@link read} waits for the current partition. */
-  readonly #earlyReads: Promise<PartitionRead>[] = [];
+  readonly #earlyReads: MaybePromise<PartitionRead>[] = [];
   /** The partitions whose records are being downloaded, or whose download has just failed. */
   #inBucket: Set<CachedPartition> | undefined;
   #bytes = 0;
@@ -85,8 +85,8 @@ export class PendingFetch {
       const target = targets[index]!;
       const isFirst = this.#bytes === 0 && this.#earlyReads.length === 0;
       const reading = this.#earlyReads.shift() ?? this.#readPartition(target, isFirst);
-      this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
-      let result = await reading;
+      if (reading instanceof Promise) this.#startEarlyReads(targets.slice(index, index + maxConcurrentReads));
+      let result = reading instanceof Promise ? await reading : reading;
       // Repeat a read-ahead if it used the wrong size limit. Only the first batch of a response may exceed the limits (KIP-74), and a
       // read-ahead cannot know whether its batch will be the first.
       const bytes = result.found.records?.length ?? 0;
@@ -95,10 +95,10 @@ export class PendingFetch {
         this.#release(result);
         result = await this.#readPartition(target, this.#bytes === 0);
       }
-      const { isLimited, mustReadAgain, hasNewOffsets, found } = result;
+      const { isLimited, hasNewOffsets, found } = result;
       const isInBucket = found.isDownloading === true || found.hasBucketFailed === true;
       this.#bytes += found.records?.length ?? 0;
-      this.reads.set(target, { found, mustReadAgain });
+      this.reads.set(target, result);
       if (isInBucket) (this.#inBucket ??= new Set()).add(target);
       else this.#inBucket?.delete(target);
       if (isLimited || (needsClientAction(found) && !isInBucket)) urgency = 'now';
@@ -112,7 +112,7 @@ export class PendingFetch {
   /**
    * @param atLeastOne whether the first batch may exceed the limits. True if all earlier partitions have been read and returned no records
    */
-  #readPartition(target: CachedPartition, atLeastOne: boolean): Promise<PartitionRead> {
+  #readPartition(target: CachedPartition, atLeastOne: boolean): MaybePromise<PartitionRead> {
     const maxBytes = Math.max(0, Math.min(target.requested.maxBytes, this.#limits.maxBytes - this.#bytes));
     return this.#reader.read(target, { minBytes: this.#limits.minBytes - this.#bytes, maxBytes, atLeastOne }, this.memory);
   }

@@ -1,6 +1,7 @@
 import { waitUpTo } from '#platform';
 import type { ReadOptions, ReadResult } from '#replication';
 import type { MemoryAccount } from '#transport';
+import type { MaybePromise } from '#util';
 import type { WaitingClient } from '../requests/caller.ts';
 
 /** Maximum bytes that a fetch reads while the memory for responses is used up. */
@@ -49,7 +50,7 @@ export class ResponseMemory {
   read<Options extends ReadOptions, Result extends SizedResult>(
     options: Options,
     maxBatchBytes: number,
-    read: (options: Options) => Promise<Result>,
+    read: (options: Options) => MaybePromise<Result>,
   ): Promise<Result> {
     const { atLeastOne } = options;
     const maxBytes = Math.min(options.maxBytes, this.#account.limitBytes / 4);
@@ -65,7 +66,7 @@ export class ResponseMemory {
   async #readWithoutMemory<Options extends ReadOptions, Result extends SizedResult>(
     limited: Options,
     neededBytes: number,
-    read: (options: Options) => Promise<Result>,
+    read: (options: Options) => MaybePromise<Result>,
   ): Promise<Result> {
     const { atLeastOne, maxBytes } = limited;
     const roomBytes = atLeastOne ? smallReadBytes : Math.max(0, smallReadBytes - this.#heldBytes);
@@ -87,7 +88,7 @@ export class ResponseMemory {
   async #readReserved<Options, Result extends SizedResult>(
     options: Options,
     reservedBytes: number,
-    read: (options: Options) => Promise<Result>,
+    read: (options: Options) => MaybePromise<Result>,
   ): Promise<Result> {
     let bytes = 0;
     try {

@@ -12,17 +12,16 @@ import {
 } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
 import {
-  type AppendResult,
+  type CommitWait,
   HandoverError,
   type LocalPartitions,
   type Partition,
   type TransactionVerification,
   type ValidatedBatch,
 } from '#replication';
-import type { Task } from '#util';
+import { andThen, type MaybePromise, type Task } from '#util';
 import { type Context, type HandlerResult, handler } from '../requests/handler.ts';
 import { type AdvertisedBrokers, currentLeaderOf, nodeEndpointsOf } from '../requests/leader-hints.ts';
-import { andThen } from '../requests/request.ts';
 import { runInOrder } from '../requests/run-in-order.ts';
 import type { SchemaCheck, SchemaCheckSource, SchemaValidator } from '../schemas/schema-validator.ts';
 import { resolveTopic } from '../topics/topics.ts';
@@ -79,12 +78,32 @@ export const handleProduce = handler(
   },
 );
 
-/** The records for one partition, on their way to its log. */
-interface Append {
+/** The records for one partition, on their way to its log. Reports the end of each of its waits to the request. */
+class Append implements CommitWait {
   readonly topic: RequestedTopic;
   readonly records: Buffer | null;
   readonly response: PartitionResponse;
   partition: Partition | undefined;
+  readonly #request: Appends;
+
+  constructor(request: Appends, topic: RequestedTopic, { index, records }: RequestedTopic['partitionData'][number]) {
+    this.#request = request;
+    this.topic = topic;
+    this.records = records;
+    this.response = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
+  }
+
+  get timeoutMs(): number {
+    return this.#request.timeoutMs;
+  }
+
+  resolve(): void {
+    this.#request.endWait();
+  }
+
+  reject(error: unknown): void {
+    this.#request.failWait(this, error);
+  }
 }
 
 type Response = HandlerResult<typeof produce>;
@@ -96,8 +115,8 @@ class Appends implements BatchSource, SchemaCheckSource {
   readonly #dependencies: ProduceDependencies;
   readonly #responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[];
   readonly #appends: Append[] = [];
-  /** The number of batches that are not committed yet. The response waits for these batches. */
-  #uncommitted = 0;
+  /** The response waits for this many commits, verifications of transactions and handovers. */
+  #waitCount = 0;
   #waiting: PromiseWithResolvers<Response> | undefined;
   #hasFailure = false;
   #listedRecords = 0;
@@ -110,10 +129,10 @@ class Appends implements BatchSource, SchemaCheckSource {
     this.#responses = request.topicData.map((topic) => ({
       name: topic.name,
       topicId: topic.topicId,
-      partitionResponses: topic.partitionData.map(({ index, records }) => {
-        const response: PartitionResponse = { index, errorCode: 'NONE', baseOffset: -1n, logAppendTimeMs: -1n, logStartOffset: -1n };
-        this.#appends.push({ topic, records, response, partition: undefined });
-        return response;
+      partitionResponses: topic.partitionData.map((partition) => {
+        const append = new Append(this, topic, partition);
+        this.#appends.push(append);
+        return append.response;
       }),
     }));
   }
@@ -164,7 +183,7 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   #respondWhenCommitted(): Response | Promise<Response> {
-    if (this.#uncommitted === 0) return this.#respond();
+    if (this.#waitCount === 0) return this.#respond();
     return this.#allCommitted().promise;
   }
 
@@ -172,19 +191,31 @@ class Appends implements BatchSource, SchemaCheckSource {
     return (this.#waiting ??= Promise.withResolvers());
   }
 
-  #waitFor(append: Append, committed: Promise<void> | undefined): void {
-    if (committed === undefined) return;
-    this.#uncommitted++;
-    committed.then(this.#countCommit, (error: unknown) => {
-      if (error instanceof AssertionError) return this.#allCommitted().reject(error);
-      this.#fail(append, error);
-      this.#countCommit();
-    });
+  #waitFor(append: Append, work: MaybePromise<void>): void {
+    if (work === undefined) return;
+    this.#waitCount++;
+    work.then(
+      () => this.endWait(),
+      (error: unknown) => this.failWait(append, error),
+    );
   }
 
-  readonly #countCommit = (): void => {
-    if (--this.#uncommitted === 0) this.#waiting?.resolve(this.#respond());
-  };
+  endWait(): void {
+    if (--this.#waitCount === 0) this.#waiting?.resolve(this.#respond());
+  }
+
+  failWait(append: Append, error: unknown): void {
+    if (error instanceof AssertionError) {
+      this.#allCommitted().reject(error);
+      return;
+    }
+    this.#fail(append, error);
+    this.endWait();
+  }
+
+  get timeoutMs(): number {
+    return Math.max(this.#request.timeoutMs, 1);
+  }
 
   get apiVersion(): number {
     return this.#context.apiVersion;
@@ -223,21 +254,27 @@ class Appends implements BatchSource, SchemaCheckSource {
   }
 
   #append(append: Append, batch: ValidatedBatch): void {
-    const { partition, response } = append as Append & { partition: Partition };
-    const { acks } = this.#request;
-    const timeoutMs = Math.max(this.#request.timeoutMs, 1);
+    const partition = append.partition!;
     checkLogin(this.#context);
     if (batch.isTransactional) {
       const verification = buildVerification(partition.topic, partition.index, batch, this.#request, this.#context, this.#dependencies);
-      const appended = partition.appendTransactional(batch, acks, timeoutMs, verification);
       this.#waitFor(
         append,
-        andThen(appended, (result) => report(result, response)),
+        partition.appendTransactional(batch, verification, () => this.#write(append, batch)),
       );
       return;
     }
     if (batch.baseOffset !== 0n) checkCondition(partition, batch);
-    this.#waitFor(append, report(partition.append(batch, acks, timeoutMs), response));
+    this.#write(append, batch);
+  }
+
+  /** Appends a batch to its log, and puts its offsets into the response. */
+  #write(append: Append, batch: ValidatedBatch): void {
+    const { info, mustWait } = append.partition!.append(batch, this.#request.acks, append);
+    if (mustWait) this.#waitCount++;
+    append.response.baseOffset = info.firstOffset;
+    if (info.logAppendTimeMs !== -1) append.response.logAppendTimeMs = BigInt(info.logAppendTimeMs);
+    append.response.logStartOffset = info.logStartOffset;
   }
 
   /**
@@ -295,14 +332,6 @@ class Appends implements BatchSource, SchemaCheckSource {
     }
     return nodeEndpointsOf(leaderIds, this.#dependencies);
   }
-}
-
-/** Puts the offsets of an append into the response. Returns the promise that the response must wait for. */
-function report({ info, committed }: AppendResult, response: PartitionResponse): AppendResult['committed'] {
-  response.baseOffset = info.firstOffset;
-  response.logAppendTimeMs = BigInt(info.logAppendTimeMs);
-  response.logStartOffset = info.logStartOffset;
-  return committed;
 }
 
 /**

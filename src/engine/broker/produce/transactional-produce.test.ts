@@ -6,7 +6,7 @@ import { fetch } from '#protocol/apis/fetch.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
-import { ObservedPromise, readOptions } from '#replication/testing.ts';
+import { appendTo, ObservedPromise, readOptions } from '#replication/testing.ts';
 import { buildBatch, decodeFrame, ordersId, recordTexts, TestBroker } from '../testing.ts';
 import type { TransactionCheck } from '../transactions/transaction-verifier.ts';
 
@@ -306,7 +306,7 @@ describe('Fetch with read_committed', () => {
 
   test('a read_committed fetch at or above the last stable offset waits, even if the log has records at the fetch offset (read-above-lso, KAFKA-9807, P10)', async () => {
     await send({ sequence: 0, texts: ['open'] });
-    await broker.done(broker.leader().append(buildBatch(['plain']), -1, 1000).committed!);
+    await broker.done(appendTo(broker.leader(), buildBatch(['plain']), -1, 1000).committed!);
     expect(log().highWatermark).toBe(2n);
 
     const [below, above] = [await broker.done(dispatchFetch(0n, 50)), await broker.done(dispatchFetch(1n, 50))];

@@ -20,6 +20,7 @@ import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { Authorizer, ClientLogins } from '#security';
 import { type ClientConnection, type RawResponse, RequestCounts, type RequestHold, type ResponseOrPromise } from '#transport';
 import type { Steps } from '#util';
+import { andThen } from '#util';
 import { adviseMemory } from '../memory-limits.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';
@@ -27,7 +28,7 @@ import type { ClientProblems } from './client-problems.ts';
 import { findErrors } from './find-errors.ts';
 import type { Context, Handler, HandlerResult } from './handler.ts';
 import { LargeResponses } from './large-responses.ts';
-import { andThen, errorResponseTo, type Request, type Serve } from './request.ts';
+import { errorResponseTo, type Request, type Serve } from './request.ts';
 import { RequestLatencies } from './request-latencies.ts';
 import { createPipeline, type StageDependencies } from './stages.ts';
 

@@ -24,11 +24,6 @@ export type Outcome = HandlerResult<Api> | Promise<HandlerResult<Api>>;
 
 export type Serve = (request: Request) => Outcome;
 
-/** Passes a value to `use`: at once, or when its promise resolves. */
-export function andThen<Value, Result>(value: Value | Promise<Value>, use: (value: Value) => Result): Result | Promise<Awaited<Result>> {
-  return value instanceof Promise ? (value.then(use) as Promise<Awaited<Result>>) : use(value);
-}
-
 /** Builds the response of an API for a request that failed as a whole. */
 export function errorResponseTo({ handler, body, context }: Request, error: KafkaError): ResponseInput<Api> | 'close' {
   if (handler.failed !== undefined) return handler.failed(body, error, context.apiVersion);

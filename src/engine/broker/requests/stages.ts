@@ -3,13 +3,14 @@ import type { MetadataImage } from '#metadata';
 import { type Clock, type Logger, NetworkError } from '#platform';
 import { type Api, asKafkaError, decodeResponse, encodeRequest, isTooLargeError, KafkaError } from '#protocol';
 import type { AuditLog, Authorizer } from '#security';
+import { andThen, orElse } from '#util';
 import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 import type { Caller } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
 import type { Handler, HandlerResult } from './handler.ts';
 import type { Interceptor } from './interceptor.ts';
-import { andThen, errorResponseTo, type Outcome, type Request, type Serve } from './request.ts';
+import { errorResponseTo, type Outcome, type Request, type Serve } from './request.ts';
 
 export interface StageDependencies {
   readonly clock: Clock;
@@ -205,14 +206,11 @@ function auditChanges(next: Serve, dependencies: StageDependencies, handler: Han
 
 /** Converts a thrown error to the error response of the API. */
 function respondWithErrors(next: Serve, dependencies: StageDependencies): Serve {
-  return (request) => {
-    try {
-      const outcome = next(request);
-      return outcome instanceof Promise ? outcome.catch((error: unknown) => respondWithError(request, error, dependencies)) : outcome;
-    } catch (error) {
-      return respondWithError(request, error, dependencies);
-    }
-  };
+  return (request) =>
+    orElse(
+      () => next(request),
+      (error) => respondWithError(request, error, dependencies),
+    );
 }
 
 /** Checks the access that the API needs. If a request names a broker as its sender, also checks that this sender is genuine. */

@@ -11,6 +11,7 @@ import { shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
 import { shareFetch } from '#protocol/apis/share-fetch.ts';
 import { shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
+import { appendTo } from '#replication/testing.ts';
 import { brokerPrincipal } from '#transport';
 import {
   billsId,
@@ -211,7 +212,7 @@ describe('share groups', () => {
     broker.commitMetadata(topicRecords('orders', ordersId, [1, 1]).at(-1)!);
     await broker.waitUntilApplied();
     for (const partition of [0, 1])
-      await broker.done(broker.leader('orders', partition).append(buildBatch(['one']), -1, 60_000).committed!);
+      await broker.done(appendTo(broker.leader('orders', partition), buildBatch(['one']), -1, 60_000).committed!);
     await join('a');
 
     const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] }));
@@ -620,7 +621,7 @@ describe('share groups', () => {
     }));
     await fetch('a', 0, { topics });
     for (const topic of subscribedTopicNames)
-      await broker.done(broker.leader(topic).append(buildBatch(['x'.repeat(100_000)]), -1, 60_000).committed!);
+      await broker.done(appendTo(broker.leader(topic), buildBatch(['x'.repeat(100_000)]), -1, 60_000).committed!);
     const { responses } = broker.memory;
     const { maxMessageBytes } = broker.leader().log.config;
     responses.add(responses.limitBytes - maxMessageBytes);

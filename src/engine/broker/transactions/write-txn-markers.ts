@@ -69,7 +69,8 @@ async function writeToPartition(
       producerEpoch,
       timestamp: clock.now(),
     });
-    await partitions.leader(topic, index).appendAsCoordinator(batch, { timeoutMs: markerTimeoutMs, transactionVersion }).committed;
+    const wait = { ...Promise.withResolvers<void>(), timeoutMs: markerTimeoutMs };
+    if (partitions.leader(topic, index).appendAsCoordinator(batch, { wait, transactionVersion }).mustWait) await wait.promise;
     return 'NONE';
   } catch (error) {
     return asKafkaError(error).errorName;

@@ -1,6 +1,6 @@
 import { backoffMs, backoffs, type Clock } from '#platform';
 import { KafkaError } from '#protocol';
-import { awaitLater, type DurationHistogram, Semaphore } from '#util';
+import { awaitLater, type DurationHistogram, Semaphore, type Waiter } from '#util';
 import { NoSpaceError } from '../format/errors.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { JournaledLog } from '../journal/journal-file.ts';
@@ -115,7 +115,7 @@ export class LogFlusher implements JournaledLog {
   readonly #segments: Segments;
   readonly #isStrict: boolean;
   /** Callers of {@link flush}, in ascending order of the offset for which they wait. */
-  #flushes: (Pending & { offset: bigint })[] = [];
+  readonly #flushes: { offset: bigint; readonly waiter: Waiter }[] = [];
   #listener: FlushListener | undefined;
   #waitsForSpace = false;
   #sync: 'idle' | 'queued' | 'running' = 'idle';
@@ -182,16 +182,17 @@ export class LogFlusher implements JournaledLog {
   }
 
   /**
-   * Flushes all earlier appends and truncations. Resolves when they count as flushed.
-   * @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError
+   * Flushes all earlier appends and truncations, and resolves `waiter` when they count as flushed. Rejects it with KafkaError
+   * KAFKA_STORAGE_ERROR, or with a NoSpaceError.
    */
-  flush(): Promise<void> {
+  flush(waiter: Waiter): void {
     const offset = this.durability.logEndOffset;
-    if (this.durability.isFlushed(offset)) return Promise.resolve();
-    if (this.#flushes.at(-1)?.offset !== offset) this.#flushes.push({ ...newPending(), offset });
-    const { promise } = this.#flushes.at(-1)!;
+    if (this.durability.isFlushed(offset)) {
+      waiter.resolve();
+      return;
+    }
+    this.#flushes.push({ offset, waiter });
     this.#continue();
-    return promise;
   }
 
   /**
@@ -291,7 +292,7 @@ export class LogFlusher implements JournaledLog {
     const { durability } = this;
     const listener = this.#listener;
     if (!this.#flusher.failure) {
-      while (this.#flushes[0] && durability.isFlushed(this.#flushes[0].offset)) this.#flushes.shift()!.resolve();
+      while (this.#flushes[0] && durability.isFlushed(this.#flushes[0].offset)) this.#flushes.shift()!.waiter.resolve();
       if (durability.nextOperation === undefined) this.#listener = undefined;
       listener?.handleFlush();
     }
@@ -319,7 +320,7 @@ export class LogFlusher implements JournaledLog {
   }
 
   #rejectFlushes(error: KafkaError): void {
-    for (const flush of this.#flushes.splice(0)) flush.reject(error);
+    for (const { waiter } of this.#flushes.splice(0)) waiter.reject(error);
   }
 
   #retryLater(): void {

@@ -1,6 +1,7 @@
 /** The interface of a log for the rest of the broker. The other members of PartitionLog are for the data directory and the log cleaner. */
 import assert from 'node:assert/strict';
 import type { KafkaError, RecordBatch } from '#protocol';
+import type { Waiter } from '#util';
 import type { FlushListener } from '../durability/flusher.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import type { LogConfig } from '../format/log-config.ts';
@@ -110,6 +111,8 @@ export interface ReplicaLog extends Log {
   truncateFullyAndStartAt(offset: bigint, producerSnapshot?: Buffer): Promise<void>;
   /** Deletes expired segments. @param now wall-clock time */
   applyRetention(now: number): Promise<number>;
+  /** Like {@link flush}, without a promise, for a follower that flushes many logs together. */
+  flushFor(waiter: Waiter): void;
   /** Like {@link flush}, for a leader that calls it after each append. Retries on a full disk. */
   flushInBackground(listener: FlushListener): void;
   /** Checks that the disk can accept new records. @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */

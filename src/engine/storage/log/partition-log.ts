@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { background } from '#platform';
 import { buildEmptyBatch, firstDerivedProducerId, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
+import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
@@ -273,7 +274,12 @@ export class PartitionLog implements ReplicaLog {
   }
 
   flush(): Promise<void> {
-    return this.failure ? Promise.reject(this.failure) : this.#parts.flusher.flush();
+    return awaitLater(new Promise((resolve, reject) => this.flushFor({ resolve, reject })));
+  }
+
+  flushFor(waiter: Waiter): void {
+    if (this.failure) waiter.reject(this.failure);
+    else this.#parts.flusher.flush(waiter);
   }
 
   flushInBackground(listener: FlushListener): void {
