@@ -5,6 +5,7 @@ interface Wait {
   readonly offset: bigint;
   readonly deadline: number;
   readonly waiter: Waiter;
+  next: Wait | undefined;
 }
 
 /**
@@ -14,7 +15,10 @@ interface Wait {
  */
 export class CommitWaiters {
   readonly #timeoutMessage: (offset: bigint) => string;
-  #waits: Wait[] = [];
+  /** A linked list, oldest first. Unlike an array, it has no long-lived objects that each batch would have to load. */
+  #first: Wait | undefined;
+  #last: Wait | undefined;
+  #size = 0;
 
   /** @param timeoutMessage creates the error message for a request whose deadline has passed */
   constructor(timeoutMessage = (offset: bigint) => `offset ${offset} was appended, but not committed in time; it may still be committed`) {
@@ -22,7 +26,7 @@ export class CommitWaiters {
   }
 
   get size(): number {
-    return this.#waits.length;
+    return this.#size;
   }
 
   /**
@@ -30,7 +34,7 @@ export class CommitWaiters {
    * (monotonic time).
    */
   add(offset: bigint, deadline: number, waiter: Waiter): void {
-    this.#waits.push({ offset, deadline, waiter });
+    this.#push({ offset, deadline, waiter, next: undefined });
   }
 
   /** Like {@link add}, with a promise. */
@@ -39,27 +43,45 @@ export class CommitWaiters {
   }
 
   release(highWatermark: bigint): void {
-    const waits = this.#waits;
-    let kept = 0;
-    for (const wait of waits) {
-      if (wait.offset < highWatermark) wait.waiter.resolve();
-      else waits[kept++] = wait;
-    }
-    // Use pop() instead of setting the length. Setting the length would free the array's storage, which the next batch would have to
-    // allocate again.
-    while (waits.length > kept) waits.pop();
+    this.#end(
+      ({ offset }) => offset < highWatermark,
+      ({ waiter }) => waiter.resolve(),
+    );
   }
 
   /** Rejects requests whose deadline has passed. Their records stay in the log and may be committed later. */
   expire(now: number): void {
-    if (this.#waits.length === 0) return;
-    const expired = this.#waits.filter(({ deadline }) => deadline <= now);
-    if (expired.length === 0) return;
-    this.#waits = this.#waits.filter(({ deadline }) => deadline > now);
-    for (const { offset, waiter } of expired) waiter.reject(new KafkaError('REQUEST_TIMED_OUT', this.#timeoutMessage(offset)));
+    this.#end(
+      ({ deadline }) => deadline <= now,
+      ({ offset, waiter }) => waiter.reject(new KafkaError('REQUEST_TIMED_OUT', this.#timeoutMessage(offset))),
+    );
   }
 
   fail(error: unknown): void {
-    for (const { waiter } of this.#waits.splice(0)) waiter.reject(error);
+    this.#end(
+      () => true,
+      ({ waiter }) => waiter.reject(error),
+    );
+  }
+
+  #push(wait: Wait): void {
+    if (this.#last === undefined) this.#first = wait;
+    else this.#last.next = wait;
+    this.#last = wait;
+    this.#size++;
+  }
+
+  /** Ends the waits that are due, and keeps the others. */
+  #end(isDue: (wait: Wait) => boolean, end: (wait: Wait) => void): void {
+    let next = this.#first;
+    this.#first = this.#last = undefined;
+    this.#size = 0;
+    while (next !== undefined) {
+      const wait = next;
+      next = wait.next;
+      wait.next = undefined;
+      if (isDue(wait)) end(wait);
+      else this.#push(wait);
+    }
   }
 }

@@ -1,4 +1,5 @@
 import type { Field } from './fields.ts';
+import { decodeFields } from './specialized.ts';
 import { zeroUuid } from './uuid.ts';
 
 const emptyBuffer = Buffer.alloc(0);
@@ -38,14 +39,7 @@ export function createDefaultFactory(field: Field): () => unknown {
   const value = defaultOf(field);
   if (!isMutable(value)) return () => value;
   if (field.kind === 'array') return () => [];
-  if (!Object.values(value).some(isMutable)) return () => ({ ...value });
-  const names = Object.keys(field.fields!);
-  const makers = Object.values(field.fields!).map(createDefaultFactory);
-  return () => {
-    const struct: Record<string, unknown> = {};
-    for (let i = 0; i < names.length; i++) struct[names[i]!] = makers[i]!();
-    return struct;
-  };
+  return decodeFields<void>(Object.keys(field.fields!), Object.values(field.fields!).map(createDefaultFactory));
 }
 
 /** Whether a default value is mutable: true for arrays and structs. A default buffer counts as immutable, because it is empty. */

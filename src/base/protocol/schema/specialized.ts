@@ -7,9 +7,9 @@ import type { Writer } from './writer.ts';
  */
 const usesBeforeSpecialization = 1_000;
 
-type FieldDecoder = (reader: Reader) => unknown;
+type FieldDecoder<Source> = (source: Source) => unknown;
 type FieldEncoder = (writer: Writer, value: never) => void;
-type StructDecoder = (reader: Reader) => Record<string, unknown>;
+type StructDecoder<Source> = (source: Source) => Record<string, unknown>;
 type StructEncoder = (writer: Writer, value: Record<string, never>) => void;
 type FieldConverter = (value: unknown) => unknown;
 type StructConverter = (struct: Record<string, unknown>) => Record<string, unknown>;
@@ -18,10 +18,10 @@ type StructConverter = (struct: Record<string, unknown>) => Record<string, unkno
  * Creates a function that decodes the fields of a struct in order. After many calls, the function is replaced by generated code with
  * hard-coded field names. The generated code is faster, because V8 creates objects slowly if their field names are variables.
  */
-export function decodeFields(names: readonly string[], decoders: readonly FieldDecoder[]): StructDecoder {
+export function decodeFields<Source = Reader>(names: readonly string[], decoders: readonly FieldDecoder<Source>[]): StructDecoder<Source> {
   const count = names.length;
   let uses = 0;
-  let specialized: StructDecoder | undefined;
+  let specialized: StructDecoder<Source> | undefined;
   return (reader) => {
     if (specialized !== undefined) return specialized(reader);
     if (++uses === usesBeforeSpecialization)

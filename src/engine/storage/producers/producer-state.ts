@@ -55,8 +55,8 @@ export class ProducerStates {
   readonly #producers = new Map<bigint, ProducerState>();
   /** Maps the first offset of each open transaction to its producer id. */
   readonly #ongoing = new Map<bigint, bigint>();
-  /** Transactions whose marker may still be above the high watermark, in the order of their markers. */
-  #completed: CompletedTransaction[] = [];
+  /** Transactions whose marker may still be above the high watermark, in the order of their markers. Undefined before the first marker. */
+  #completed: CompletedTransaction[] | undefined;
   /**
    * The headers of damaged batches that were not applied to the producer states. Such a header may be wrong, so a retry that matches it is
    * never acknowledged as a duplicate.
@@ -186,19 +186,19 @@ export class ProducerStates {
    * none.
    */
   firstUnstableOffset(highWatermark: bigint): bigint | undefined {
-    if (this.#ongoing.size === 0 && this.#completed.length === 0) return undefined;
+    if (this.#ongoing.size === 0 && !this.#completed?.length) return undefined;
     this.forgetStableTransactions(highWatermark);
     let first: bigint | undefined;
     for (const offset of this.#ongoing.keys()) if (first === undefined || offset < first) first = offset;
-    for (const { firstOffset } of this.#completed) if (first === undefined || firstOffset < first) first = firstOffset;
+    for (const { firstOffset } of this.#completed ?? []) if (first === undefined || firstOffset < first) first = firstOffset;
     return first;
   }
 
   /** Forgets the transactions whose marker is below the high watermark. */
   forgetStableTransactions(highWatermark: bigint): void {
-    const oldest = this.#completed[0];
+    const oldest = this.#completed?.[0];
     if (oldest !== undefined && oldest.lastOffset < highWatermark)
-      this.#completed = this.#completed.filter(({ lastOffset }) => lastOffset >= highWatermark);
+      this.#completed = this.#completed!.filter(({ lastOffset }) => lastOffset >= highWatermark);
   }
 
   /** Removes the states of producers that have been idle for `expirationMs` and have no open transaction. */
@@ -250,7 +250,7 @@ export class ProducerStates {
   reset(offset: bigint, now: number, entries: readonly ProducerSnapshotEntry[] = []): void {
     this.#producers.clear();
     this.#ongoing.clear();
-    this.#completed = [];
+    this.#completed = undefined;
     this.#damaged = [];
     this.#unknownBelow = undefined;
     this.endOffset = offset;
@@ -330,7 +330,7 @@ export class ProducerStates {
     if (firstOffset < 0n) return undefined;
     state.currentTxnFirstOffset = -1n;
     this.#ongoing.delete(firstOffset);
-    this.#completed.push({ firstOffset, lastOffset: batch.lastOffset });
+    (this.#completed ??= []).push({ firstOffset, lastOffset: batch.lastOffset });
     if (marker.commit) return undefined;
     let lastStableOffset = batch.lastOffset + 1n;
     for (const offset of this.#ongoing.keys()) if (offset < lastStableOffset) lastStableOffset = offset;
