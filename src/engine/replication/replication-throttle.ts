@@ -29,7 +29,7 @@ export class ReplicationThrottle {
 
   /** How many milliseconds to delay throttled replicas; 0 while quota is left. */
   get delayMs(): number {
-    if (!this.#isLimited) return 0;
+    if (!this.#isLimited()) return 0;
     const { bytesPerSecond } = this.settings;
     const bytes = this.#quota.available(bytesPerSecond, this.#now());
     return bytes > 0 ? 0 : Math.min(windowMs, Math.ceil(1 + (-bytes * 1000) / Math.max(bytesPerSecond, 1)));
@@ -41,10 +41,10 @@ export class ReplicationThrottle {
 
   /** Subtracts replicated bytes from the quota, if the partition is throttled. */
   count(partition: Pick<Partition, 'topic' | 'index'>, bytes: number): void {
-    if (bytes > 0 && this.#isLimited && this.includes(partition)) this.#quota.take(bytes, this.settings.bytesPerSecond, this.#now());
+    if (bytes > 0 && this.#isLimited() && this.includes(partition)) this.#quota.take(bytes, this.settings.bytesPerSecond, this.#now());
   }
 
-  get #isLimited(): boolean {
+  #isLimited(): boolean {
     return this.settings.bytesPerSecond < Number.POSITIVE_INFINITY;
   }
 }
