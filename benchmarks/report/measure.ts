@@ -45,6 +45,8 @@ const runSeconds = 1.2;
 const limitSeconds = 0.8;
 /** A shorter run may get no response from a cold cluster. */
 const minRunSeconds = 0.3;
+/** The warm-up with fsync is short, because the same JVM has just run the load without it. */
+const fsyncWarmupSeconds = 9;
 const transactionSeconds = 3;
 /** For the cases in which each round starts a JVM or many clients. */
 const maxSlowRounds = 3;
@@ -122,7 +124,7 @@ async function alternate(runners: Runners, { rounds: count, scale, interrupt }: 
     for (const [subject, run] of Object.entries(runners) as [Subject, Runner][]) {
       interrupt.throwIfAborted();
       await flushPageCache();
-      const seconds = subject === 'bare' || subject === 'disk' || subject === 'kafkaWithFsync' ? limitSeconds : runSeconds;
+      const seconds = subject === 'bare' || subject === 'disk' ? limitSeconds : runSeconds;
       round[subject] = await run(Math.max(minRunSeconds, seconds * scale));
     }
     rounds.push(round);
@@ -149,9 +151,12 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeco
 
     const kafkaWarmup = await warmUp(warmupSeconds * plan.scale, async (seconds) => (await runKafka(seconds)).rate);
     await flushPageCache();
+    const { kafkaWithFsync } = runners;
+    const kafkaWithFsyncWarmup =
+      kafkaWithFsync && (await warmUp(fsyncWarmupSeconds * plan.scale, async (seconds) => (await kafkaWithFsync(seconds)).rate!));
     await runOurs(Math.max(3, warmupSeconds / 3) * plan.scale);
-    for (const run of [runners.withoutFsync, runners.kafkaWithFsync, runners[limit]]) await run?.(2 * plan.scale);
-    return { ...(await alternate(runners, plan)), kafkaWarmup };
+    for (const run of [runners.withoutFsync, runners[limit]]) await run?.(2 * plan.scale);
+    return { ...(await alternate(runners, plan)), kafkaWarmup, kafkaWithFsyncWarmup };
   } finally {
     bare.stop();
   }

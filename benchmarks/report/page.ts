@@ -57,7 +57,7 @@ ${table(rows.latency, { ...rows.latency, label: '… p99', metric: 'p99Ms' })}
 With \`flush.mode=os\`, our broker skips the fsync, and its p50 is ${formatValues(results, rows.latency, 'withoutFsync')}. The disk needs ${formatValues(results, rows.latency, 'disk')} for a synced overwrite of 4 KiB.
 
 ### If Apache Kafka fsyncs too
-Here, the topic in Apache Kafka has \`flush.messages=1\`. It then fsyncs each request on its own.
+Here, the topic in Apache Kafka has \`flush.messages=1\`. It then fsyncs each batch on its own, while kafka-lite-cluster shares one fsync among all partitions.
 
 ${table(...rowsWithFsync)}
 
@@ -127,10 +127,9 @@ function comparisonTable(results: Results, shown: readonly Row[]): string {
 }
 
 function describeWarmups({ cases }: Results): string {
-  const capped = Object.values(rows).flatMap(({ label, name }) => {
-    const warmup = cases[name]?.kafkaWarmup;
-    return warmup?.isCapped ? `\n  - ${label}` : [];
-  });
+  const capped = [...Object.values<Row>(rows), ...rowsWithFsync].flatMap(({ label, name, against = 'kafka' }) =>
+    cases[name]?.[`${against}Warmup`]?.isCapped ? `\n  - ${label}` : [],
+  );
   return capped.length === 0
     ? 'Its speed had stopped rising in all cases.'
     : `In these cases it was still getting faster, so their ratios flatter us:${capped.join('')}`;

@@ -31,6 +31,7 @@ export interface Warmup {
 export interface CaseResult {
   readonly rounds: readonly Round[];
   readonly kafkaWarmup?: Warmup;
+  readonly kafkaWithFsyncWarmup?: Warmup;
 }
 
 export interface Results {

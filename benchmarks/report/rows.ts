@@ -54,12 +54,14 @@ export const rows = {
 } as const satisfies Readonly<Record<string, Row>>;
 
 /** The same loads, if Apache Kafka also fsyncs before it acknowledges. */
-export const rowsWithFsync: readonly Row[] = [rows.small, rows.large, rows.latency].map(({ label, name, metric }) => ({
-  label: `${label}, both with fsync`,
-  name,
-  metric,
-  against: 'kafkaWithFsync',
-}));
+export const rowsWithFsync: readonly Row[] = [rows.small, rows.tls, rows.large, rows.lz4, rows.partitions, rows.latency].map(
+  ({ label, name, metric }) => ({
+    label: `${label}, both with fsync`,
+    name,
+    metric,
+    against: 'kafkaWithFsync',
+  }),
+);
 
 /** Formats the median and range of one subject. */
 export function formatValues({ cases }: Results, { name, metric }: Pick<Row, 'name' | 'metric'>, subject: Subject): string {

@@ -1,5 +1,5 @@
 import { formatNumber, medianOf } from '../statistics.ts';
-import { type Results, ratiosOf, valuesOf } from './results.ts';
+import { type CaseResult, type Results, ratiosOf, type Subject, valuesOf } from './results.ts';
 import { type Row, rows, units } from './rows.ts';
 
 const generatedPart =
@@ -23,7 +23,7 @@ const shownRows = [
 const clearFactor = 1.2;
 
 /** The results of a comparison for us, in the order of the table. */
-const verdicts = { win: '**faster**', tie: 'about equal', undecided: 'undecided', loss: '**slower**' };
+const verdicts = { win: '**we win**', tie: 'tie', undecided: 'undecided', loss: '**we lose**' };
 type Outcome = keyof typeof verdicts;
 
 /** Replaces the comparison with Apache Kafka in the README. The numbers and the verdicts come from the results. */
@@ -32,10 +32,10 @@ export function updateSummary(readme: string, results: Results): string {
   const { versions, machine, isSmokeTest } = results;
   const table = shownRows.flatMap((row) => summaryRow(row, results));
   const lines = [
-    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. With \`acks=all\`, we fsync before we acknowledge, and Apache Kafka does not. A small request has 100 bytes of records, and a large one 45 kB.`,
+    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. With \`acks=all\`, we fsync before we acknowledge. Apache Kafka does so only in the last column. A small request has 100 bytes of records, and a large one 45 kB.`,
     ...(isSmokeTest ? ['**These numbers come from a smoke test, and are not reliable.**'] : []),
     '',
-    '| | kafka-lite-cluster is | kafka-lite-cluster | Apache Kafka |',
+    '| | kafka-lite-cluster | Apache Kafka | with `flush.messages=1` |',
     '|---|---|---|---|',
     ...Object.keys(verdicts).flatMap((outcome) => table.filter((row) => row.outcome === outcome).map(({ text }) => text)),
     '',
@@ -45,16 +45,30 @@ export function updateSummary(readme: string, results: Results): string {
 }
 
 /** Returns no row if the case has failed. */
-function summaryRow({ label, name, metric }: Row, { cases }: Results): { outcome: Outcome; text: string }[] {
-  const ratios = ratiosOf(cases[name], 'kafka', metric);
-  if (ratios.length === 0) return [];
-  const [ours, kafka] = (['ours', 'kafka'] as const).map((subject) => formatNumber(medianOf(valuesOf(cases[name], subject, metric))));
-  const isWarmingUp = cases[name]?.kafkaWarmup?.isCapped === true;
-  const note = isWarmingUp ? ', warming' : '';
+function summaryRow(row: Row, { cases }: Results): { outcome: Outcome; text: string }[] {
+  const result = cases[row.name];
+  const [kafka, withFsync] = [compare(result, 'kafka', row.metric), compare(result, 'kafkaWithFsync', row.metric)];
+  if (kafka === undefined) return [];
+  const cells = [row.label, formatValue(result, 'ours', row.metric), kafka.text, withFsync?.text ?? ''];
+  return [{ outcome: kafka.outcome, text: `| ${cells.join(' | ')} |` }];
+}
+
+/** Returns Apache Kafka's value and our outcome against it; undefined if the case has not measured it. */
+function compare(
+  result: CaseResult | undefined,
+  subject: 'kafka' | 'kafkaWithFsync',
+  metric: Row['metric'],
+): { outcome: Outcome; text: string } | undefined {
+  const ratios = ratiosOf(result, subject, metric);
+  if (ratios.length === 0) return undefined;
   const measured = outcomeOf(ratios, metric);
   // Only a loss counts against a Kafka that is still getting faster.
-  const outcome = isWarmingUp && measured !== 'loss' ? 'undecided' : measured;
-  return [{ outcome, text: `| ${label} | ${verdicts[outcome]} | ${ours}${units[metric]} | ${kafka}${units[metric]}${note} |` }];
+  const outcome = result?.[`${subject}Warmup`]?.isCapped && measured !== 'loss' ? 'undecided' : measured;
+  return { outcome, text: `${formatValue(result, subject, metric)} (${verdicts[outcome]})` };
+}
+
+function formatValue(result: CaseResult | undefined, subject: Subject, metric: Row['metric']): string {
+  return `${formatNumber(medianOf(valuesOf(result, subject, metric)))}${units[metric]}`;
 }
 
 /** A program wins if it wins every round, or if the median ratio is far from 1. */
