@@ -2,6 +2,7 @@ import { type MetadataImage, MetadataLoader } from '#metadata';
 import { batchesIn, crc32c } from '#protocol';
 import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
+import type { Waiter } from '#util';
 import { CachedPartition, CachedPartitions } from '../../src/engine/broker/fetch/cached-partitions.ts';
 import { Follower } from '../../src/engine/replication/follower.ts';
 import { Handover, type HandoverFacts } from '../../src/engine/replication/handover.ts';
@@ -117,10 +118,10 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
       );
       replaceMethod(
         PartitionLog.prototype,
-        'flush',
-        (flush) =>
-          function (this: PartitionLog) {
-            return followerLogs.has(this) ? Promise.resolve() : flush.call(this);
+        'flushFor',
+        (flushFor) =>
+          function (this: PartitionLog, waiter: Waiter) {
+            return followerLogs.has(this) ? waiter.resolve() : flushFor.call(this, waiter);
           },
       );
       replaceGetter(

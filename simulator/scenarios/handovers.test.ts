@@ -84,8 +84,8 @@ function delay(cluster: ScenarioCluster, name: string, ms: number): void {
   const { replicaManager } = cluster.cluster.broker(name)!;
   const { log } = replicaManager.partitions.replica('orders', 0)!;
   const { clock } = cluster.world.node(name).platform;
-  const flush = log.flush.bind(log);
-  log.flush = () => new Promise<void>((resolve) => clock.after(ms, resolve)).then(flush);
+  const flushFor = log.flushFor.bind(log);
+  log.flushFor = (waiter) => void clock.after(ms, () => flushFor(waiter));
 }
 
 async function elect(cluster: ScenarioCluster): Promise<ErrorName | undefined> {
