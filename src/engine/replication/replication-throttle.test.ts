@@ -48,3 +48,15 @@ test.each([
 
   expect(throttle.delayMs).toBe(delayMs);
 });
+
+test('a new replication quota is not delayed by the excess over an earlier quota that was removed', () => {
+  const { throttle } = createThrottle(1000);
+  const limited = throttle.settings;
+  throttle.count(throttledPartition, 1_000_000);
+
+  throttle.settings = { ...limited, bytesPerSecond: Number.POSITIVE_INFINITY };
+  throttle.count(throttledPartition, 1);
+  throttle.settings = limited;
+
+  expect(throttle.delayMs).toBe(0);
+});
