@@ -127,8 +127,8 @@ function comparisonTable(results: Results, shown: readonly Row[]): string {
 }
 
 function describeWarmups({ cases }: Results): string {
-  const capped = [...Object.values<Row>(rows), ...rowsWithFsync].flatMap(({ label, name, against = 'kafka' }) =>
-    cases[name]?.[`${against}Warmup`]?.isCapped ? `\n  - ${label}` : [],
+  const capped = [...Object.values<Row>(rows), ...rowsWithFsync].flatMap(({ label, name, against }) =>
+    cases[name]?.[`${against ?? 'kafka'}Warmup` as const]?.isCapped ? `\n  - ${label}` : [],
   );
   return capped.length === 0
     ? 'Its speed had stopped rising in all cases.'
