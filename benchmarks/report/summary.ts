@@ -23,7 +23,7 @@ const shownRows = [
 const clearFactor = 1.2;
 
 /** The results of a comparison for us, in the order of the table. */
-const verdicts = { win: '**we win**', tie: 'tie', undecided: 'undecided', loss: '**we lose**' };
+const verdicts = { win: '**we win**', tie: 'tie', undecided: 'still warming up', loss: '**we lose**' };
 type Outcome = keyof typeof verdicts;
 
 /** Replaces the comparison with Apache Kafka in the README. The numbers and the verdicts come from the results. */
@@ -32,7 +32,7 @@ export function updateSummary(readme: string, results: Results): string {
   const { versions, machine, isSmokeTest } = results;
   const table = shownRows.flatMap((row) => summaryRow(row, results));
   const lines = [
-    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. With \`acks=all\`, we fsync before we acknowledge. Apache Kafka does so only in the last column. A small request has 100 bytes of records, and a large one 45 kB.`,
+    `Measured against Apache Kafka ${versions.kafka} on the same ${machine.cores} cores, with one broker and default settings unless a row says otherwise. With \`acks=all\`, we fsync before we acknowledge. The last column repeats the write loads with a Kafka that fsyncs each batch. A small request has 100 bytes of records, and a large one 45 kB.`,
     ...(isSmokeTest ? ['**These numbers come from a smoke test, and are not reliable.**'] : []),
     '',
     '| | kafka-lite-cluster | Apache Kafka | with `flush.messages=1` |',
