@@ -71,6 +71,33 @@ describe('the budget of a tick', () => {
     expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
   });
 
+  test("a user's request does not wait for tasks that only started after that user's previous request", async () => {
+    const loop = new Loop();
+    const { scheduler } = loop;
+    const started: string[] = [];
+    expect(scheduler.admit(() => {}, 'quiet')).toBe(true);
+    scheduler.actFor('quiet', () => finishSteps(loop.work(1, 5)));
+    for (let count = 0; count < 3; count++) void scheduler.map(['other'], (name) => started.push(name));
+    scheduler.admit(() => void started.push('quiet'), 'quiet');
+
+    await loop.tick();
+
+    expect(started).toEqual(['other', 'quiet', 'other', 'other']);
+  });
+
+  test("the tasks that a user's request starts wait in the queue of that user", async () => {
+    const loop = new Loop();
+    const { scheduler } = loop;
+    const started: string[] = [];
+    void scheduler.run(loop.work(1, 5));
+    for (const user of ['busy', 'busy', 'busy', 'quiet'])
+      void scheduler.actFor(user, () => scheduler.map([user], () => started.push(user)));
+
+    await loop.tick();
+
+    expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
+  });
+
   test("work runs synchronously if it fits into the tick's time budget, and the budget is reset for each tick", async () => {
     const loop = new Loop();
 

@@ -30,7 +30,7 @@ export class Scheduler {
   /** Monotonic time at which the budget ends. Undefined until the first work of a tick. */
   #endsAt: number | undefined;
   #lastReadAt = 0;
-  /** The user whose request was most recently passed to {@link admit}. If a task pauses right afterwards, it is attributed to this user. */
+  /** The user whose code is running inside {@link actFor}. Empty at all other times. */
   #user = '';
   #stepsSinceTimeAdvanced = 0;
   #mustPollAgain = false;
@@ -43,8 +43,8 @@ export class Scheduler {
 
   /**
    * Runs a task synchronously while the tick's time budget lasts. Returns a promise only if the task had to pause or wait.
-   * @param user the user who sent the request. Default: the user from the last call of {@link admit}. Pass it explicitly if the request has
-   * waited since that call
+   * @param user the user who sent the request. Default: the user of the enclosing {@link actFor}. Pass it explicitly if the request has
+   * waited since then, because tasks without a user share one queue
    */
   run<Result>(task: Task<Result>, user = this.#user): Result | Promise<Result> {
     while (this.#hasTime()) {
@@ -53,6 +53,20 @@ export class Scheduler {
       if (value instanceof Promise) return this.#finishLater(task, value, user);
     }
     return this.#finishLater(task, undefined, user);
+  }
+
+  /**
+   * Calls `work`, and attributes the tasks that it starts synchronously to a user. The attribution ends when `work` returns. Otherwise, one
+   * user's tasks could land in the queue of another user, and delay that user's heartbeats.
+   */
+  actFor<Result>(user: string, work: () => Result): Result {
+    const outerUser = this.#user;
+    this.#user = user;
+    try {
+      return work();
+    } finally {
+      this.#user = outerUser;
+    }
   }
 
   /**
@@ -67,7 +81,6 @@ export class Scheduler {
    * Returns whether new work, such as a request, may start now. If the result is false, `resume` is called later, when the work may start.
    */
   admit(resume: () => void, user = ''): boolean {
-    this.#user = user;
     if (this.#hasTime()) return true;
     this.#newWork.push(resume, user);
     return false;
@@ -118,13 +131,14 @@ export class Scheduler {
 
   async #finishLater<Result>(task: Task<Result>, firstAwaited: Promise<void> | undefined, user: string): Promise<Result> {
     let queue: Queue | Turns = this.#newWork;
+    const step = () => task.next();
     for (let awaited: unknown = firstAwaited; ; ) {
       if (awaited instanceof Promise) await awaited;
       if (!this.#hasTime()) {
         await this.#waitIn(queue, user);
         queue = this.#longWork;
       }
-      const { done, value } = task.next();
+      const { done, value } = this.actFor(user, step);
       if (done) return value;
       awaited = value;
     }

@@ -448,6 +448,27 @@ describe('Requests of the HTTP API', () => {
     expect([seen!.apiVersion, seen!.caller]).toEqual([13, caller]);
   });
 
+  test('the tasks of a request wait in the queue of its user, as those of a Kafka client do', async () => {
+    const broker = await TestBroker.start();
+    const { scheduler } = broker.clock;
+    const started: string[] = [];
+    const slow = handler(metadata, { versions: '0-13', access: 'per resource' }, async (_, { caller }) => {
+      await scheduler.map([caller.principal.name], (name) => started.push(name));
+      return { brokers: [], topics: [] };
+    });
+    const dispatcher = broker.createDispatcher([slow.bind(undefined)]);
+    // Use up the budget of this tick, so that all tasks are queued.
+    while (scheduler.pause() === undefined);
+
+    const responses = ['busy', 'busy', 'busy', 'quiet'].map((name) => {
+      const caller = new Caller({ principal: { type: 'User', name }, clientId: 'http' }, openAuthorizer);
+      return dispatcher.dispatchLocal(metadata, withDefaults(metadata.request, { topics: [] }), caller);
+    });
+    await broker.done(Promise.all(responses));
+
+    expect(started).toEqual(['busy', 'quiet', 'busy', 'busy']);
+  });
+
   test('a request of the HTTP API fails with UNSUPPORTED_VERSION if the broker does not support the Kafka API', async () => {
     const broker = await TestBroker.start();
 

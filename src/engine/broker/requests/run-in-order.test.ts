@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { NodeClock } from '#platform';
+import { anonymous } from '#transport';
 import { type Task, wait } from '#util';
 import type { Caller } from './caller.ts';
 import { runInOrder } from './run-in-order.ts';
 
 const { scheduler } = Object.assign(new NodeClock(), { monotonic: () => 0 });
-const newClient = () => ({ connection: {} }) as Caller;
+const newClient = () => ({ connection: {}, principal: anonymous }) as Caller;
 
 function* append(log: string[], records: string | Promise<string>): Task<number> {
   return log.push(yield* wait(records));

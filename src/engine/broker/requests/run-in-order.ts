@@ -6,9 +6,10 @@ import type { Caller } from './caller.ts';
  * Runs a task after the tasks of earlier requests on the same connection have finished. Use it for work that must keep the request order,
  * such as the appends of a Produce request. Kafka orders whole requests this way.
  */
-export function runInOrder<Result>(task: Task<Result>, { connection }: Caller, scheduler: Scheduler): Result | Promise<Result> {
+export function runInOrder<Result>(task: Task<Result>, { connection, principal }: Caller, scheduler: Scheduler): Result | Promise<Result> {
   const earlier = connection?.pausedWork;
-  const result = earlier === undefined ? scheduler.run(task) : earlier.then(() => scheduler.run(task));
+  const start = () => scheduler.run(task, principal.name);
+  const result = earlier === undefined ? start() : earlier.then(start);
   if (connection === undefined || !(result instanceof Promise)) return result;
   const end = () => {
     if (connection.pausedWork === ended) connection.pausedWork = undefined;

@@ -59,7 +59,8 @@ export function createPipeline(handler: Handler, dependencies: StageDependencies
     respondWithErrors,
     authorize,
   ];
-  const callHandler: Serve = ({ body, context }) => handler.handle(body, context);
+  const callHandler: Serve = ({ body, context }) =>
+    dependencies.clock.scheduler.actFor(context.caller.principal.name, () => handler.handle(body, context));
   return stages.reduceRight((next, stage) => stage(next, dependencies, handler), callHandler);
 }
 
@@ -198,9 +199,10 @@ function auditChanges(next: Serve, dependencies: StageDependencies, handler: Han
   if (!isAudited(handler.api)) return next;
   return (request) => {
     const { body, context } = request;
-    return andThen(next(request), (response) =>
-      andThen(dependencies.clock.scheduler.run(auditResponse(handler.api, body, response, context.caller, dependencies)), () => response),
-    );
+    return andThen(next(request), (response) => {
+      const auditing = auditResponse(handler.api, body, response, context.caller, dependencies);
+      return andThen(dependencies.clock.scheduler.run(auditing, context.caller.principal.name), () => response);
+    });
   };
 }
 
