@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Program } from '#cli/testing.ts';
 import { type ProgramResult, run, runSuccessfully } from './processes.ts';
@@ -24,7 +24,7 @@ let networkCount = 0;
  * close} removes them.
  */
 export class SimulatedNetwork {
-  readonly #tag = `k${process.pid % 100_000}n${networkCount++}`;
+  readonly #tag = `k${process.pid}n${networkCount++}`;
   readonly #bridge = `${this.#tag}b`;
   readonly #members = new Map<string, Member>();
   readonly #network: string;
@@ -35,6 +35,7 @@ export class SimulatedNetwork {
 
   /** @param network the first three numbers of the addresses; the last number is the position in `names`, from 1 */
   static async create(names: readonly string[], network = '10.213.77'): Promise<SimulatedNetwork> {
+    await removeAbandonedNetworks();
     const created = new SimulatedNetwork(network);
     await ip('link', 'add', created.#bridge, 'type', 'bridge');
     await ip('link', 'set', created.#bridge, 'up');
@@ -124,20 +125,40 @@ export class SimulatedNetwork {
 
   /** Kills all processes of a machine, as Docker does when it stops a container. */
   async kill(name: string): Promise<void> {
-    const ids = (await ip('netns', 'pids', this.#members.get(name)!.namespace).catch(() => '')).split('\n').filter(Boolean);
-    if (ids.length > 0) await run('bash', ['-c', `kill -KILL ${ids.join(' ')}`]);
+    await killProcessesIn(this.#members.get(name)!.namespace);
   }
 
   async close(): Promise<void> {
     for (const name of this.#members.keys()) await this.kill(name);
     for (const program of this.#programs) program.signal('SIGKILL');
     for (const program of this.#programs) await program.ended;
-    for (const { namespace } of this.#members.values()) {
-      await ip('netns', 'delete', namespace).catch(() => {});
-      rmSync(join('/etc/netns', namespace), { recursive: true, force: true });
-    }
-    await ip('link', 'delete', this.#bridge).catch(() => {});
+    await removeNetwork(this.#tag);
   }
+}
+
+/**
+ * Removes the networks of test processes that no longer exist, for example after Ctrl-C. The bridge of such a network keeps the route to
+ * its addresses, so this machine could not reach a new network with the same addresses.
+ */
+async function removeAbandonedNetworks(): Promise<void> {
+  const bridges = await ip('-brief', 'link', 'show', 'type', 'bridge');
+  for (const [, tag, pid] of bridges.matchAll(/^(k(\d+)n\d+)b /gm)) if (!existsSync(`/proc/${pid}`)) await removeNetwork(tag!);
+}
+
+/** Removes the machines and the bridge of a network. Another process may be removing them at the same time. */
+async function removeNetwork(tag: string): Promise<void> {
+  const namespaces = (await ip('netns', 'list')).match(new RegExp(`^${tag}-\\S+`, 'gm')) ?? [];
+  for (const namespace of namespaces) {
+    await killProcessesIn(namespace);
+    await ip('netns', 'delete', namespace).catch(() => {});
+    rmSync(join('/etc/netns', namespace), { recursive: true, force: true });
+  }
+  await ip('link', 'delete', `${tag}b`).catch(() => {});
+}
+
+async function killProcessesIn(namespace: string): Promise<void> {
+  const ids = (await ip('netns', 'pids', namespace).catch(() => '')).split('\n').filter(Boolean);
+  if (ids.length > 0) await run('bash', ['-c', `kill -KILL ${ids.join(' ')}`]);
 }
 
 function ip(...args: string[]): Promise<string> {
