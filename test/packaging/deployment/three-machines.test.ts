@@ -24,11 +24,11 @@ ok    Broker 2: reachable at 10.0.0.2:9092
 ok    Broker 3: reachable at 10.0.0.3:9092
 ok    Controller: broker 1
 ok    Quorum: 3 voters tolerate 1 failure
-ok    Clocks: within 5 s of this machine's
 ok    Disk of broker 1: /var/lib/kafka-lite-cluster (80 of 271 GB free)
 ok    Disk of broker 2: /var/lib/kafka-lite-cluster (80 of 271 GB free)
 ok    Disk of broker 3: /var/lib/kafka-lite-cluster (80 of 271 GB free)
 ok    Partitions: 0, all with a leader and all replicas in sync
+ok    Clocks: within 5 s of this machine's
 $ kafka-lite-cluster quorum describe
 Leader 1 in epoch 1; 3 voters, 0 observers; committed up to offset 18
   NODE  ROLE    LOG END  LAG  CAUGHT UP   DIRECTORY
