@@ -93,8 +93,9 @@ export class RequestBody {
     const stream = this.#stream;
     const { maxBytes, quota } = this.#options;
     return new Promise((resolve, reject) => {
-      const parts = new ByteParts();
-      let size = Number(stream.headers['content-length'] ?? 0) > maxBytes ? Number.POSITIVE_INFINITY : 0;
+      const declaredSize = Number(stream.headers['content-length'] ?? 0);
+      const parts = new ByteParts(declaredSize);
+      let size = declaredSize > maxBytes ? Number.POSITIVE_INFINITY : 0;
       const end = () => {
         // Stop listening. Node then discards the rest of a large body, so that the client can read the error response.
         stream.off('data', receive).off('end', end).off('close', end);

@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
@@ -29,7 +30,8 @@ async function start(limits: Partial<ServerLimits> = {}) {
     return { principal: { type: 'User', name }, whyInvalid: () => (users.removed.has(name) ? 'removed' : undefined) };
   };
   const logins = { verifyPassword, verifyToken: () => expect.unreachable() };
-  const http = createHttpListener({ backend, clock: new NodeClock(), log: silentLogger, memory, logins });
+  const httpClock = new NodeClock();
+  const http = createHttpListener({ backend, clock: httpClock, log: silentLogger, memory, logins });
   onTestFinished(() => http.close({ graceMs: 0 }));
   await http.inject('/healthz');
   const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
@@ -58,7 +60,7 @@ async function start(limits: Partial<ServerLimits> = {}) {
     await expect.poll(() => statuses.length, { interval: 1 }).toBe(1);
     return statuses[0];
   };
-  return { memory, backend, users, clock, send, statusOf };
+  return { memory, backend, users, clock, scheduler: httpClock.scheduler, send, statusOf };
 }
 
 test('before its login, a connection has only one request in progress, and its further requests are not parsed yet', async () => {
@@ -194,4 +196,30 @@ test('the connection of a removed user becomes unauthenticated again, and no lon
   await clock.advance(1_000);
 
   expect(await statusOf(headOf('GET /list-topics', as('bob:secret')))).toBe(200);
+});
+
+test('while other work uses up every tick, a large body is read in turns, and the request behind it is still answered', async () => {
+  const { send, scheduler } = await start();
+  const body = Buffer.from(JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(900_000) }));
+  const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
+  await expect.poll(() => statuses).toEqual([200]);
+  socket.push(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${body.length}\r\n`));
+  await setImmediate();
+  const useUpTick = () => {
+    while (statuses.length < 3 && scheduler.admit(useUpTick));
+  };
+  useUpTick();
+
+  const bytesOfTicks: number[] = [];
+  for (let offset = 0; offset < body.length; await setImmediate()) {
+    const start = offset;
+    // Like a real socket, deliver bytes until the buffer of the stream is full.
+    while (offset < body.length && socket.readableLength < socket.readableHighWaterMark)
+      socket.push(body.subarray(offset, (offset += 16_384)));
+    bytesOfTicks.push(offset - start);
+  }
+  socket.push(headOf('GET /list-topics', as('alice:secret')));
+
+  await expect.poll(() => statuses).toEqual([200, 200, 200]);
+  expect(Math.max(...bytesOfTicks)).toBeLessThan(200_000);
 });

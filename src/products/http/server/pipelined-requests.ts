@@ -26,6 +26,7 @@ export interface PipelineOptions {
  * Limits the concurrent requests of one HTTP connection, so that a client cannot fill the memory by not reading its responses. At the
  * limit, the next request waits until a response was sent. The limit is one request before the login, and while the user's memory is used
  * up. This class sits between the socket and Node's parser, which would otherwise parse thousands of requests from one chunk.
+ * It also reads large bodies in turns, because Node would read up to 2 MiB from every connection before it serves anything else.
  */
 export class PipelinedRequests {
   /** URL of the last request. Empty before the first one. */
@@ -42,6 +43,8 @@ export class PipelinedRequests {
   /** Memory of the request data that was parsed since the connection was last idle. */
   #parsedBytes = 0;
   #isHeldBack = false;
+  /** Whether further bytes wait until the scheduler lets this connection continue. */
+  #waitsForTurn = false;
   #isMalformed = false;
 
   /** Create this object right after the socket has been passed to the HTTP server. */
@@ -61,7 +64,7 @@ export class PipelinedRequests {
 
   /** Whether received bytes are held back until earlier requests finish. If so, an incomplete request is not the client's fault. */
   get isHeldBack(): boolean {
-    return this.#isHeldBack;
+    return this.#isHeldBack && !this.#waitsForTurn;
   }
 
   /**
@@ -91,7 +94,7 @@ export class PipelinedRequests {
     for (let start = 0; start < bytes.length && !socket.destroyed && !this.#isMalformed; ) {
       const request = this.#lastRequest;
       const isBody = request?.complete === false;
-      this.#isHeldBack = this.#waiting.length > 0 || !(isBody || this.#hasRoom());
+      this.#isHeldBack = this.#waitsForTurn || this.#waiting.length > 0 || !(isBody || this.#hasRoom());
       // Hold the bytes back while the socket is paused, because Node's parser must not get bytes then. Node pauses the socket if a request
       // body or a response is not being read.
       if (this.#isHeldBack || socket.isPaused()) {
@@ -107,8 +110,28 @@ export class PipelinedRequests {
       if (request !== undefined) joinUnreadParts(request);
       if (this.#lastRequest !== undefined) joinUnreadParts(this.#lastRequest);
       start = end;
+      if (isBody && !request.complete && start === bytes.length && socket.readableLength === 0) this.#askForTurn();
     }
     this.#connection?.count(this.#parsedBytes);
+  }
+
+  /**
+   * Lets the scheduler decide when to parse the rest of a body. Called only after all received bytes were parsed, so that a body advances
+   * even if other work uses up every tick.
+   */
+  #askForTurn(): void {
+    this.#waitsForTurn = !this.#options.clock.scheduler.admit(this.#continue, this.#connection?.user);
+  }
+
+  readonly #continue = (): void => {
+    this.#waitsForTurn = false;
+    this.#resumeReading();
+  };
+
+  #resumeReading(): void {
+    if (!this.#isHeldBack) return;
+    this.#isHeldBack = false;
+    this.#socket.resume();
   }
 
   #hasRoom(): boolean {
@@ -148,8 +171,6 @@ export class PipelinedRequests {
     }
     if (this.#socket.destroyed) return;
     while (this.#waiting.length > 0 && this.#hasRoom()) this.#start(...this.#waiting.shift()!);
-    if (!this.#isHeldBack) return;
-    this.#isHeldBack = false;
-    this.#socket.resume();
+    this.#resumeReading();
   }
 }
