@@ -116,20 +116,30 @@ export class RecordJson<Bytes extends Uint8Array> {
    * repeat.
    * @param decoded replaces the bytes of the key and the value
    */
-  recordAsJson(
+  recordAsJson(topicAsJson: string, partition: number, record: StoredRecord<Bytes>, values?: ValueFormat, decoded?: DecodedRecord): string {
+    const [start, key, separator, value, end] = this.recordAsJsonParts(topicAsJson, partition, record, values, decoded);
+    return start + key + separator + value + end;
+  }
+
+  /**
+   * Returns the text of {@link recordAsJson} in parts. The key and the value are separate parts, so that a server can send a long value
+   * without first copying it into another string.
+   */
+  recordAsJsonParts(
     topicAsJson: string,
     partition: number,
     record: StoredRecord<Bytes>,
     values: ValueFormat = 'json',
     decoded?: DecodedRecord,
-  ): string {
+  ): [string, string, string, string, string] {
     const { offset, timestamp, headers } = record;
     const key = jsonOfPart(decoded?.key) ?? this.bytesAsJson(record.key);
     const value = jsonOfPart(decoded?.value) ?? this.valueAsJson(record.value, values);
     const schemas = decoded === undefined ? '' : schemaAsJson('key', decoded.key) + schemaAsJson('value', decoded.value);
     const pairs =
       headers.length === 0 ? '' : headers.map((each) => `[${JSON.stringify(each.key)},${this.bytesAsJson(each.value)}]`).join(',');
-    return `{"topic":${topicAsJson},"partition":${partition},"offset":${integerAsJson(offset)},"timestamp":${integerAsJson(timestamp)},"key":${key},"value":${value},"headers":[${pairs}]${schemas}}`;
+    const start = `{"topic":${topicAsJson},"partition":${partition},"offset":${integerAsJson(offset)},"timestamp":${integerAsJson(timestamp)},"key":`;
+    return [start, key, ',"value":', value, `,"headers":[${pairs}]${schemas}}`];
   }
 
   valueAsJson(value: Bytes | null, format: ValueFormat): string {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SimulatedWorld } from '#platform';
-import { toJson, toJsonInSteps } from './json.ts';
+import { encodeInSteps, toJson, toJsonInSteps } from './json.ts';
 
 const offsets = Array.from({ length: 20_000 }, (_, partition) => ({
   partition,
@@ -46,4 +46,15 @@ test('a long list is serialized in several turns of the event loop', async () =>
   expect(early).toBeGreaterThan(0);
   expect(early).toBeLessThan(items.length);
   expect(serialized).toBe(items.length);
+});
+
+test('encodeInSteps encodes long parts in many steps, and keeps characters whole at the ends of slices', () => {
+  const parts = ['[', `a${'😀é'.repeat(500_000)}`, '', ']'];
+  const steps = encodeInSteps(parts);
+
+  let [step, stepCount] = [steps.next(), 1];
+  for (; !step.done; stepCount++) step = steps.next();
+
+  expect(step.value.equals(Buffer.from(parts.join('')))).toBe(true);
+  expect(stepCount).toBeGreaterThan(20);
 });

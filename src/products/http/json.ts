@@ -78,8 +78,33 @@ function* writeLongString(text: string, output: Output): Steps<void> {
   output.write('"');
 }
 
+/** Encodes the parts of a text as UTF-8. It never joins them, because copying megabytes into one string cannot be interrupted. */
+export function* encodeInSteps(parts: readonly string[]): Steps<Buffer> {
+  let byteCount = 0;
+  for (const part of parts) {
+    for (const slice of slicesOf(part)) {
+      yield;
+      byteCount += Buffer.byteLength(slice);
+    }
+  }
+  const bytes = Buffer.allocUnsafe(byteCount);
+  let offset = 0;
+  for (const part of parts) {
+    for (const slice of slicesOf(part)) {
+      yield;
+      offset += bytes.write(slice, offset);
+    }
+  }
+  return bytes;
+}
+
+/** Returns the length of a text that consists of these parts. */
+export function lengthOf(parts: readonly string[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}
+
 /** Splits a text into slices that are short enough for one step. It never splits a surrogate pair. */
-export function* slicesOf(text: string): Generator<string> {
+function* slicesOf(text: string): Generator<string> {
   for (let start = 0, end = 0; start < text.length; start = end) {
     end = start + sliceLength;
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;

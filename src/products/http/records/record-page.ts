@@ -1,6 +1,7 @@
 import type { Clock, Scheduler } from '#platform';
 import type { ValueFormat } from '#text';
 import type { MemoryAccount } from '#transport';
+import { lengthOf } from '../json.ts';
 import type { RecordGap } from './positions.ts';
 import type { RecordReader } from './record-reader.ts';
 
@@ -26,8 +27,8 @@ export interface PageServices {
 }
 
 export interface RecordPage {
-  /** Records as JSON. */
-  readonly records: readonly string[];
+  /** The JSON of each record, in parts. */
+  readonly records: readonly (readonly string[])[];
   readonly gaps: readonly RecordGap[];
   /** True if there were no more records after this page. */
   readonly isAtEnd: boolean;
@@ -62,7 +63,7 @@ async function readRecords(
 ): Promise<RecordPage> {
   const { limit, maxBytes, waitMs, retryMs, values, isSearch } = request;
   const startedAt = clock.monotonic();
-  const records: string[] = [];
+  const records: (readonly string[])[] = [];
   const gaps: RecordGap[] = [];
   for (;;) {
     // Yield to the event loop right before a record is formatted, because formatting a large record can take the whole tick.
@@ -84,10 +85,11 @@ async function readRecords(
     }
     if ('gap' in item) gaps.push(item.gap);
     else {
-      const json = item.toJson(values);
-      records.push(json);
-      used.bytes += json.length;
-      memory.add(json.length);
+      const parts = item.toJsonParts(values);
+      const length = lengthOf(parts);
+      records.push(parts);
+      used.bytes += length;
+      memory.add(length);
       if (records.length >= limit || used.bytes >= maxBytes || memory.isFull) return { records, gaps, isAtEnd: false };
     }
   }

@@ -77,7 +77,7 @@ export type ReadItem =
       readonly position: PartitionPosition;
       readonly record: LogRecord;
       readonly transaction: TopicBatch['transaction'];
-      toJson(values: ValueFormat): string;
+      toJsonParts(values: ValueFormat): readonly string[];
     }
   | { readonly position: PartitionPosition; readonly gap: RecordGap };
 
@@ -170,7 +170,7 @@ export class RecordReader {
         position.leaderEpoch = batch.leaderEpoch;
         if (!isMatch) continue;
         const { transaction } = batch;
-        return { position, record, transaction, toJson: (values) => batch.recordAsJson(index, values, decoded) };
+        return { position, record, transaction, toJsonParts: (values) => batch.recordAsJsonParts(index, values, decoded) };
       }
     }
   }

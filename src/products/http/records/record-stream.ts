@@ -120,7 +120,7 @@ export class RecordStream {
       const { position } = item;
       if ('gap' in item) text += format.gap(item.gap, this.#cursors.after(position));
       else {
-        text += format.record(item.toJson(values), this.#cursors.after(position));
+        text += format.record(''.concat(...item.toJsonParts(values)), this.#cursors.after(position));
         this.#count++;
         if (clock.monotonic() >= pauseAt) break;
       }

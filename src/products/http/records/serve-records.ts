@@ -7,6 +7,7 @@ import { parsePosition, type ValueFormat } from '#text';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType } from '../errors/problem-format.ts';
 import { toJson } from '../json.ts';
+import { joinResponse } from '../request/body-memory.ts';
 import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import { authorize, type RouteContext } from '../route/context.ts';
 import { createDecoder } from '../schemas/codecs.ts';
@@ -121,7 +122,8 @@ export async function serveRecords(
     };
     const page = await readPage(reader, pageRequest, { clock: context.clock, scheduler: tails.scheduler, memory });
     if (page.isAtEnd && page.records.length === 0) await assertEndIsCurrent(context, retryMs);
-    const json = pageAsJson(page, page.isAtEnd ? reader.blocked : [], continueUrl(request, new CursorWriter(reader.topics).current()));
+    const next = continueUrl(request, new CursorWriter(reader.topics).current());
+    const json = await joinResponse(pageAsJsonParts(page, page.isAtEnd ? reader.blocked : [], next), memory, context.clock);
     reply.header('content-type', jsonContentType).header('cache-control', 'no-store');
     return json;
   } finally {
@@ -236,10 +238,16 @@ function searchServicesOf(
   return { cluster, caller, tails, memory, isolation, isCancelled: () => closing.aborted || reply.raw.destroyed };
 }
 
-function pageAsJson({ records, gaps, isAtEnd }: RecordPage, blocked: readonly BlockedPartition[], next: string): string {
+function pageAsJsonParts({ records, gaps, isAtEnd }: RecordPage, blocked: readonly BlockedPartition[], next: string): string[] {
   const blockedField = blocked.length === 0 ? '' : `,"blocked":${toJson(blocked)}`;
   const gapsField = gaps.length === 0 ? '' : `,"gaps":[${gaps.map(gapAsJson).join(',')}]`;
-  return `{"records":[${records.join(',')}],"next":${JSON.stringify(next)},"atEnd":${isAtEnd}${gapsField}${blockedField}}`;
+  const parts = ['{"records":['];
+  for (const record of records) {
+    if (parts.length > 1) parts.push(',');
+    parts.push(...record);
+  }
+  parts.push(`],"next":${JSON.stringify(next)},"atEnd":${isAtEnd}${gapsField}${blockedField}}`);
+  return parts;
 }
 
 /** Returns the URL that continues at a cursor, with the other parameters of the request. */

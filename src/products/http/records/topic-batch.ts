@@ -56,12 +56,15 @@ export class TopicBatch {
     return decoded instanceof Promise ? decoded.then(keep) : keep(decoded);
   }
 
-  /** Formats the record with this index as one line of JSON. @param decoded the result of {@link decode} */
-  recordAsJson(index: number, values: ValueFormat, decoded?: DecodedRecord): string {
-    const format = () =>
-      withTransaction(recordJson.recordAsJson(this.#topicAsJson, this.partition, this.records[index]!, values, decoded), this.transaction);
+  /** Formats the record with this index as the parts of one line of JSON. @param decoded the result of {@link decode} */
+  recordAsJsonParts(index: number, values: ValueFormat, decoded?: DecodedRecord): readonly string[] {
+    const format = () => {
+      const parts = recordJson.recordAsJsonParts(this.#topicAsJson, this.partition, this.records[index]!, values, decoded);
+      parts[4] = withTransaction(parts[4], this.transaction);
+      return parts;
+    };
     if (decoded !== undefined && decoded !== this.#decoded[index]) return format();
-    return (this.#textsOf(decoded === undefined ? values : `decoded ${values}`)[index] ??= format());
+    return [(this.#textsOf(decoded === undefined ? values : `decoded ${values}`)[index] ??= ''.concat(...format()))];
   }
 
   #textsOf(form: string): string[] {

@@ -1,9 +1,9 @@
 import { fastify } from 'fastify';
 import { expect, onTestFinished, test } from 'vitest';
-import { NodeClock } from '#platform';
+import { NodeClock, SimulatedWorld } from '#platform';
 import { anonymous, MemoryBudget, permanentLogin } from '#transport';
 import { defaultHttpLimits } from '../server/http-limits.ts';
-import { limitBodyMemory } from './body-memory.ts';
+import { joinResponse, limitBodyMemory } from './body-memory.ts';
 
 test.each([
   { responseBytes: 100_000, status: 200 },
@@ -28,4 +28,16 @@ test.each([
   const response = await application.inject({ method: 'POST', url: '/', payload: { schema: 'x'.repeat(100_000) } });
 
   expect(response.statusCode).toBe(status);
+});
+
+test('a long response counts towards the memory budget while it is encoded', async () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const memory = new MemoryBudget(2 ** 25).http;
+  const parts = ['["', 'é'.repeat(8_000_000), '"]'];
+
+  const response = joinResponse(parts, memory, world.node('broker').platform.clock);
+
+  expect(memory.usedBytes).toBeGreaterThan(16_000_000);
+  expect(String(await world.finish(response)) === parts.join('')).toBe(true);
+  expect(memory.usedBytes).toBe(0);
 });

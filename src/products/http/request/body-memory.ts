@@ -4,7 +4,7 @@ import { type Clock, queueMicrotask } from '#platform';
 import { connectionOf, type MemoryAccount } from '#transport';
 import { Semaphore } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
-import { slicesOf } from '../json.ts';
+import { encodeInSteps, lengthOf } from '../json.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
 import { isNdjson } from './media-type.ts';
 import { onResponseEnd } from './response-end.ts';
@@ -106,22 +106,30 @@ export function limitBodyMemory(application: FastifyInstance, { memory, clock, l
       onResponseEnd(reply.raw, () => share.release(bytes));
       // Encode a large response as UTF-8 in steps, because encoding it takes about as long as building it.
       if (typeof payload === 'string' && length > maxUnslicedLength)
-        encodeLater(payload, clock).then((encoded) => done(null, encoded), done);
+        encodeLater([payload], clock).then((encoded) => done(null, encoded), done);
       else if (clock.scheduler.admit(() => done())) done();
     }
   });
 }
 
-/** Encodes a response as UTF-8 in steps, so that new requests can run in between. */
-async function encodeLater(text: string, { scheduler }: Clock): Promise<Buffer> {
-  await scheduler.pause();
-  const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
-  let offset = 0;
-  for (const slice of slicesOf(text)) {
-    await scheduler.pause();
-    offset += bytes.write(slice, offset);
+/**
+ * Builds the body of a response from its parts. A long body is encoded in steps, and counts towards the memory budget in the meantime.
+ * @param share the user's share of the memory budget
+ */
+export async function joinResponse(parts: readonly string[], share: MemoryAccount, clock: Clock): Promise<string | Buffer> {
+  const length = lengthOf(parts);
+  if (length <= maxUnslicedLength) return parts.join('');
+  share.add(length * copiesOfResponse);
+  try {
+    return await encodeLater(parts, clock);
+  } finally {
+    share.release(length * copiesOfResponse);
   }
-  return bytes;
+}
+
+/** Encodes a response as UTF-8 in steps, so that new requests can run in between. */
+async function encodeLater(parts: readonly string[], { scheduler }: Clock): Promise<Buffer> {
+  return scheduler.run(encodeInSteps(parts));
 }
 
 /** Reserves memory when there is room. @throws HttpProblem 503 after {@link HttpLimits.memoryTimeoutMs} */
