@@ -223,3 +223,26 @@ test('while other work uses up every tick, a large body is read in turns, and th
   await expect.poll(() => statuses).toEqual([200, 200, 200]);
   expect(Math.max(...bytesOfTicks)).toBeLessThan(200_000);
 });
+
+test('a client that pipelines requests behind large unread responses gets all responses when it starts to read', async () => {
+  const { send, scheduler } = await start();
+  const { socket, statuses } = send(headOf('GET /list-topics', as('alice:secret')));
+  await expect.poll(() => statuses).toEqual([200]);
+  // On a real socket, Node removes its guard against an early resume() as soon as other code listens for data.
+  socket.removeAllListeners('resume');
+  const write = socket._write;
+  const unread: (() => void)[] = [];
+  socket._write = (...args) => void unread.push(() => write(...args));
+  socket.push(headOf('GET /openapi.json', as('alice:secret')).repeat(4));
+  await expect.poll(() => unread, { timeout: 10_000 }).toHaveLength(1);
+  await scheduler.untilIdle(new Promise(() => {}));
+
+  // Node pauses the socket at the first of these requests. The others exceed the limit of requests in progress.
+  socket.push(headOf('GET /list-topics', `${as('alice:secret')}X-Padding: ${'x'.repeat(200)}\r\n`).repeat(4));
+  const readNext = () => {
+    unread.shift()?.();
+    return statuses;
+  };
+
+  await expect.poll(readNext, { interval: 1, timeout: 10_000 }).toEqual(Array(9).fill(200));
+});

@@ -43,6 +43,11 @@ export class PipelinedRequests {
   /** Memory of the request data that was parsed since the connection was last idle. */
   #parsedBytes = 0;
   #isHeldBack = false;
+  /**
+   * Whether this object has paused the socket. It must never resume a socket that Node has paused, because Node crashes if its parser gets
+   * bytes then.
+   */
+  #hasPausedSocket = false;
   /** Whether further bytes wait until the scheduler lets this connection continue. */
   #waitsForTurn = false;
   #isMalformed = false;
@@ -95,6 +100,7 @@ export class PipelinedRequests {
       const request = this.#lastRequest;
       const isBody = request?.complete === false;
       this.#isHeldBack = this.#waitsForTurn || this.#waiting.length > 0 || !(isBody || this.#hasRoom());
+      this.#hasPausedSocket = this.#isHeldBack && !socket.isPaused();
       // Hold the bytes back while the socket is paused, because Node's parser must not get bytes then. Node pauses the socket if a request
       // body or a response is not being read.
       if (this.#isHeldBack || socket.isPaused()) {
@@ -120,7 +126,8 @@ export class PipelinedRequests {
    * even if other work uses up every tick.
    */
   #askForTurn(): void {
-    this.#waitsForTurn = !this.#options.clock.scheduler.admit(this.#continue, this.#connection?.user);
+    // Give the bodies of a user their own queue. A body needs many turns, and would otherwise wait for all of the user's requests each time.
+    this.#waitsForTurn = !this.#options.clock.scheduler.admit(this.#continue, `bodies of ${this.#connection?.user}`);
   }
 
   readonly #continue = (): void => {
@@ -129,8 +136,9 @@ export class PipelinedRequests {
   };
 
   #resumeReading(): void {
-    if (!this.#isHeldBack) return;
     this.#isHeldBack = false;
+    if (!this.#hasPausedSocket) return;
+    this.#hasPausedSocket = false;
     this.#socket.resume();
   }
 
