@@ -50,7 +50,8 @@ const maxTickMs = 10;
  */
 export class TickClock extends NodeClock {
   readonly #timers = new Set<{ at: number; readonly fire: () => void }>();
-  #nowMs = super.monotonic();
+  /** Starts at a whole number, so that a test can add exactly one timeout. With fractions, `now + 10_000 - now` can be less than 10,000. */
+  #nowMs = Math.floor(super.monotonic());
   #nextTick: { readonly at: number; readonly timer: Timer } | undefined;
 
   override monotonic(): number {
