@@ -21,7 +21,7 @@ import { DirectoryHealth } from '../disk/directory-health.ts';
 import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '../disk/disk-failure.ts';
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
-import { writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
+import { type CleanShutdown, writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { writeFormatNumber } from '../format/data-format.ts';
 import { CorruptLogError, fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
@@ -283,7 +283,7 @@ export class LogDirectory {
 
   /** Broker epoch that the last clean shutdown has stored; undefined if the last shutdown was unclean. */
   get lastCleanShutdown(): { brokerEpoch: bigint } | undefined {
-    return this.#lastRun.ending === 'clean' ? { brokerEpoch: this.lastBrokerEpoch } : undefined;
+    return this.#lastRun.ending === 'clean' ? { brokerEpoch: this.#lastRun.cleanEpoch } : undefined;
   }
 
   /**
@@ -601,7 +601,7 @@ export class LogDirectory {
     await Promise.all([this.#cleaner.stop(), this.#removals.stop()]);
     this.monitor.close();
     try {
-      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? brokerEpoch : this.#lastRun.epochWithoutRegistration);
+      if (!this.#health.failure) await this.#saveAll(brokerEpoch >= 0n ? { brokerEpoch } : this.#lastRun.shutdownWithoutRegistration);
     } catch (error) {
       const failure = error instanceof KafkaError ? error : this.#health.handleDiskError(error, this.path);
       if (!(failure instanceof NoSpaceError)) throw failure;
@@ -616,7 +616,7 @@ export class LogDirectory {
     }
   }
 
-  async #saveAll(brokerEpoch: bigint): Promise<void> {
+  async #saveAll(shutdown: CleanShutdown): Promise<void> {
     const logs = this.partitions();
     let isIntact = this.#failed.size === 0;
     await this.checkpoint();
@@ -634,7 +634,7 @@ export class LogDirectory {
     if (!isIntact || this.#health.failure) return;
     await this.#journal?.remove();
     removeRunMarker(this.#host.disk, this.path);
-    await writeCleanShutdownMarker(this.#host.disk, this.path, brokerEpoch);
+    await writeCleanShutdownMarker(this.#host.disk, this.path, shutdown);
   }
 
   /** Closes the data directory without writing anything, like a crash, and releases the lock. */

@@ -33,7 +33,11 @@ export interface RunMarker {
  */
 export function readRunMarker(disk: Disk, directory: string): RunMarker | undefined {
   const text = readTextIfExists(disk, `${directory}/${ownFiles.runMarker}`);
-  if (text === undefined) return undefined;
+  return text === undefined ? undefined : parseRunMarker(text);
+}
+
+/** Parses the result of {@link formatRunMarker}. Ignores damaged words. */
+export function parseRunMarker(text: string): RunMarker {
   const [epoch = '', ...ids] = text.trim().split(' ');
   return {
     brokerEpoch: /^\d{1,19}$/.test(epoch) ? BigInt(epoch) : -1n,
@@ -42,10 +46,14 @@ export function readRunMarker(disk: Disk, directory: string): RunMarker | undefi
   };
 }
 
+/** Formats a marker as one line of words. It keeps only the latest incarnations. */
+export function formatRunMarker({ brokerEpoch, laterIncarnationIds, isRecovering }: RunMarker): string {
+  return [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations), ...(isRecovering ? [recoveringWord] : [])].join(' ');
+}
+
 /** Writes the file of {@link readRunMarker}, unless the disk is full. Durable when the promise resolves. */
 export async function writeRunMarker(disk: Disk, directory: string, marker: RunMarker): Promise<void> {
-  const { brokerEpoch, laterIncarnationIds, isRecovering } = marker;
-  const text = [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations), ...(isRecovering ? [recoveringWord] : [])].join(' ');
+  const text = formatRunMarker(marker);
   const path = `${directory}/${ownFiles.runMarker}`;
   const isNew = disk.stat(path) === undefined;
   try {

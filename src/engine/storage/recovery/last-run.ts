@@ -1,6 +1,6 @@
 import { type Disk, DiskError, readTextIfExists } from '#platform';
 import { type PartitionOffset, recoveryPointFile } from '../format/checkpoint-files.ts';
-import { readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
+import { type CleanShutdown, readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
 import { ownFiles } from '../format/own-files.ts';
 import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';
@@ -41,6 +41,8 @@ export class LastRun {
   readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
   #marker: RunMarker;
+  /** The epoch in the clean shutdown marker; -1n if the last run did not end cleanly. */
+  readonly #cleanEpoch: bigint;
   readonly #lost: Set<string>;
 
   constructor(options: LastRunOptions) {
@@ -61,11 +63,13 @@ export class LastRun {
     else this.ending = shutdown ? 'clean' : 'unknown';
     const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
     this.followsKafka = isUsedByOther || running?.isRecovering === true;
+    this.#cleanEpoch = this.ending === 'clean' ? shutdown!.brokerEpoch : -1n;
+    const stored = running ?? shutdown?.runMarker;
     this.#marker = {
       // Treat a directory without partitions or markers as outdated, instead of giving it an unknown broker epoch (-1). The directory may
       // be a copy from before the broker's first registration.
-      brokerEpoch: (running ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
-      laterIncarnationIds: [...(running?.laterIncarnationIds ?? []), ...this.#ownIds],
+      brokerEpoch: (stored ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
+      laterIncarnationIds: [...(stored?.laterIncarnationIds ?? []), ...this.#ownIds],
       // Store that recovery is running. If this recovery is interrupted, the next start must be just as cautious.
       isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
     };
@@ -94,12 +98,16 @@ export class LastRun {
   }
 
   /**
-   * The broker epoch to write into the clean shutdown marker if this run never registered with the controller. It is -1 if the previous run
-   * ended uncleanly, so that the next registration still reports that shutdown. An outdated directory stays marked as outdated.
+   * The broker epoch up to which this directory has had no unclean shutdown (KIP-966). It is -1 if there was one, and stays so until a
+   * registration has reported it. An outdated directory stays marked as outdated.
    */
-  get epochWithoutRegistration(): bigint {
-    const { brokerEpoch } = this.#marker;
-    return this.ending === 'clean' || brokerEpoch === outdatedBrokerEpoch ? brokerEpoch : -1n;
+  get cleanEpoch(): bigint {
+    return this.#marker.brokerEpoch === outdatedBrokerEpoch ? outdatedBrokerEpoch : this.#cleanEpoch;
+  }
+
+  /** The clean shutdown marker for a run that never registered. It passes on everything that this run should have reported. */
+  get shutdownWithoutRegistration(): CleanShutdown {
+    return { brokerEpoch: this.cleanEpoch, runMarker: { ...this.#marker, isRecovering: false } };
   }
 
   /** Durably replaces the clean shutdown marker with the run marker. Call this before any other file changes. */

@@ -150,6 +150,18 @@ test('a broker that stops before it has registered keeps the broker epoch of its
   expect((await openDirectory(world)).lastCleanShutdown).toEqual({ brokerEpoch: 7n });
 });
 
+test('after a crash, stops before a registration forget neither the crash nor the broker epoch that reveals a stale copy', async () => {
+  const { world } = await createStoppedLog([[0n]], 'shutdown');
+  const ids = ['B', 'C', 'D'].map((letter) => `${letter.repeat(21)}A`);
+  await openDirectory(world);
+  world.disk = world.disk.restart();
+
+  for (const incarnationId of ids.slice(0, 2)) await (await openDirectory(world, { incarnationId })).close();
+
+  const { lastCleanShutdown, lastBrokerEpoch, laterIncarnationIds } = await openDirectory(world, { incarnationId: ids[2]! });
+  expect([lastCleanShutdown, lastBrokerEpoch, laterIncarnationIds]).toEqual([{ brokerEpoch: -1n }, 7n, ids]);
+});
+
 test('a log keeps its records after a kill if the checkpoint files were emptied and its leader epochs deleted', async () => {
   const { world, records } = await createStoppedLog([[0n], [1n]], 'shutdown', (log) => log.incrementLogStartOffset(1n));
   await (await openDirectory(world)).createPartition('__cluster_metadata', 0, 'AAAAAAAAAAAAAAAAAAAAAQ');
