@@ -95,6 +95,25 @@ test('a broker joins on the same machine without --port, and a failed attempt le
   expect(rejected.errors).toContain('the token is invalid or belongs to another cluster');
 });
 
+test('a broker can join with the id of a broker that has just failed, but not with that of a running one', {
+  timeout: 90_000,
+}, async () => {
+  const machine = newMachine();
+  const ports = await freePorts(3);
+  await start(machine, ['broker', '--id=1', `--port=${ports[0]}`, '--secure']).until('Broker 1 running');
+  const env = { KAFKA_LITE_JOIN: await run(machine, 'join-token', '--joins=3') };
+  const joinAs = (id: number, port = ports[2]) => start(newMachine(), ['broker', `--id=${id}`, `--port=${port}`], env);
+  const failed = joinAs(2, ports[1]);
+  await failed.until('Broker 2 running');
+  const duplicate = joinAs(1);
+
+  // A stopped process refuses no connections, so the cluster notices its failure only when its session times out.
+  failed.signal('SIGSTOP');
+
+  await joinAs(2).until('Broker 2 running', { timeoutMs: 60_000 });
+  expect([await duplicate.ended, duplicate.errors]).toEqual([1, expect.stringContaining('broker 1 is running')]);
+});
+
 test('a secure broker stays secure when it is started without --secure', { timeout: 60_000 }, async () => {
   const machine = newMachine();
   const [port] = (await freePorts(1)) as [number];

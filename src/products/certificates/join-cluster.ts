@@ -1,4 +1,4 @@
-import { type Address, formatAddress, type Platform } from '#platform';
+import { type Address, formatAddress, keepProcessAlive, type Platform } from '#platform';
 import { createKey, requestToJoin, SecurityFiles } from '#security';
 import { checkDataFormat, checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 import { UserError } from '#util';
@@ -37,7 +37,8 @@ export async function joinCluster(invitation: Invitation, options: JoinOptions, 
     if (directory !== undefined) checkFormatAndLock(platform.disk, directory).release();
     const { privateKey, publicKey } = createKey();
     const clusterId = directory === undefined ? undefined : readMetaProperties(platform.disk, directory)?.clusterId;
-    const response = await requestToJoin(broker, { joinToken, brokerId: id, clusterId, hosts, publicKey }, platform);
+    const request = requestToJoin(broker, { joinToken, brokerId: id, clusterId, hosts, publicKey }, platform);
+    const response = await request.finally(keepProcessAlive().close);
     const { brokerId, authorities, peers } = response;
     const files = new SecurityFiles({ ...platform, dataDirectory: directory ?? `${parentDirectory}/${brokerId}` });
     checkDataFormat(platform.disk, files.dataDirectory);

@@ -61,7 +61,7 @@ export class Admission {
   /**
    * Issues the certificate of a new broker. The join is on disk before the response, so a restart does not make a used token valid again.
    * @param host the address of the new broker, for the audit log
-   * @throws KafkaError SASL_AUTHENTICATION_FAILED
+   * @throws KafkaError SASL_AUTHENTICATION_FAILED; DUPLICATE_BROKER_REGISTRATION while the requested id has a session
    */
   async admit(request: JoinRequest, host: string): Promise<JoinResponse> {
     const { audit, certificates } = this.#options;
@@ -73,7 +73,7 @@ export class Admission {
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       audit.failedJoin({ host, reason: error.message });
-      throw refusal(error.message);
+      throw error.errorName === 'DUPLICATE_BROKER_REGISTRATION' ? error : refusal(error.message);
     }
   }
 
@@ -94,7 +94,10 @@ export class Admission {
     if (clusterId !== undefined && clusterId !== this.#options.clusterId())
       throw refusal('the data of the broker belongs to another cluster');
     if (requestedId !== undefined && this.#options.isRunning(requestedId))
-      throw refusal(`broker ${requestedId} is running, or stopped a few seconds ago: each broker needs a unique id`);
+      throw new KafkaError(
+        'DUPLICATE_BROKER_REGISTRATION',
+        `broker ${requestedId} is running, or its session has not timed out yet: each broker needs a unique id`,
+      );
     const brokerId = requestedId ?? chooseBrokerId(new Set([...brokerIds, ...this.#options.brokerIds()]));
     const issued = await files.issue(token.authorityId, { brokerId, hosts, publicKey });
     const unexpired = Object.entries(tokens).filter(([, { expiresAt }]) => expiresAt >= now());

@@ -1,4 +1,4 @@
-import { type Address, type Platform, readServerCertificates } from '#platform';
+import { type Address, backoffs, type Platform, readServerCertificates, retry } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
@@ -9,13 +9,22 @@ import { parseJoinToken } from './join-token.ts';
 import { authorityIdOf, parseCertificates } from './keys.ts';
 
 const timeoutMs = 10_000;
+/** How long to wait for the session of a stopped broker with the same id. Apache Kafka's default `broker.session.timeout.ms` is 9 s. */
+const sessionWaitMs = 15_000;
 
 /**
  * Asks a broker for a certificate and the addresses of its cluster. Sends the token only if the broker has a certificate of the CA that the token
- * names.
- * @throws KafkaError SASL_AUTHENTICATION_FAILED, NetworkError
+ * names. If a broker with the requested id has just stopped, waits until the cluster has noticed that.
+ * @throws KafkaError SASL_AUTHENTICATION_FAILED or DUPLICATE_BROKER_REGISTRATION, NetworkError
  */
-export async function requestToJoin(to: Address, request: JoinRequest, { network, clock, log }: Platform): Promise<JoinResponse> {
+export function requestToJoin(to: Address, request: JoinRequest, platform: Platform): Promise<JoinResponse> {
+  const isRetriable = (error: unknown) => error instanceof KafkaError && error.errorName === 'DUPLICATE_BROKER_REGISTRATION';
+  return retry(platform.clock, { backoff: backoffs.external, timeoutMs: sessionWaitMs, isRetriable }, () =>
+    requestOnce(to, request, platform),
+  );
+}
+
+async function requestOnce(to: Address, request: JoinRequest, { network, clock, log }: Platform): Promise<JoinResponse> {
   const pinned = parseJoinToken(request.joinToken)?.authorityId;
   const chain = parseCertificates((await readServerCertificates(to, timeoutMs)).join(''));
   const ca = chain.find((certificate) => authorityIdOf(certificate) === pinned)?.toString();
