@@ -11,7 +11,6 @@ export { type AcceptedDamage, type LogSummary, summarizeLog } from './directory/
 export type { DiskMonitor } from './disk/disk-monitor.ts';
 export { findFullVolume, spaceForRecords } from './disk/free-space.ts';
 export type { FlushListener } from './durability/flusher.ts';
-export { readCleanShutdownMarker } from './format/clean-shutdown.ts';
 export { UnknownFormatError } from './format/data-format.ts';
 export { EpochCache } from './format/epoch-cache.ts';
 export {
@@ -23,6 +22,7 @@ export {
   PartitionNameError,
 } from './format/errors.ts';
 export { defaultLogConfig, type LogConfig } from './format/log-config.ts';
+export { readCleanShutdownMarker } from './format/marker-files.ts';
 export { checkMetaProperties, type MetaProperties, readMetaProperties, writeMetaProperties } from './format/meta-properties.ts';
 export { ownFiles } from './format/own-files.ts';
 export { explainUnfinishedRestore } from './format/restore-marker.ts';

@@ -21,7 +21,6 @@ import { DirectoryHealth } from '../disk/directory-health.ts';
 import { hasDiskFailureMarker, markDiskFailure, removeDiskFailureMarker } from '../disk/disk-failure.ts';
 import { DiskMonitor } from '../disk/disk-monitor.ts';
 import { Flusher } from '../durability/flusher.ts';
-import { type CleanShutdown, writeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { writeFormatNumber } from '../format/data-format.ts';
 import { CorruptLogError, fsync, LaterEpochError, NoSpaceError, PartitionNameError } from '../format/errors.ts';
 import {
@@ -32,7 +31,7 @@ import {
   partitionDirectoryName,
 } from '../format/file-names.ts';
 import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
-import { removeRunMarker, writeRunMarker } from '../format/run-marker.ts';
+import { type CleanShutdown, markCleanShutdown, writeRunMarker } from '../format/marker-files.ts';
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
 import { restoreFromJournal } from '../journal/restore.ts';
@@ -633,8 +632,7 @@ export class LogDirectory {
     // Keep the journal if a log is corrupt. Such a log was not flushed, so the next start may need its records from the journal.
     if (!isIntact || this.#health.failure) return;
     await this.#journal?.remove();
-    removeRunMarker(this.#host.disk, this.path);
-    await writeCleanShutdownMarker(this.#host.disk, this.path, shutdown);
+    await markCleanShutdown(this.#host.disk, this.path, shutdown);
   }
 
   /** Closes the data directory without writing anything, like a crash, and releases the lock. */

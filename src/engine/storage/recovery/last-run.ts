@@ -1,9 +1,17 @@
 import { type Disk, DiskError, readTextIfExists } from '#platform';
 import { type PartitionOffset, recoveryPointFile } from '../format/checkpoint-files.ts';
-import { type CleanShutdown, readCleanShutdownMarker, removeCleanShutdownMarker } from '../format/clean-shutdown.ts';
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../format/file-names.ts';
+import {
+  type CleanShutdown,
+  markRunning,
+  outdatedBrokerEpoch,
+  type RunMarker,
+  readCleanShutdownMarker,
+  readRunMarker,
+  toRunMarker,
+  writeRunMarker,
+} from '../format/marker-files.ts';
 import { ownFiles } from '../format/own-files.ts';
-import { outdatedBrokerEpoch, type RunMarker, readRunMarker, writeRunMarker } from '../format/run-marker.ts';
 import type { Finding } from './findings.ts';
 
 /**
@@ -53,8 +61,7 @@ export class LastRun {
     const partitions = names.flatMap((name) => parsePartitionDirectoryName(name) ?? []);
     const shutdown = readCleanShutdownMarker(disk, path);
     const running = readRunMarker(disk, path);
-    // A run marker or a journal file indicates a crash, because a clean shutdown deletes these files before it writes the clean shutdown
-    // marker.
+    // A run marker or a journal file indicates a crash, because a clean shutdown deletes these files.
     const hasCrashed = running !== undefined || ownFiles.journal.some((name) => names.includes(name));
     // This program saves the recovery point of the metadata log with each flush. So a checkpoint file without an entry for the metadata log
     // was either emptied, or written by Apache Kafka.
@@ -64,11 +71,12 @@ export class LastRun {
     const isUsedByOther = isForeign || !names.includes(ownFiles.format) || (options.isMigration === true && this.ending === 'unknown');
     this.followsKafka = isUsedByOther || running?.isRecovering === true;
     this.#cleanEpoch = this.ending === 'clean' ? shutdown!.brokerEpoch : -1n;
-    const stored = running ?? shutdown?.runMarker;
+    // A crash can leave a new run marker empty. The clean shutdown marker is then still there.
+    const stored = shutdown === undefined || (running !== undefined && running.brokerEpoch >= 0n) ? running : toRunMarker(shutdown);
     this.#marker = {
       // Treat a directory without partitions or markers as outdated, instead of giving it an unknown broker epoch (-1). The directory may
       // be a copy from before the broker's first registration.
-      brokerEpoch: (stored ?? shutdown)?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
+      brokerEpoch: stored?.brokerEpoch ?? (partitions.length === 0 && !hasCrashed ? outdatedBrokerEpoch : -1n),
       laterIncarnationIds: [...(stored?.laterIncarnationIds ?? []), ...this.#ownIds],
       // Store that recovery is running. If this recovery is interrupted, the next start must be just as cautious.
       isRecovering: this.ending === 'unknown' || this.followsKafka || recoveryPoints === undefined,
@@ -113,11 +121,9 @@ export class LastRun {
   /** Durably replaces the clean shutdown marker with the run marker. Call this before any other file changes. */
   async startRecovery(): Promise<void> {
     const { disk, path } = this.#options;
-    await this.#save(this.#marker);
-    removeCleanShutdownMarker(disk, path);
-    // Sync the directory, because after a broker crash the checkpoint files may be only in the page cache. The checkpoints must be on disk
-    // before recovery removes the files of deleted segments.
-    await disk.syncDirectory(path);
+    // This always syncs the directory. That is needed after a broker crash too, when the checkpoint files may be only in the page cache. The
+    // checkpoints must be on disk before recovery removes the files of deleted segments.
+    await markRunning(disk, path, this.#marker);
   }
 
   /** Durably notes that partitions may lack acknowledged records. At the next registration, these replicas leave the ISR and the ELR. */

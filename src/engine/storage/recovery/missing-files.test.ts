@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { batchesIn, RecordBatch } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
 import type { PartitionLog } from '../index.ts';
-import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, type World } from '../testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, readBatches, startWorld, sweepDiskSteps, type World } from '../testing.ts';
 
 const checkpointFiles = ['recovery-point', 'log-start', 'replication', 'cleaner'].map((name) => `/data/${name}-offset-checkpoint`);
 const segmentPath = (baseOffset: bigint) => `/data/orders-0/${segmentFileName(baseOffset, '.log')}`;
@@ -160,6 +160,25 @@ test('after a crash, stops before a registration forget neither the crash nor th
 
   const { lastCleanShutdown, lastBrokerEpoch, laterIncarnationIds } = await openDirectory(world, { incarnationId: ids[2]! });
   expect([lastCleanShutdown, lastBrokerEpoch, laterIncarnationIds]).toEqual([{ brokerEpoch: -1n }, 7n, ids]);
+});
+
+describe.each([
+  { disk: 'a disk with free space', freeBytes: undefined },
+  { disk: 'a full disk', freeBytes: 0 },
+])('on $disk, the broker epoch that reveals a stale copy', ({ freeBytes }) => {
+  test.each(['kill', 'strict', 'hostile'] as const)('survives a crash (%s) at any moment of a start and a stop', async (mode) => {
+    await sweepDiskSteps(1, async (runPartly, step) => {
+      const { world } = await createStoppedLog([[0n]], 'shutdown');
+      world.disk.setFreeBytes(freeBytes);
+
+      const run = openDirectory({ ...world }).then((directory) => directory.close());
+      await runPartly(world.disk, run);
+      world.disk = mode === 'kill' ? world.disk.restart() : world.disk.crash(mode);
+
+      world.disk.setFreeBytes(undefined);
+      expect((await openDirectory(world)).lastBrokerEpoch, `disk step ${step}`).toBe(7n);
+    });
+  });
 });
 
 test('a log keeps its records after a kill if the checkpoint files were emptied and its leader epochs deleted', async () => {
