@@ -180,7 +180,7 @@ describe('truncation of a follower (P9)', () => {
     log.appendAsFollower(batchOf(['a'], { baseOffset: 0n, leaderEpoch: 0 }));
     void log.truncateTo(0n);
     log.appendAsFollower(batchOf(['b'], { baseOffset: 0n, leaderEpoch: 1 }));
-    world.disk.failNext('open', 'ENOSPC', { path: /fresh$/ });
+    world.disk.failNext('open', 'ENOSPC', { path: '.fresh' });
     await expect((async () => log.truncateTo(0n))()).rejects.toThrow(/disk .* is full/);
 
     await log.flush();
