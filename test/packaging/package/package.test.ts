@@ -149,6 +149,7 @@ export const worker: QueueWorker = createClient('/').work('orders', pack, { conc
       });
 
     test('the documented tests print the documented results on the first run, with vitest and kafkajs', async () => {
+      rmSync(directory, { recursive: true, force: true });
       mkdirSync(directory);
       writeFileSync(join(directory, 'package.json'), '{"private":true,"type":"module"}');
       await type(`${install!.command} --ignore-scripts --no-audit --no-fund`);
