@@ -83,6 +83,20 @@ test('if the service was started outside the test, explore tries only the faults
   expect(notTried.map(({ fault }) => fault)).toEqual(['restart', 'redelivery', 'failed-write', 'retriable-error']);
 });
 
+test('after a failed commit, only the new instance gets the record again, even if the old one is slow to stop', async () => {
+  await using cluster = await startCluster({ topics });
+  const deliveries: number[] = [];
+  const startSlowToStop = async (run: ExploreRun) => {
+    const instance = run.fault === undefined ? undefined : deliveries.push(0) - 1;
+    const relay = await startRelay(cluster, () => instance !== undefined && deliveries[instance]!++);
+    return { stop: () => pause(500).then(relay.stop) };
+  };
+
+  await cluster.explore((run) => relayTest(cluster, () => startSlowToStop(run))(run), { fault: 'redelivery:orders-0@0' });
+
+  expect(deliveries).toEqual([1, 1]);
+});
+
 test('topics that were created before the exploration exist in each run', async () => {
   await using cluster = await startCluster({ config: { 'auto.create.topics.enable': false } });
   await cluster.createTopics(topics);

@@ -52,18 +52,22 @@ export const faults: Record<FaultKind, CreateFault> = {
     }),
 
   redelivery(stage, partition, offset) {
-    let state: 'armed' | 'handling' | 'committing' | 'over' = 'armed';
+    let state: 'armed' | 'handling' | 'committed' | 'refused' | 'over' = 'armed';
     const covers = (commit: { partition: string; offset: number }) => commit.partition === partition && commit.offset > offset;
     return {
-      async deliver(delivery): Promise<undefined> {
-        if (state !== 'armed' || delivery.partition !== partition || delivery.until <= offset) return;
+      async deliver(delivery) {
+        if (delivery.partition !== partition || delivery.until <= offset) return undefined;
+        // Keep the record for the new instance. The old one may rejoin its group before it stops, and the result would depend on that race.
+        if (state === 'refused' && delivery.from <= offset) return withholdRecords(stage);
+        if (state !== 'armed') return undefined;
         state = 'handling';
         void stage.play(async () => {
           // Restart the service when it begins to commit, or when it is idle. Do not wait for an auto-commit, because a client with
           // auto-commit also commits when it stops.
-          await stage.until(() => state === 'committing' || isQuiet(stage, stage.quietMs), autoCommitMs);
+          await stage.until(() => state !== 'handling' || isQuiet(stage, stage.quietMs), autoCommitMs);
           await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
         });
+        return undefined;
       },
       commit(commits) {
         if (state === 'armed' || state === 'over' || !commits.some(covers)) return undefined;
@@ -71,7 +75,7 @@ export const faults: Record<FaultKind, CreateFault> = {
       },
       committed(commits, error) {
         if (state !== 'handling' || !commits.some(covers)) return;
-        state = 'committing';
+        state = error === undefined ? 'committed' : 'refused';
         // Count the fault as injected only if the commit fails. The commit still succeeds for a consumer without a group, and for an old
         // transactional client.
         if (error !== undefined) stage.happen(', because its session has expired');
@@ -228,15 +232,18 @@ export const faults: Record<FaultKind, CreateFault> = {
         return stage.write(input);
       },
       async deliver(delivery) {
-        if (state !== 'withholding' || delivery.partition !== partition) return undefined;
-        // Delay the response, because the client fetches again at once.
-        await sleep(stage.cluster.clock, refetchMs);
-        return 'withhold';
+        return state === 'withholding' && delivery.partition === partition ? withholdRecords(stage) : undefined;
       },
       show: restoreOrderAcrossKeys,
     };
   },
 };
+
+/** Leaves the records out of a fetch response. Delays the response, because the client fetches again at once. */
+async function withholdRecords(stage: Stage): Promise<'withhold'> {
+  await sleep(stage.cluster.clock, refetchMs);
+  return 'withhold';
+}
 
 function isQuiet({ trace }: Stage, ms: number): boolean {
   return trace.now - trace.activeAt >= ms;
