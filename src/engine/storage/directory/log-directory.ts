@@ -31,7 +31,7 @@ import {
   partitionDirectoryName,
 } from '../format/file-names.ts';
 import { defaultLogConfig, isCompacted, type LogConfig } from '../format/log-config.ts';
-import { type CleanShutdown, markCleanShutdown, writeRunMarker } from '../format/marker-files.ts';
+import { type CleanShutdown, markCleanShutdown } from '../format/marker-files.ts';
 import { Journal } from '../journal/journal.ts';
 import { forgetKeptEntriesOf, type JournaledPartition } from '../journal/kept-entries.ts';
 import { restoreFromJournal } from '../journal/restore.ts';
@@ -310,10 +310,7 @@ export class LogDirectory {
   saveBrokerEpoch(brokerEpoch: bigint): void {
     if (this.#isClosing) return;
     // If this save fails, `runDiskOperation` takes the data directory offline.
-    const save = async () => {
-      this.#lastRun.forgetLostPartitions();
-      await writeRunMarker(this.#host.disk, this.path, { brokerEpoch, laterIncarnationIds: [] });
-    };
+    const save = async () => this.#lastRun.saveRegistration(brokerEpoch);
     background(this.#health.runDiskOperation(save), this.#logger, 'save the broker epoch', 'debug');
   }
 
@@ -585,6 +582,7 @@ export class LogDirectory {
   /** Writes the checkpoint files whose offsets have changed: recovery points, log start offsets, high watermarks and cleaned offsets. */
   async checkpoint(): Promise<void> {
     if (this.#health.failure || this.#closed) return;
+    if (this.#lastRun.hasUnsavedMarker) await this.#health.runDiskOperation(() => this.#lastRun.saveMarkerAgain());
     await this.#checkpoints.save();
   }
 

@@ -58,22 +58,34 @@ function formatRunMarker({ brokerEpoch, laterIncarnationIds, isRecovering }: Run
   return [brokerEpoch, ...laterIncarnationIds.slice(-maxIncarnations), ...(isRecovering ? [recoveringWord] : [])].join(' ');
 }
 
-/** Writes the file of {@link readRunMarker}, unless the disk is full. Durable when the promise resolves. */
-export async function writeRunMarker(disk: Disk, directory: string, marker: RunMarker): Promise<void> {
-  const text = formatRunMarker(marker);
+/**
+ * Writes the file of {@link readRunMarker}.
+ * @returns true if the marker is durable, false if the disk is full
+ */
+export function writeRunMarker(disk: Disk, directory: string, marker: RunMarker): Promise<boolean> {
   const path = `${directory}/${ownFiles.runMarker}`;
-  const isNew = disk.stat(path) === undefined;
-  try {
-    const file = disk.open(path, isNew ? 'create' : 'write');
+  return unlessDiskFull(async () => {
+    const size = disk.stat(path)?.size;
+    const file = disk.open(path, size === undefined ? 'create' : 'write');
     try {
-      file.write([Buffer.from(`${text.padEnd(fileBytes - 1)}\n`)], 0);
+      file.write([Buffer.from(`${formatRunMarker(marker).padEnd(fileBytes - 1)}\n`)], 0);
       await file.sync();
     } finally {
       file.close();
     }
-    if (isNew) await disk.syncDirectory(directory);
+    // A shorter file is from an attempt that failed before it synced the directory.
+    if (size !== fileBytes) await disk.syncDirectory(directory);
+  });
+}
+
+/** Returns false if `change` has failed because the disk is full. */
+async function unlessDiskFull(change: () => Promise<void> | void): Promise<boolean> {
+  try {
+    await change();
+    return true;
   } catch (error) {
-    if (!(error instanceof DiskError && error.isDiskFull)) throw error;
+    if (error instanceof DiskError && error.isDiskFull) return false;
+    throw error;
   }
 }
 
@@ -97,18 +109,20 @@ export function readCleanShutdownMarker(disk: Disk, directory: string): CleanShu
 /**
  * Durably replaces the clean shutdown marker, if there is one, with a run marker. Call this before any other file changes. Otherwise the next
  * start could mistake a crash for a clean shutdown.
+ * @returns false if the disk is too full to store all of `marker`. The broker must start even then, because it has to free space
  */
-export async function markRunning(disk: Disk, directory: string, marker: RunMarker): Promise<void> {
+export async function markRunning(disk: Disk, directory: string, marker: RunMarker): Promise<boolean> {
   const cleanPath = `${directory}/${cleanShutdownFile}`;
-  await writeRunMarker(disk, directory, marker);
-  // If the disk had no room for a new file, reuse the old one, which has the only copy of the broker epoch.
-  if (readRunMarker(disk, directory)?.brokerEpoch !== marker.brokerEpoch && disk.stat(cleanPath) !== undefined) {
-    disk.rename(cleanPath, `${directory}/${ownFiles.runMarker}`);
-    await disk.syncDirectory(directory);
-    await writeRunMarker(disk, directory, marker);
+  const isWritten = await writeRunMarker(disk, directory, marker);
+  const shutdown = isWritten ? undefined : readCleanShutdownMarker(disk, directory);
+  // If the disk had no room for a new file, reuse the old one, which may have the only copy of the broker epoch.
+  if (shutdown !== undefined && toRunMarker(shutdown).brokerEpoch === marker.brokerEpoch) {
+    await unlessDiskFull(() => disk.rename(cleanPath, `${directory}/${ownFiles.runMarker}`));
   }
+  // If even the rename has failed, this makes room for the second attempt.
   disk.remove(cleanPath);
   await disk.syncDirectory(directory);
+  return isWritten || writeRunMarker(disk, directory, marker);
 }
 
 /**

@@ -49,6 +49,8 @@ export class LastRun {
   readonly findings: Finding[] = [];
   readonly #options: LastRunOptions;
   #marker: RunMarker;
+  /** The latest write of the run marker. */
+  #write: { readonly marker: RunMarker; hasFailed: boolean } | undefined;
   /** The epoch in the clean shutdown marker; -1n if the last run did not end cleanly. */
   readonly #cleanEpoch: bigint;
   readonly #lost: Set<string>;
@@ -120,10 +122,9 @@ export class LastRun {
 
   /** Durably replaces the clean shutdown marker with the run marker. Call this before any other file changes. */
   async startRecovery(): Promise<void> {
-    const { disk, path } = this.#options;
     // This always syncs the directory. That is needed after a broker crash too, when the checkpoint files may be only in the page cache. The
     // checkpoints must be on disk before recovery removes the files of deleted segments.
-    await markRunning(disk, path, this.#marker);
+    await this.#store(this.#marker, markRunning);
   }
 
   /** Durably notes that partitions may lack acknowledged records. At the next registration, these replicas leave the ISR and the ELR. */
@@ -139,10 +140,21 @@ export class LastRun {
     }
   }
 
-  /** Call this when the controller has accepted a registration with {@link lostPartitions}. */
-  forgetLostPartitions(): void {
+  /** Durably stores the epoch of a registration that the controller has accepted, and forgets the {@link lostPartitions} that it reported. */
+  saveRegistration(brokerEpoch: bigint): Promise<void> {
     if (this.#lost.size > 0) this.#options.disk.remove(`${this.#options.path}/${ownFiles.lostPartitions}`);
     this.#lost.clear();
+    return this.#store({ brokerEpoch, laterIncarnationIds: [] });
+  }
+
+  /** Whether the disk was too full for the latest run marker. With the older marker, a healthy directory would look stale after a crash. */
+  get hasUnsavedMarker(): boolean {
+    return this.#write?.hasFailed === true;
+  }
+
+  /** Writes the latest run marker again. See {@link hasUnsavedMarker}. */
+  saveMarkerAgain(): Promise<void> {
+    return this.#store(this.#write!.marker);
   }
 
   /**
@@ -166,6 +178,12 @@ export class LastRun {
 
   #save(marker: RunMarker): Promise<void> {
     this.#marker = marker;
-    return writeRunMarker(this.#options.disk, this.#options.path, marker);
+    return this.#store(marker);
+  }
+
+  async #store(marker: RunMarker, writeFile = writeRunMarker): Promise<void> {
+    const write = { marker, hasFailed: false };
+    this.#write = write;
+    write.hasFailed = !(await writeFile(this.#options.disk, this.#options.path, marker));
   }
 }

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { batchesIn, RecordBatch } from '#protocol';
 import { segmentFileName } from '../format/file-names.ts';
@@ -165,6 +166,7 @@ test('after a crash, stops before a registration forget neither the crash nor th
 describe.each([
   { disk: 'a disk with free space', freeBytes: undefined },
   { disk: 'a full disk', freeBytes: 0 },
+  { disk: 'a disk with room for part of a marker', freeBytes: 10 },
 ])('on $disk, the broker epoch that reveals a stale copy', ({ freeBytes }) => {
   test.each(['kill', 'strict', 'hostile'] as const)('survives a crash (%s) at any moment of a start and a stop', async (mode) => {
     await sweepDiskSteps(1, async (runPartly, step) => {
@@ -179,6 +181,33 @@ describe.each([
       expect((await openDirectory(world)).lastBrokerEpoch, `disk step ${step}`).toBe(7n);
     });
   });
+});
+
+test('a broker starts on a disk that is too full for a rename, and keeps its epoch and its records', async () => {
+  const { world, records } = await createStoppedLog([[0n]], 'shutdown');
+  world.disk.failNext('write', 'ENOSPC', { path: '.broker-epoch' });
+  world.disk.failNext('rename', 'ENOSPC', { path: /broker-epoch|cleanshutdown/ });
+
+  await openDirectory(world);
+  world.disk = world.disk.crash('strict');
+
+  const directory = await openDirectory(world);
+  expect([directory.lastCleanShutdown, directory.lastBrokerEpoch]).toEqual([undefined, 7n]);
+  expect(await contentOf(directory.partition('orders', 0)!)).toEqual(records);
+});
+
+test('a broker epoch that did not fit on the disk is saved with the next checkpoint', async () => {
+  const { world } = await createStoppedLog([[0n]], 'shutdown');
+  const directory = await openDirectory(world);
+  // On a full copy-on-write file system, even overwriting a file fails.
+  world.disk.failNext('write', 'ENOSPC', { path: '.broker-epoch' });
+  directory.saveBrokerEpoch(9n);
+  await setImmediate();
+
+  await directory.checkpoint();
+  world.disk = world.disk.crash('strict');
+
+  expect((await openDirectory(world)).lastBrokerEpoch).toBe(9n);
 });
 
 test('a log keeps its records after a kill if the checkpoint files were emptied and its leader epochs deleted', async () => {
