@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Address } from '#platform';
 import { AutoJoin } from './auto-join.ts';
 import type { RaftContext } from './context.ts';
+import { needsSnapshot } from './log-view.ts';
 import { ReplicaProgress } from './replica-progress.ts';
 import type { KnownLeader, RaftState } from './state.ts';
 import type {
@@ -261,11 +262,7 @@ export class Leader implements RaftState {
 
   #snapshotToFetch(request: FetchMessage): SnapshotId | undefined {
     const { log } = this.#context;
-    const { latestSnapshot } = log;
-    if (latestSnapshot === undefined || log.startOffset === 0n) return undefined;
-    const startsElsewhere = request.fetchOffset === log.startOffset && request.lastFetchedEpoch !== log.epochBeforeStart;
-    const isBehind = request.fetchOffset < log.startOffset || request.lastFetchedEpoch < log.epochBeforeStart;
-    return isBehind || startsElsewhere ? latestSnapshot : undefined;
+    return needsSnapshot(log, { epoch: request.lastFetchedEpoch, endOffset: request.fetchOffset }) ? log.latestSnapshot : undefined;
   }
 
   /**

@@ -2,7 +2,16 @@ import type { Log } from '#storage';
 import type { SnapshotStore } from './snapshot-store.ts';
 import type { EpochEnd, LogView, SnapshotId } from './types.ts';
 
-/** Read-only view of the metadata log and its snapshots for RaftNode, which does no I/O itself. */
+/** Whether a replica whose log ends at `end` can catch up with `log` only from a snapshot, because the records that it lacks are deleted. */
+export function needsSnapshot(log: LogView, end: EpochEnd): boolean {
+  const startsElsewhere = end.endOffset === log.startOffset && end.epoch !== log.epochBeforeStart;
+  return log.startOffset > 0n && (end.endOffset < log.startOffset || end.epoch < log.epochBeforeStart || startsElsewhere);
+}
+
+/**
+ * Read-only view of the metadata log and its snapshots. Take epochs from this view, and not from the log: a log that was replaced with a
+ * snapshot is empty, and has no epoch.
+ */
 export class PartitionLogView implements LogView {
   readonly #log: Log;
   readonly #snapshots: SnapshotStore;

@@ -85,7 +85,7 @@ class MetadataLogOpener {
       const repairTarget = { epoch: election.epoch, endOffset: inspected.flushedOffset > endOffset ? inspected.flushedOffset : endOffset };
       return this.#replaceCorruptLog(inspected.failure, election, repairTarget, formation);
     }
-    this.#checkEpoch(inspected.log, election);
+    this.#checkEpoch(inspected.recovered, election);
     if (known === undefined && formation === undefined && this.#belongsToCluster(inspected)) {
       throw this.#unknownVotesError('the metadata log is empty, although meta.properties contains a cluster id');
     }
@@ -121,10 +121,10 @@ class MetadataLogOpener {
     );
   }
 
-  #checkEpoch(log: Log, { epoch }: ElectionState): void {
-    if (epoch >= (log.lastEpoch ?? 0)) return;
+  #checkEpoch({ view }: RecoveredRaftState, { epoch }: ElectionState): void {
+    if (epoch >= view.lastEpoch) return;
     throw new Error(
-      `${this.#electionFiles.directory}/quorum-state is missing or corrupt: it has epoch ${epoch}, but the log has records of epoch ${log.lastEpoch}. Nothing was changed. Restore quorum-state. ${newDirectoryAdvice}`,
+      `${this.#electionFiles.directory}/quorum-state is missing or corrupt: it has epoch ${epoch}, but the log has records of epoch ${view.lastEpoch}. Nothing was changed. Restore quorum-state. ${newDirectoryAdvice}`,
     );
   }
 

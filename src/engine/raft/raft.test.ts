@@ -188,24 +188,9 @@ test('two of three brokers form the cluster, and the third becomes a voter when 
 test('a follower that is far behind fetches the snapshot and then the rest of the log', async () => {
   const hosts = await startThreeBrokers(10);
   await hosts.commit('a');
-  const late = [...hosts.brokers.keys()].find((name) => !hosts.brokers.get(name)!.isLeader)!;
-  hosts.world.node(late).kill();
-  hosts.remove(late);
-  for (let round = 0; round < 3; round++) {
-    const leader = hosts.leader!;
-    const last = leader.append(`x${round}`);
-    await hosts.until('commit', () => [...hosts.brokers.values()].every(({ raft }) => raft.highWatermark > last));
-    for (const { raft, committed } of hosts.brokers.values()) {
-      await hosts.world.finish(
-        raft.createSnapshot(
-          last,
-          raft.leader.leaderEpoch,
-          1_000,
-          committed.map((value) => Buffer.from(value)),
-        ),
-      );
-    }
-  }
+  const late = hosts.followers[0]!;
+  hosts.kill(late);
+  await hosts.commitWithSnapshots(['x0', 'x1', 'x2']);
 
   const back = await hosts.start(late);
   await hosts.commit('z');
@@ -213,6 +198,14 @@ test('a follower that is far behind fetches the snapshot and then the rest of th
   expect(back.committed).toEqual(['a', 'x0', 'x1', 'x2', 'z']);
   const { disk } = hosts.world.node(late).platform;
   expect(disk.list(metadataDirectory).filter((name) => name.includes('checkpoint') && name !== 'leader-epoch-checkpoint')).toHaveLength(1);
+});
+
+test('a follower has caught up when it has a snapshot of the whole log, although no record follows', async () => {
+  const hosts = await startThreeBrokers(10);
+
+  const name = await hosts.replaceLogWithSnapshot();
+
+  expect(hosts.brokers.get(name)!.raft.hasCaughtUp).toBe(true);
 });
 
 test('a large snapshot does not block the event loop', async () => {

@@ -30,7 +30,6 @@ import { readBatchInfos } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
 import { writeFormation } from './formation-file.ts';
 import { isFullDisk, retryWhileDiskFull } from './full-disk.ts';
-import { PartitionLogView } from './log-view.ts';
 import { checkTruncationOfCommitted } from './lost-metadata.ts';
 import { LostVoters } from './lost-voters.ts';
 import { MetadataLogWriter } from './metadata-log-writer.ts';
@@ -48,6 +47,7 @@ import {
   defaultRaftConfig,
   type ElectionState,
   type EpochEnd,
+  type LogView,
   type RaftConfig,
   type RaftEffect,
   type RaftEvent,
@@ -97,7 +97,7 @@ export class Raft {
   readonly #self: Voter;
   readonly #log: Log;
   readonly #logWriter: MetadataLogWriter;
-  readonly #view: PartitionLogView;
+  readonly #view: LogView;
   readonly #snapshots: SnapshotStore;
   readonly #node: RaftNode;
   readonly #peers: PeerRequests;
@@ -165,7 +165,7 @@ export class Raft {
       onFlushFailed: (error) => this.#fail(error),
     });
     this.#snapshots = parts.snapshots;
-    this.#view = new PartitionLogView(parts.log, parts.snapshots);
+    this.#view = parts.view;
     this.#node = new RaftNode({
       self: this.#self,
       peers: options.peers,
@@ -265,7 +265,7 @@ export class Raft {
    */
   get hasCaughtUp(): boolean {
     const { leaderId, leaderEpoch } = this.leader;
-    return leaderId !== -1 && this.#log.lastEpoch === leaderEpoch && this.#feed.position >= this.logEndOffset;
+    return leaderId !== -1 && this.#view.lastEpoch === leaderEpoch && this.#feed.position >= this.logEndOffset;
   }
 
   /** The listeners have received all records below this offset. */

@@ -49,6 +49,15 @@ test('after quorum recovery, another surviving broker becomes a voter again with
   expect(hosts.brokers.get('b1')!.committed).toEqual(['a', 'b']);
 });
 
+test('a log that was replaced with a snapshot is reported as just as complete as the log of the leader', async () => {
+  const hosts = await startThreeBrokers(33);
+  const [leader, follower] = [await hosts.leaderName(), await hosts.replaceLogWithSnapshot()];
+  for (const name of ['b1', 'b2', 'b3']) hosts.kill(name);
+
+  const { lastEpoch, endOffset } = await recover(hosts, leader, false);
+  expect(await recover(hosts, follower, false)).toMatchObject({ lastEpoch, endOffset });
+});
+
 test('quorum recovery changes no files if `execute` is not set', async () => {
   const hosts = await startThreeBrokers(33);
   await hosts.commit('a');

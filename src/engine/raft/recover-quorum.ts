@@ -78,7 +78,7 @@ export async function recoverQuorum(options: QuorumRecoveryOptions): Promise<Sur
     const survivingLog = {
       nodeId,
       clusterId,
-      lastEpoch: log.lastEpoch ?? 0,
+      lastEpoch: recovered.view.lastEpoch,
       endOffset: log.logEndOffset,
       voters: voters.latest.map(({ id }) => id),
     };

@@ -2,7 +2,9 @@ import type { Clock, Disk, Logger } from '#platform';
 import { batchesIn } from '#protocol';
 import type { Log } from '#storage';
 import { readBatchInfos } from './control-records.ts';
+import { PartitionLogView } from './log-view.ts';
 import { type SnapshotContent, SnapshotStore } from './snapshot-store.ts';
+import type { LogView } from './types.ts';
 import { VoterHistory } from './voters.ts';
 
 const maxReadBytes = 4 * 1024 * 1024;
@@ -10,6 +12,7 @@ const maxReadBytes = 4 * 1024 * 1024;
 /** Snapshots and voter sets that a node has on disk at startup. */
 export interface RecoveredRaftState {
   readonly snapshots: SnapshotStore;
+  readonly view: LogView;
   readonly voters: VoterHistory;
   /** The latest intact snapshot. Listeners receive it before the records of the log. */
   readonly loaded: SnapshotContent | undefined;
@@ -35,7 +38,7 @@ export async function recoverRaftState(
   const voters = new VoterHistory();
   if (loaded !== undefined && loaded.voters.length > 0) voters.reset(loaded.voters);
   await readVoters(log, voters, loaded?.id.endOffset ?? 0n);
-  return { snapshots, voters, loaded };
+  return { snapshots, view: new PartitionLogView(log, snapshots), voters, loaded };
 }
 
 /**

@@ -22,9 +22,9 @@ function sharedDisk(hosts: TestHosts): Disk {
   return new Proxy({} as Disk, { get: (_, method) => methodOf(method as keyof Disk) });
 }
 
-async function openStopped(hosts: TestHosts): Promise<StoppedQuorum> {
+async function openStopped(hosts: TestHosts, order = names): Promise<StoppedQuorum> {
   const platform = { ...simulatedPlatform(hosts.world, 'tool'), disk: sharedDisk(hosts) };
-  return hosts.world.finish(StoppedQuorum.open({ platform, directories: names.map((name) => `/${name}/data`) }));
+  return hosts.world.finish(StoppedQuorum.open({ platform, directories: order.map((name) => `/${name}/data`) }));
 }
 
 const newAddress = (id: number) => ({ host: `b${id}`, port: 9092 });
@@ -41,6 +41,41 @@ test('records that are appended to a stopped quorum are committed when its broke
   await hosts.commit('b');
 
   for (const { committed } of hosts.brokers.values()) expect(committed).toEqual(['a', 'moved', 'b']);
+});
+
+test.each(['first', 'last'])('a stopped quorum can be changed if its %s directory has a snapshot and an empty log', async (place) => {
+  const hosts = await startThreeBrokers(43);
+  const follower = await hosts.replaceLogWithSnapshot();
+  for (const name of names) hosts.kill(name);
+  const others = names.filter((name) => name !== follower);
+
+  const quorum = await openStopped(hosts, place === 'first' ? [follower, ...others] : [...others, follower]);
+  await hosts.world.finish(quorum.change(newAddress, [Buffer.from('moved')]));
+  await hosts.world.finish(quorum.close());
+  for (const name of names) await hosts.start(name);
+  await hosts.commit('b');
+
+  for (const { committed } of hosts.brokers.values()) expect(committed).toEqual(['x', 'y', 'z', 'moved', 'b']);
+});
+
+test('a stopped quorum is refused if a log diverges below the start of the others, until the cluster has run (R3)', async () => {
+  const hosts = await startThreeBrokers(44);
+  await hosts.commit('a');
+  const [former, followers] = [await hosts.leaderName(), hosts.followers];
+  for (const name of followers) hosts.kill(name);
+  for (let count = 0; count < 10; count++) hosts.leader!.append('uncommitted');
+  await hosts.world.run({ forMs: 100 });
+  hosts.kill(former);
+  for (const name of followers) await hosts.start(name);
+  await hosts.commitWithSnapshots(['x', 'y', 'z']);
+  for (const name of followers) hosts.kill(name);
+
+  await expect(openStopped(hosts)).rejects.toThrow('lags far behind. Start the cluster');
+
+  for (const name of names) await hosts.start(name);
+  await hosts.commit('b');
+  for (const name of names) hosts.kill(name);
+  await hosts.world.finish((await openStopped(hosts)).close());
 });
 
 test('if a change to a stopped quorum is interrupted at any time, the brokers start, and their logs are identical (R3)', async () => {

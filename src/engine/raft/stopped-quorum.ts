@@ -12,10 +12,12 @@ import {
 import type { RaftListener } from './commit-feed.ts';
 import { buildRaftBatch, encodeControlRecord } from './control-records.ts';
 import { deliverLog } from './deliver-log.ts';
+import { needsSnapshot } from './log-view.ts';
 import { metadataLogConfig, metadataTopicName } from './metadata-log.ts';
 import { type ElectionFiles, readElection, readStaticVoterIds, writeElection } from './quorum-state.ts';
 import { type RecoveredRaftState, recoverRaftState } from './recovery.ts';
 import { readRepair } from './repair-file.ts';
+import type { LogView } from './types.ts';
 
 const copyBytes = 1024 * 1024;
 
@@ -128,7 +130,7 @@ export class StoppedQuorum {
       encodeControlRecord({ type: 'voters', voters: members.map((voter) => ({ ...voter, address: addressOf(voter.id) })) }),
     ];
     const epoch =
-      Math.max(...this.#voters.map(({ files, log }) => Math.max(readElection(files).election?.epoch ?? 0, log.lastEpoch ?? 0))) + 1;
+      Math.max(...this.#voters.map(({ files, raft }) => Math.max(readElection(files).election?.epoch ?? 0, raft.view.lastEpoch))) + 1;
     // All logs get the same bytes at the same offset, as if a leader had replicated them.
     const timestamp = this.#platform.clock.now();
     const batches = [buildRaftBatch(control, timestamp, epoch)];
@@ -148,7 +150,7 @@ export class StoppedQuorum {
   }
 
   get #mostComplete(): StoppedVoter {
-    return this.#voters.reduce((best, voter) => (isMoreComplete(voter.log, best.log) ? voter : best));
+    return this.#voters.reduce((best, voter) => (isMoreComplete(voter.raft.view, best.raft.view) ? voter : best));
   }
 
   #check(): void {
@@ -167,23 +169,22 @@ export class StoppedQuorum {
 
   /** Makes all logs identical to the most complete one: truncates diverging records, and appends missing ones. */
   async #makeLogsIdentical(): Promise<void> {
-    const { log: source } = this.#mostComplete;
-    for (const { log, nodeId } of this.#voters) {
+    const { log: source, raft: sourceRaft } = this.#mostComplete;
+    for (const { log, raft, nodeId } of this.#voters) {
       if (log === source) continue;
       for (;;) {
-        const epoch = log.lastEpoch;
-        if (epoch === undefined) break;
-        const common = source.endOffsetForEpoch(epoch);
-        const ownEnd = common?.leaderEpoch === epoch ? log.logEndOffset : log.endOffsetForEpoch(common?.leaderEpoch ?? -1)?.endOffset;
-        const end = [common?.endOffset ?? 0n, ownEnd ?? 0n].reduce((a, b) => (a < b ? a : b));
-        if (end >= log.logEndOffset) break;
+        const { lastEpoch: epoch, endOffset } = raft.view;
+        if (needsSnapshot(sourceRaft.view, { epoch, endOffset }))
+          throw new KafkaError(
+            'INVALID_REQUEST',
+            `broker ${nodeId} lags far behind. Start the cluster, wait until all brokers are in sync, and stop it`,
+          );
+        const common = sourceRaft.view.endOffsetForEpoch(epoch);
+        const ownEnd = raft.view.endOffsetForEpoch(common.epoch).endOffset;
+        const end = common.endOffset < ownEnd ? common.endOffset : ownEnd;
+        if (end >= endOffset) break;
         await log.truncateTo(end);
       }
-      if (log.logEndOffset < source.logStartOffset)
-        throw new KafkaError(
-          'INVALID_REQUEST',
-          `broker ${nodeId} lags far behind. Start the cluster, wait until all brokers are in sync, and stop it`,
-        );
       while (log.logEndOffset < source.logEndOffset) {
         const { records } = await source.read({ fetchOffset: log.logEndOffset, maxBytes: copyBytes, upTo: source.logEndOffset });
         log.appendAsFollower(records);
@@ -194,9 +195,8 @@ export class StoppedQuorum {
 }
 
 /** Whether log `a` is more complete than log `b`: its last epoch is later, or it has the same last epoch and more records. */
-function isMoreComplete(a: Log, b: Log): boolean {
-  const [epochA, epochB] = [a.lastEpoch ?? -1, b.lastEpoch ?? -1];
-  return epochA > epochB || (epochA === epochB && a.logEndOffset > b.logEndOffset);
+function isMoreComplete(a: LogView, b: LogView): boolean {
+  return a.lastEpoch > b.lastEpoch || (a.lastEpoch === b.lastEpoch && a.endOffset > b.endOffset);
 }
 
 async function openVoter(

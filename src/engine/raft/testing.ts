@@ -212,6 +212,27 @@ export class TestHosts {
     await this.until(`${value} on all`, () => [...this.brokers.values()].every(({ committed }) => committed.at(-1) === value));
   }
 
+  /** Commits each value, and then lets all running brokers write a snapshot. Each snapshot but the first deletes older log records. */
+  async commitWithSnapshots(values: readonly string[]): Promise<void> {
+    for (const value of values) {
+      await this.commit(value);
+      for (const { raft, committed } of this.brokers.values()) {
+        const records = committed.map((text) => Buffer.from(text));
+        await this.world.finish(raft.createSnapshot(raft.deliveredOffset - 1n, raft.leader.leaderEpoch, 1_000, records));
+      }
+    }
+  }
+
+  /** Lets a follower fall so far behind that it replaces its log with the leader's snapshot. Returns its host name. Its log is then empty. */
+  async replaceLogWithSnapshot(): Promise<string> {
+    const name = this.followers[0]!;
+    this.kill(name);
+    await this.commitWithSnapshots(['x', 'y', 'z']);
+    const { raft } = await this.start(name);
+    await this.until('the snapshot', () => raft.deliveredOffset === this.leader?.raft.logEndOffset);
+    return name;
+  }
+
   remove(name: string): void {
     this.brokers.delete(name);
   }
