@@ -5,7 +5,9 @@ import type { EpochEnd, LogView, SnapshotId } from './types.ts';
 /** Whether a replica whose log ends at `end` can catch up with `log` only from a snapshot, because the records that it lacks are deleted. */
 export function needsSnapshot(log: LogView, end: EpochEnd): boolean {
   const startsElsewhere = end.endOffset === log.startOffset && end.epoch !== log.epochBeforeStart;
-  return log.startOffset > 0n && (end.endOffset < log.startOffset || end.epoch < log.epochBeforeStart || startsElsewhere);
+  // Ask the log first. A log of Apache Kafka may start where no snapshot ends, and `epochBeforeStart` is then too high.
+  const isEpochDeleted = log.endOffsetForEpoch(end.epoch).epoch > end.epoch;
+  return log.startOffset > 0n && (end.endOffset < log.startOffset || isEpochDeleted || startsElsewhere);
 }
 
 /**

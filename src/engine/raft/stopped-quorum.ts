@@ -194,9 +194,10 @@ export class StoppedQuorum {
   }
 }
 
-/** Whether log `a` is more complete than log `b`: its last epoch is later, or it has the same last epoch and more records. */
+/** Whether log `a` is more complete than log `b`. The later last epoch decides, then the higher end offset, then the lower start offset. */
 function isMoreComplete(a: LogView, b: LogView): boolean {
-  return a.lastEpoch > b.lastEpoch || (a.lastEpoch === b.lastEpoch && a.endOffset > b.endOffset);
+  if (a.lastEpoch !== b.lastEpoch) return a.lastEpoch > b.lastEpoch;
+  return a.endOffset === b.endOffset ? a.startOffset < b.startOffset : a.endOffset > b.endOffset;
 }
 
 async function openVoter(
