@@ -48,11 +48,19 @@ export class Stage {
     const producer = await this.#connect();
     for (const { group, situation } of groups) await this.#createTopic(group, group, situation, producer);
     for (const staged of groups) await this.#startConsumers(staged, producer);
+    // A group with several consumers gets no input until all of them have joined. Otherwise the first one may take a long batch, and the
+    // true answer is then `blocked-rebalance`.
+    const forming = new Map(groups.flatMap(({ group, situation: { consumers = 1 } }) => (consumers > 1 ? [[group, consumers]] : [])));
+    this.#repeat(1_000, async () => {
+      if (forming.size === 0) return;
+      for (const { group, members } of (await this.#api.listGroups({ state: 'Stable', limit: 1_000 })).groups)
+        if ((members ?? 0) >= (forming.get(group) ?? 0)) forming.delete(group);
+    });
     let second = 0;
     this.#repeat(1_000, () => {
       second++;
       const topicMessages = groups.flatMap(({ group, situation: { input, everySeconds = 1 } }) =>
-        input && second % everySeconds === 0
+        input && second % everySeconds === 0 && !forming.has(group)
           ? [{ topic: group, messages: input.flatMap((rate, at) => records(rate * everySeconds, at)) }]
           : [],
       );
