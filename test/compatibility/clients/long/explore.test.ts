@@ -60,6 +60,9 @@ describe.runIf(orderCount !== undefined)('a count in Kafka Streams, explored for
     const report = await reportOn(orderCount!, settings, '--guarantee=exactly-once', '--fault=redelivery:orders-0@0');
 
     expect(report).toMatchObject({ passed: false, faults: ['redelivery:orders-0@0'] });
-    expect(report.message).toMatch(/counts also has: .*"ann: 4".*\nKafka can deliver a record twice. For exactly once/);
+    // Kafka Streams commits on a timer. So the refused commit covers one of Ann's two orders, or both.
+    const [, refusedOffset] = /commits offset (\d) of orders-0: UNKNOWN_MEMBER_ID/.exec(report.message) ?? [];
+    const count = { 1: 3, 2: 3, 3: 4 }[Number(refusedOffset)];
+    expect(report.message).toMatch(new RegExp(`counts also has: .*"ann: ${count}".*\nKafka can deliver a record twice. For exactly once`));
   });
 });
