@@ -1,7 +1,20 @@
 /** State of a follower's fetch session on the leader. */
-export interface FollowerFetchSession {
+interface FollowerFetchSession {
   /** Monotonic time of the latest fetch in the session. */
   readonly lastUsed: number;
+}
+
+/** The fields of a follower's fetch that the leader stores. */
+export interface FetchProgress {
+  /** Broker epoch of the follower; -1 if the request does not contain it. */
+  readonly brokerEpoch: bigint;
+  readonly fetchOffset: bigint;
+  readonly logStartOffset: bigint;
+  /**
+   * The follower's fetch session. Each request in a session counts as a fetch of all partitions in the session, although it contains only
+   * changed partitions.
+   */
+  readonly session: FollowerFetchSession;
 }
 
 /** Replication progress of one follower, which the leader derives from the follower's fetches in this leader epoch. */
@@ -33,11 +46,13 @@ export class FollowerProgress {
     return this.#session.lastUsed;
   }
 
-  recordFetch(
-    fetch: { fetchOffset: bigint; logStartOffset: bigint; brokerEpoch: bigint; session: FollowerFetchSession },
-    leaderLogEndOffset: bigint,
-    now: number,
-  ): void {
+  /** Whether the last call of {@link recordFetch} has stored exactly these values. */
+  hasRecorded({ fetchOffset, logStartOffset, brokerEpoch, session }: FetchProgress): boolean {
+    const hasSameOffsets = fetchOffset === this.logEndOffset && logStartOffset === this.logStartOffset;
+    return hasSameOffsets && brokerEpoch === this.brokerEpoch && session === this.#session;
+  }
+
+  recordFetch(fetch: FetchProgress, leaderLogEndOffset: bigint, now: number): void {
     if (fetch.fetchOffset >= leaderLogEndOffset) this.#caughtUpAt = now;
     // The follower has now reached the log end offset that the leader had at the previous fetch. So the follower was caught up as of that
     // fetch.

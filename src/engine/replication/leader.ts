@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { compareLogPositions, type LogPosition, type PartitionImage } from '#metadata';
-import { type FollowerFetchSession, FollowerProgress } from './follower-progress.ts';
+import { type FetchProgress, FollowerProgress } from './follower-progress.ts';
 import { Handover, type Urgency } from './handover.ts';
 import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState } from './isr-state.ts';
 
@@ -14,24 +14,15 @@ export interface Leadership extends CommittedIsr, Partial<Pick<PartitionImage, '
 }
 
 /** The fields of a follower's fetch request that the leader needs. */
-export interface FollowerFetch {
+export interface FollowerFetch extends FetchProgress {
   readonly replicaId: number;
-  /** Broker epoch of the follower; -1 if the request does not contain it. */
-  readonly brokerEpoch: bigint;
   readonly currentLeaderEpoch: number;
-  readonly fetchOffset: bigint;
   /** Leader epoch of the last record before `fetchOffset`; -1 if there is none. */
   readonly lastFetchedEpoch: number;
-  readonly logStartOffset: bigint;
   /** The high watermark of the follower (KIP-1166). If the request does not contain a high watermark, the value is above `fetchOffset`. */
   readonly highWatermark?: bigint;
   /** The follower's log has diverged from the leader's log, but contains all of the leader's records below this offset. */
   readonly commonEndOffset?: bigint | undefined;
-  /**
-   * The follower's fetch session. Each request in a session counts as a fetch of all partitions in the session, although it contains only
-   * changed partitions.
-   */
-  readonly session: FollowerFetchSession;
 }
 
 /** Settings and broker states that a leader needs for ISR changes. */
@@ -194,11 +185,7 @@ export class Leader {
   }
 
   /** Updates the progress of a follower after its fetch. The follower has flushed all records below the fetch offset. */
-  recordFollowerFetch(
-    fetch: Pick<FollowerFetch, 'replicaId' | 'brokerEpoch' | 'fetchOffset' | 'logStartOffset' | 'session'>,
-    log: LogOffsets,
-    now: number,
-  ): void {
+  recordFollowerFetch(fetch: FetchProgress & Pick<FollowerFetch, 'replicaId'>, log: LogOffsets, now: number): void {
     this.progressOf(fetch.replicaId)?.recordFetch(fetch, log.logEndOffset, now);
   }
 

@@ -5,7 +5,7 @@ import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import { listOffsets } from '#protocol/apis/list-offsets.ts';
 import { offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
 import { appendTo } from '#replication/testing.ts';
-import { buildBatch, decodeFrame, ordersId, recordTexts, registerBrokerRecord, TestBroker } from '../testing.ts';
+import { billsId, buildBatch, decodeFrame, ordersId, recordTexts, registerBrokerRecord, TestBroker } from '../testing.ts';
 
 type RequestedPartition = Partial<FetchRequest['topics'][number]['partitions'][number]>;
 
@@ -91,6 +91,26 @@ describe('Fetch requests of followers', () => {
     await broker.send(fetch, 18, { ...request, sessionId, sessionEpoch: 1, topics: [] });
 
     expect(broker.leader().highWatermark).toBe(1n);
+  });
+
+  test("a rejected fetch offset counts later, even if the follower's next request has interrupted the pending fetch", async () => {
+    const broker = await startLeader();
+    broker.commitMetadata(...replicatedTopicRecords('bills', billsId, [1, 2]));
+    await broker.waitUntilApplied();
+    vi.spyOn(broker.leader(), 'handleFollowerFetch').mockImplementationOnce(() => {
+      throw new KafkaError('NOT_LEADER_OR_FOLLOWER');
+    });
+    const request = buildFetchRequest({ logStartOffset: 0n, highWatermark: 0n }, { replicaState: followerState });
+    const otherTopic = [{ ...request.topics[0]!, topicId: billsId }];
+    const { sessionId } = await broker.send(fetch, 18, { ...request, sessionEpoch: 0, topics: otherTopic });
+    const pending = broker.dispatch(fetch, 18, { ...request, sessionId, sessionEpoch: 1, maxWaitMs: 500 });
+    await broker.pass(10);
+
+    await broker.send(fetch, 18, { ...request, sessionId, sessionEpoch: 2, topics: [] });
+    await broker.done(Promise.resolve(pending));
+    await broker.send(fetch, 18, { ...request, sessionId, sessionEpoch: 3, topics: [] });
+
+    expect(broker.leader().leader!.progressOf(2)).toMatchObject({ logStartOffset: 0n, logEndOffset: 0n });
   });
 
   test("a follower's fetch of many partitions does not block the event loop", async () => {

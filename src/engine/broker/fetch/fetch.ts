@@ -81,7 +81,7 @@ async function fetchRecords(request: FetchRequest, context: Context, dependencie
   const reader =
     replicaId === undefined
       ? new ConsumerReader(request, context, dependencies)
-      : new FollowerReader(replicaId, request, context, dependencies);
+      : new FollowerReader(replicaId, plan, request, context, dependencies);
   const allowedBytes = reader.quotas?.maxFetchBytes(context.caller) ?? Number.POSITIVE_INFINITY;
   const maxBytes = Math.min(request.maxBytes, dependencies.configs.staticBroker('fetch.max.bytes'), allowedBytes);
   const reading = new PendingFetch(reader, { maxBytes, minBytes: Math.min(request.minBytes, maxBytes) }, context, dependencies);
@@ -107,7 +107,7 @@ async function readUntilDue(
   const startedAt = clock.monotonic();
   let deadline = startedAt + dependencies.testOverrides.waitMsOf(request, caller);
   const { acls } = image();
-  const rejected = reader instanceof FollowerReader ? await reader.updateProgress(plan) : [];
+  if (reader instanceof FollowerReader) await reader.updateProgress();
   for (;;) {
     // Yield to the event loop, so that waiting produce requests run first. The follower then gets their records in this response.
     if (reader instanceof FollowerReader) await clock.nextTurn();
@@ -125,7 +125,6 @@ async function readUntilDue(
       // If the login is no longer valid, return no records but keep the connection open. The client may be about to re-authenticate
       // (KIP-368).
       if (!caller.hasValidLogin) reading.removeRecords();
-      for (const target of rejected) if (plan.targets.has(target)) plan.targets.markChanged(target);
       const throttleTimeMs = reader.quotas?.countFetched(reading.bytes, caller) ?? 0;
       if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 'NONE', sessionId: plan.throttled(reading.reads), responses: [] };
       reader.countResponse(reading.reads);

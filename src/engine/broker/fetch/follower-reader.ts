@@ -1,6 +1,6 @@
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
-import { findDivergingEpoch, type Partition } from '#replication';
+import { type FollowerFetch, findDivergingEpoch, type Partition } from '#replication';
 import { andThen, type MaybePromise, orElse } from '#util';
 import type { Context } from '../requests/handler.ts';
 import type { FetchDependencies } from '../services.ts';
@@ -25,47 +25,32 @@ export class FollowerReader extends FetchReader {
    */
   readonly reservesMemory = false;
   readonly #replicaId: number;
+  readonly #plan: FetchContext;
 
-  constructor(replicaId: number, request: FetchRequest, context: Context, dependencies: FetchDependencies) {
+  constructor(replicaId: number, plan: FetchContext, request: FetchRequest, context: Context, dependencies: FetchDependencies) {
     super(request, context, dependencies);
     this.#replicaId = replicaId;
+    this.#plan = plan;
   }
 
   /**
    * Stores the follower's fetch offsets, which can advance the high watermark. Errors are left to {@link read}, which returns them to the
    * follower.
-   * @returns the partitions whose offset was not stored because of an error. The next fetch must store these offsets, because the follower
-   * may never see the error
    */
-  async updateProgress({ session, targets }: FetchContext): Promise<CachedPartition[]> {
+  async updateProgress(): Promise<void> {
     const { scheduler } = this.dependencies.clock;
-    const rejected: CachedPartition[] = [];
+    const { targets } = this.#plan;
     for (const target of targets.changedPartitions) {
       // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
       if (!targets.has(target)) continue;
-      const { requested } = target;
-      const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark, commonEndOffset } = requested;
-      const progress = {
-        replicaId: this.#replicaId,
-        brokerEpoch: this.request.replicaState.replicaEpoch,
-        session,
-        currentLeaderEpoch,
-        fetchOffset,
-        lastFetchedEpoch,
-        logStartOffset,
-        highWatermark,
-        commonEndOffset,
-      };
       try {
-        this.findPartition(requested, 'leader').handleFollowerFetch(progress);
+        this.findPartition(target.requested, 'leader').handleFollowerFetch(this.#fetchOf(target.requested));
       } catch (error) {
         asKafkaError(error);
-        rejected.push(target);
       }
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }
-    return rejected;
   }
 
   read(target: CachedPartition, limits: ReadLimits): MaybePromise<PartitionRead> {
@@ -87,6 +72,32 @@ export class FollowerReader extends FetchReader {
       traffic.replicationBytesOut += bytes;
       replicationThrottle.count({ topic, index: requested.partition }, bytes);
     }
+  }
+
+  #fetchOf(requested: RequestedPartition): FollowerFetch {
+    const { currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark, commonEndOffset } = requested;
+    return {
+      replicaId: this.#replicaId,
+      brokerEpoch: this.request.replicaState.replicaEpoch,
+      session: this.#plan.session,
+      currentLeaderEpoch,
+      fetchOffset,
+      lastFetchedEpoch,
+      logStartOffset,
+      highWatermark,
+      commonEndOffset,
+    };
+  }
+
+  /**
+   * Whether the follower is in the ISR, and the leader has stored its fetch offset. Until then, each fetch of the session must call {@link
+   * updateProgress} for the partition. A follower does not repeat an unchanged offset, and it never learns of a rejection whose cause has
+   * ended before the read.
+   */
+  #isSettled(requested: RequestedPartition, partition: Partition | undefined): boolean {
+    const leader = partition?.leader;
+    if (!leader?.isr.includes(this.#replicaId)) return false;
+    return leader.progressOf(this.#replicaId)?.hasRecorded(this.#fetchOf(requested)) === true;
   }
 
   #read(target: CachedPartition, partition: Partition, limits: ReadLimits): MaybePromise<PartitionRead> {
@@ -127,7 +138,7 @@ export class FollowerReader extends FetchReader {
     return {
       found: partition?.log.isStartGuessed ? { ...found, isLogStartGuessed: true } : found,
       isLimited,
-      mustReadAgain: isIncomplete(found, isLimited) || !partition?.leader?.isr.includes(this.#replicaId),
+      mustReadAgain: isIncomplete(found, isLimited) || !this.#isSettled(requested, partition),
       hasNewOffsets: highWatermark > requested.highWatermark || logStartOffset > requested.logStartOffset,
     };
   }
