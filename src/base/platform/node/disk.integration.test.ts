@@ -40,6 +40,21 @@ test.runIf(fs.existsSync('/proc/self'))('makeDirectory fails in /proc instead of
   expect(() => disk.makeDirectory('/proc/data/1')).toThrow(expect.objectContaining({ name: 'DiskError', code: 'ENOENT' }));
 });
 
+test('makeDirectory succeeds if another broker creates the missing parent at the same time', () => {
+  const { mkdirSync } = fs;
+  vi.spyOn(fs, 'mkdirSync').mockImplementationOnce((path, options) => {
+    try {
+      return mkdirSync(path, options);
+    } finally {
+      mkdirSync(`${directory}/data`);
+    }
+  });
+
+  disk.makeDirectory(`${directory}/data/2`);
+
+  expect(fs.readdirSync(`${directory}/data`)).toEqual(['2']);
+});
+
 test('a write or read that the operating system completes only partially is continued until all bytes are transferred', async () => {
   const file = disk.open(`${directory}/file`, 'create');
   const [writev, write, readSync] = [fs.writevSync, fs.writeSync, fs.readSync];

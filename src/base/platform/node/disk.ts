@@ -216,14 +216,14 @@ export function cannotSyncDirectories(error: unknown): boolean {
 }
 
 /**
- * Creates a directory and its parents. Node's `recursive` option is not used: it loops forever if mkdir fails with ENOENT in an existing
- * parent, as in /proc.
+ * Creates a directory and its parents, which other processes may create at the same time. Node's `recursive` option is not used: it loops
+ * forever if mkdir fails with ENOENT in an existing parent, as in /proc.
  */
 function createDirectories(path: string): void {
   try {
     createDirectory(path);
   } catch (error) {
-    if (errorCode(error) !== 'ENOENT' || fs.existsSync(dirname(path))) throw error;
+    if (errorCode(error) !== 'ENOENT' || dirname(path) === path) throw error;
     createDirectories(dirname(path));
     createDirectory(path);
   }
