@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, syml
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { linkPackage } from '../support/linked-package.ts';
+import { installPackage } from '../support/installed-package.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { run, runSuccessfully } from '../support/processes.ts';
 
@@ -20,11 +20,11 @@ const env = {
 };
 
 beforeAll(() => {
-  // A node_modules directory as npm would create it, with this checkout as the package.
+  // A node_modules directory as npm would create it, with the bundle of this checkout as the package.
   const modules = join(scratch, 'node_modules');
   mkdirSync(modules);
   for (const name of readdirSync(join(root, 'node_modules'))) symlinkSync(join(root, 'node_modules', name), join(modules, name));
-  linkPackage(modules);
+  installPackage(modules);
 });
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -230,6 +230,7 @@ test('a process exits after it has called close() or unref() on its embedded clu
       env,
     });
 
-    expect(JSON.parse(printed)).toEqual([1, [0, 0, 0, 0, 0]]);
+    // The only listener saves the compiled code at exit.
+    expect(JSON.parse(printed)).toEqual([1, [0, 0, 0, 0, 1]]);
   }
 });

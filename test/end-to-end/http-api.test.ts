@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { Program } from '#cli/testing.ts';
 import { createClient } from '#http/client/index.ts';
-import { linkPackage } from '../support/linked-package.ts';
+import { installPackage } from '../support/installed-package.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { runSuccessfully } from '../support/processes.ts';
 import { Cluster } from './cluster.ts';
@@ -16,7 +16,7 @@ beforeAll(async () => {
   cluster = await Cluster.start(1);
   const modules = join(cluster.directory, 'node_modules');
   mkdirSync(modules);
-  linkPackage(modules);
+  installPackage(modules);
   symlinkSync(join(import.meta.dirname, '..', '..', 'node_modules', 'eventsource-parser'), join(modules, 'eventsource-parser'));
 }, 60_000);
 afterAll(() => cluster.destroy());

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { linkPackage } from '../support/linked-package.ts';
+import { installPackage } from '../support/installed-package.ts';
 import { run } from '../support/processes.ts';
 
 const project = mkdtempSync(join(tmpdir(), 'test-runners-'));
@@ -13,11 +13,8 @@ const env = { NO_COLOR: '1', VITEST: undefined, VITEST_POOL_ID: undefined, VITES
 beforeAll(() => {
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(vitest, join(project, 'node_modules', 'vitest'));
-  linkPackage(join(project, 'node_modules'));
-  writeFileSync(
-    join(project, 'vitest.config.mjs'),
-    'export default { test: { server: { deps: { external: [/src/] } }, hookTimeout: 60000, testTimeout: 60000 } };',
-  );
+  installPackage(join(project, 'node_modules'));
+  writeFileSync(join(project, 'vitest.config.mjs'), 'export default { test: { hookTimeout: 60000, testTimeout: 60000 } };');
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
@@ -80,6 +77,8 @@ test("the directory of storage: 'disk' is removed after its process was interrup
 
   const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: project, env: { TMPDIR: temporary } });
 
-  expect(stdout).toContain('kafka-lite-cluster-');
-  await expect.poll(() => readdirSync(temporary).join()).not.toContain('kafka-lite-cluster-');
+  // The compiled code stays for the next run.
+  const isData = (name: string) => name.startsWith('kafka-lite-cluster-') && !/^kafka-lite-cluster-code-\d+$/.test(name);
+  expect(stdout.trim().split(',').filter(isData)).toHaveLength(1);
+  await expect.poll(() => readdirSync(temporary).filter(isData)).toEqual([]);
 });
