@@ -108,9 +108,10 @@ test('brokers serve no clients and are not ready until a declared topic has all 
   const early = [start(0), start(1)];
   const readiness = () => fetch(`http://localhost:${ports[0]}/readyz`).then((response) => response.text(), String);
   await until(async () => (await readiness()).includes('topic orders needs 3 brokers'), { forMs: timeoutMs });
-  const retry = { retries: 1000, initialRetryTime: 10, maxRetryTime: 100 };
-  const producer = new Kafka({ brokers: [`localhost:${ports[0]}`], logLevel: logLevel.NOTHING, retry }).producer({ idempotent: true });
+  const producer = new Kafka({ brokers: [`localhost:${ports[0]}`], logLevel: logLevel.NOTHING }).producer({ idempotent: true });
   const sending = producer.connect().then(() => producer.send({ topic: 'orders', messages: [{ partition: 0, value: 'early' }] }));
+  // The third broker starts late, as a container may.
+  expect(await Promise.race([sending, sleep(4_000, 'still waiting')])).toBe('still waiting');
   expect(early.map(({ output }) => output)).toEqual(['', '']);
 
   await Promise.all([...early, start(2)].map((broker) => broker.until('running', { timeoutMs })));

@@ -18,11 +18,11 @@ import { billsId, decodeFrame, FakeClient, TestBroker } from '../testing.ts';
 import { Caller } from './caller.ts';
 import { CatchUpGate } from './catch-up-gate.ts';
 
-/** Starts a broker that has not caught up with the metadata log yet. */
-async function restartBroker() {
+/** Starts a broker that has not caught up with the metadata log yet, or has not applied its init file. */
+async function restartBroker(closedGate: 'catchUpGate' | 'initGate' = 'catchUpGate') {
   const broker = await TestBroker.start();
   const gate = new CatchUpGate(broker.clock);
-  const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { catchUpGate: gate });
+  const dispatcher = broker.createDispatcher(broker.dispatcher.handlers, { [closedGate]: gate });
   const client = new FakeClient();
   const send = <A extends Api>(api: A, version: number, request: RequestInput<A>) => {
     const frame = Buffer.concat(encodeRequest(api, version, { correlationId: 1, clientId: 'test' }, request));
@@ -115,6 +115,14 @@ test('a broker closes the connection of a Metadata request after 3 s if it has n
 
   expect(await broker.done(send(metadata, 9, { topics: null }))).toBe('close');
   expect(broker.clock.monotonic() - before).toBe(3_000);
+});
+
+test('a broker closes the connection of a Metadata request after 25 s if it has not applied its init file', async () => {
+  const { broker, send } = await restartBroker('initGate');
+  const before = broker.clock.monotonic();
+
+  expect(await broker.done(send(metadata, 9, { topics: null }))).toBe('close');
+  expect(broker.clock.monotonic() - before).toBe(25_000);
 });
 
 test('a broker responds to ApiVersions before it has caught up with the metadata log', async () => {

@@ -50,11 +50,11 @@ export class CatchUpGate {
     this.#waiting.clear();
   }
 
-  /** Waits until the broker has caught up, at most {@link maxCatchUpWaitMs}. Returns whether it has caught up. */
-  async pass(connection: ClientConnection | undefined): Promise<boolean> {
+  /** Waits until the broker has caught up, at most `maxWaitMs`. Returns whether it has caught up. */
+  async pass(connection: ClientConnection | undefined, maxWaitMs = maxCatchUpWaitMs): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.add(resolve);
-    await waitUpTo(this.#clock, maxCatchUpWaitMs, promise, connection?.signal);
+    await waitUpTo(this.#clock, maxWaitMs, promise, connection?.signal);
     this.#waiting.delete(resolve);
     const isWaitingClient = connection === undefined || (!connection.closed && brokerIdOf(connection.principal) === undefined);
     if (!this.isOpen && isWaitingClient) this.#logRefusal(connection);

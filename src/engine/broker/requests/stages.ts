@@ -109,6 +109,12 @@ function rejectOtherClusters(next: Serve): Serve {
 }
 
 /**
+ * Maximum time that a request waits for the init file. Most clients wait 30 s for a response. Closing the connection earlier does not help,
+ * because the other brokers wait for the same file, and kafkajs does not repeat the Metadata request of `connect()` or `subscribe()`.
+ */
+const maxInitWaitMs = 25_000;
+
+/**
  * Delays client requests until the init file is applied, so that clients cannot see a half-applied file or auto-create its topics. Closes
  * the connection after a timeout. Requests from other brokers are not delayed, because those brokers apply the same file.
  */
@@ -118,7 +124,7 @@ function awaitInit(next: Serve, { initGate }: StageDependencies): Serve {
     const { origin, handler, context } = request;
     if (initGate.isOpen || origin !== 'connection' || handler.access === 'anyone' || context.caller.brokerId !== undefined)
       return next(request);
-    return initGate.pass(context.caller.connection).then((isOpen) => (isOpen ? next(request) : 'close'));
+    return initGate.pass(context.caller.connection, maxInitWaitMs).then((isOpen) => (isOpen ? next(request) : 'close'));
   };
 }
 
