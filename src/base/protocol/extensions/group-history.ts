@@ -82,8 +82,14 @@ export const describeGroupHistory = defineApi({
         /** Number of times that the partition's consumer was replaced while records were waiting at `offset`. */
         restarts: int32(),
         lastRestartAgeMs: float64(),
-        /** The last fetch by the member in `owner`. Null if that fetch is unknown, or if the group is making progress. */
-        fetch: struct({ offset: int64(), hadRecords: bool(), ageMs: float64() }, { nullable: '0+' }),
+        /**
+         * The last fetch by the member in `owner`. Null if that fetch is unknown, or if the group is making progress. `leaderEpoch` is the
+         * epoch of the partition leader that has reported the fetch.
+         */
+        fetch: struct(
+          { offset: int64(), hadRecords: bool(), ageMs: float64(), leaderEpoch: int32({ tag: 0, default: -1 }) },
+          { nullable: '0+' },
+        ),
         /**
          * The recent offset commits, oldest first. `consumed` is how far the commit advanced the offset, and `busyMs` is how long consuming
          * these records took. `lag` is the lag that remained after the commit.

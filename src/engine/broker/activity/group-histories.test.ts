@@ -15,6 +15,7 @@ interface Row {
   readonly firstRecord?: number;
   readonly owner?: string | null;
   readonly fetches?: Partial<MatchingFetch>[];
+  readonly leaderEpoch?: number;
   readonly isSubscribed?: boolean;
   readonly isUnassigned?: boolean;
   /** The age of the first unread record by its timestamp. Default: the time since the first sample. */
@@ -58,6 +59,7 @@ class Coordinator {
         owner: owner === null ? undefined : { memberId: owner, clientId: 'reader', host: 'here' },
         isSubscribed: row.isSubscribed,
         isUnassigned: row.isUnassigned,
+        leaderEpoch: row.leaderEpoch ?? 0,
         fetches: (row.fetches ?? []).map((each) => ({ firstOffset: 0n, offset: 5n, limit: 100n, ageMs: 0, idleMs: 0, ...each })),
       };
     });
@@ -104,7 +106,8 @@ test.each<[string, number, Row | ((index: number) => Row | Row[]), string[]]>([
     (index) => ({ owner: index < 3 ? 'first' : null, fetches: [atEnd] }),
     ['no-members'],
   ],
-  ['a new leader that the consumer has not asked', 8, (index) => ({ fetches: index < 3 ? [away] : [] }), ['slow-or-hung']],
+  ['a new leader that the consumer has not asked', 8, (index) => (index < 3 ? { fetches: [away] } : { leaderEpoch: 1 }), ['slow-or-hung']],
+  ['a member whose process has ended after a fetch', 5, (index) => ({ fetches: index < 2 ? [{}] : [] }), ['(no-progress)']],
   ['no commit after a start at the beginning', 9, { offset: null, fetches: [away] }, ['never-committed']],
   ['no commit after a start at the end', 9, { offset: null, fetches: [{ ...atEnd, firstOffset: 100n }] }, []],
   ['no commit and no known fetch, while records arrive', 10, (index) => ({ offset: null, end: 100 + index }), ['never-committed']],
@@ -246,7 +249,7 @@ test('a new coordinator continues the lag diagnosis with the group history that 
   coordinator.histories.storeCopies(1, copies);
 
   expect(coordinator.histories.describe('billing', 0)).toEqual(copies[0]);
-  expect(coordinator.sample(1, {})).toEqual(['slow-or-hung']);
+  expect(coordinator.sample(1, { leaderEpoch: 1 })).toEqual(['slow-or-hung']);
 });
 
 test('the history keeps the last hour, and has no lag before the first commit', () => {

@@ -34,6 +34,7 @@ export interface PartitionSample {
   readonly isSubscribed: boolean | undefined;
   /** Whether a stable group has a subscriber for the partition, but no owner. */
   readonly isUnassigned?: boolean | undefined;
+  readonly leaderEpoch: number;
   /** The fetches that may come from the partition's owner. Undefined if the partition leader was not asked, or has not responded. */
   readonly fetches: readonly MatchingFetch[] | undefined;
 }
@@ -137,7 +138,8 @@ function firstUnreadOf(same: PartitionFacts | undefined, { firstUnreadOffset, la
  * Finds the last fetch of the member that owns the partition. Several connections can match that member, because other groups can use the
  * same client id. Returns null if these connections disagree, for example if only some are still fetching.
  */
-function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
+function lastFetchOf(same: PartitionFacts, sample: PartitionSample, offset: bigint, { elapsedMs }: Interval) {
+  const { fetches, owner, measured, leaderEpoch } = sample;
   const isSameOwner = owner === undefined || owner.memberId === same.owner?.memberId;
   if (fetches === undefined) return isSameOwner ? same.fetch : null;
   const candidates = fetches
@@ -145,11 +147,14 @@ function lastFetchOf(same: PartitionFacts, { fetches, owner, measured }: Partiti
     .map((each) => ({
       offset: each.offset,
       hadRecords: each.limit > each.offset,
+      leaderEpoch,
       // A fetch session does not read a partition again until it has new records.
       ageMs: Math.min(each.ageMs, each.limit === each.offset && each.offset >= (measured.logEndOffset ?? 0n) ? each.idleMs : each.ageMs),
     }));
-  // Keep the previously sampled fetch, because a new leader does not know about fetches from before its election.
-  if (candidates.length === 0) return owner && isSameOwner && same.fetch ? { ...same.fetch, ageMs: same.fetch.ageMs + elapsedMs } : null;
+  // Keep a fetch that an earlier leader has reported, because a new leader does not know about it. If the same leader no longer reports a
+  // fetch, its connection has closed. The consumer may then have crashed, so the old fetch is no evidence that it hangs.
+  const inherited = owner && isSameOwner && same.fetch?.leaderEpoch !== leaderEpoch ? same.fetch : null;
+  if (candidates.length === 0) return inherited && { ...inherited, ageMs: inherited.ageMs + elapsedMs };
   // If the partition has no owner, prefer the connections that have stopped fetching. A consumer that was removed from its group no longer
   // fetches.
   const away = candidates.filter(({ ageMs }) => ageMs >= awayAfterMs);

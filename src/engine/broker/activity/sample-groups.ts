@@ -44,7 +44,7 @@ interface Row extends TopicPartition {
  * @throws KafkaError if the groups have just moved to another coordinator
  */
 export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources: SampleSources): Promise<GroupSample[]> {
-  const { cluster, unreadRecords } = sources;
+  const { cluster, image, unreadRecords } = sources;
   const groups = await listRows(snapshots, sources);
   const rows = groups.flatMap((group) => group.rows);
   const positions = rows.map(({ topic, partition, committedOffset, previous, shareLag }) => {
@@ -68,6 +68,7 @@ export async function sampleGroups(snapshots: readonly GroupSnapshot[], sources:
       isUnassigned: row.isUnassigned,
       hasOwnerLeft: !memberIds.has(row.previous?.owner?.memberId ?? ''),
       isSubscribed: row.owner !== undefined || group.subscribesTo(row.topic),
+      leaderEpoch: partitionOf(image, row)!.leaderEpoch,
       fetches: fetches.get(row),
     })),
   }));
@@ -94,13 +95,17 @@ async function listRows(snapshots: readonly GroupSnapshot[], { cluster, nodeId, 
     const offsets = shareOffsets.get(group.groupId) ?? listCommittedOffsets(group, image).map((each) => ({ ...each, lag: undefined }));
     const committed = offsets.map(({ topic, partition, offset, lag }) => ({ topic, partition, committedOffset: offset, shareLag: lag }));
     const rows = joinRows(committed, listOwners(description, image), histories.partitionsOf(group.groupId)).filter(
-      ({ topic, partition }) => image.topics.byName(topic)?.partitions[partition] !== undefined,
+      (row) => partitionOf(image, row) !== undefined,
     );
     if (rows.length > remaining) return [];
     remaining -= rows.length;
     return [{ group, members, memberIds: new Set(members.map(({ memberId }) => memberId)), rows }];
   });
   return listed.flat();
+}
+
+function partitionOf(image: MetadataImage, { topic, partition }: TopicPartition) {
+  return image.topics.byName(topic)?.partitions[partition];
 }
 
 function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, earlier: readonly PartitionFacts[]): Row[] {
@@ -126,7 +131,7 @@ function joinRows(committed: readonly Row[], owners: Iterable<OwnedPartition>, e
  */
 async function readFetches(rows: readonly Row[], { image, readReport }: SampleSources): Promise<Map<Row, MatchingFetch[]>> {
   const found = new Map<Row, MatchingFetch[]>();
-  const byLeader = Map.groupBy(rows, ({ topic, partition }) => image.topics.byName(topic)!.partitions[partition]!.leader);
+  const byLeader = Map.groupBy(rows, (row) => partitionOf(image, row)!.leader);
   await Promise.all(
     Array.from(byLeader, async ([leader, led]) => {
       const consumers = await readReport(leader, 'fetches', { partitions: [...new Set(led.map(nameOf))] }).catch(ignoreError);
