@@ -23,9 +23,8 @@ if (thirdParty.prometheus === undefined) {
 
 let failures = 0;
 
-async function run(name: string): Promise<void> {
+async function run(name: string, stage: Stage): Promise<void> {
   const story = stories[name]!;
-  const stage = new Stage();
   {
     await using _ = stage;
     await stage.start(story);
@@ -40,11 +39,14 @@ async function run(name: string): Promise<void> {
 }
 
 async function runRemaining(): Promise<void> {
-  for (let name = names.shift(); name !== undefined; name = names.shift())
-    await run(name).catch((error: unknown) => {
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
+    const stage = new Stage();
+    await run(name, stage).catch((error: unknown) => {
       failures++;
+      console.log(stage.describe());
       console.log(`PROBLEM: ${name}:`, error);
     });
+  }
 }
 
 // The stories mostly wait, so two run at a time.

@@ -22,6 +22,10 @@ export function readRecording(story: string): Recording {
 }
 
 export function writeRecording(story: string, recording: Recording): void {
+  writeFileSync(fileOf(story), formatRecording(recording));
+}
+
+export function formatRecording(recording: Recording): string {
   const lines = [...recording].map(([series, values]) => `${series}\t${values.join(' ')}\n`);
-  writeFileSync(fileOf(story), lines.sort().join(''));
+  return lines.sort().join('');
 }

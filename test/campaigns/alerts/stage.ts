@@ -11,13 +11,14 @@ import { MetricsPage } from '../../support/metrics-page.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';
 import { until } from '../../support/until.ts';
 import { faultsOf } from '../handovers/moves.ts';
-import { type Recording, recordedMetrics } from './recording.ts';
+import { formatRecording, type Recording, recordedMetrics } from './recording.ts';
 
 /** The rules see these scrapes 15 s apart, so time is stretched five times: a restart of 6 s stands for one of 30 s. */
 const scrapeIntervalMs = 3_000;
 /** The default of Prometheus. */
 const scrapeTimeoutMs = 10_000;
 const problemTimeoutMs = 180_000;
+const shownLogLength = 20_000;
 
 export interface Setup {
   /** Default: 3. */
@@ -117,8 +118,7 @@ export class Stage {
 
   /** Waits until the last scrape has a problem. */
   untilProblem(kind: Problem['kind']): Promise<void> {
-    const last = () =>
-      [...this.recording].flatMap(([series, all]) => (/^kafkalite_problem/.test(series) && all.at(-1) === '1' ? series : []));
+    const last = () => this.#problems().flatMap(([series, all]) => (all.at(-1) === '1' ? series : []));
     const holds = () => last().some((series) => series.includes(`kind="${kind}"`));
     return until(holds, { forMs: problemTimeoutMs, details: () => `waiting for ${kind}, found ${last().join(' ')}` });
   }
@@ -138,8 +138,18 @@ export class Stage {
     this.#cleanup.defer(() => (failure === undefined ? undefined : Promise.reject(failure)));
   }
 
+  /** Returns the end of each broker's log, and the problems at each scrape. */
+  describe(): string {
+    const logs = (this.brokers?.ids ?? []).map((id) => `broker ${id}:\n${this.brokers.stderr(id).slice(-shownLogLength)}`);
+    return [...logs, formatRecording(new Map(this.#problems()))].join('\n');
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#cleanup.disposeAsync();
+  }
+
+  #problems(): [series: string, values: string[]][] {
+    return [...this.recording].filter(([series]) => series.startsWith('kafkalite_problem'));
   }
 
   async #scrape(): Promise<void> {

@@ -145,9 +145,12 @@ export const stories: Readonly<Record<string, Story>> = {
       await stage.brokers.waitUntilReady([4]);
       await stage.createTopic({ topic: 'flapping', replicaAssignment: assign(2, [1, 2, 4]) });
       const producer = await stage.producer();
+      const write = () => producer.send({ topic: 'flapping', messages: [0, 1].map((partition) => ({ partition, value: 'paid' })) });
+      // A partition's first commit waits until each follower has fetched or is fenced (C1). So it must come before the first pause.
+      await write();
       for (let round = 0; round < 5; round++) {
         process.kill(stage.brokers.pid(4), 'SIGSTOP');
-        await producer.send({ topic: 'flapping', messages: [0, 1].map((partition) => ({ partition, value: 'paid' })) });
+        await write();
         process.kill(stage.brokers.pid(4), 'SIGCONT');
         await stage.untilInSync();
         await stage.scrapes(1);
