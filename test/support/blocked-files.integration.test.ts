@@ -6,7 +6,7 @@ import { run } from './processes.ts';
 
 const modules = join(import.meta.dirname, '..', '..', 'node_modules');
 
-test('a test file with an endless loop ends the test run, and the message names the file and its last test', async () => {
+function runTests(source: string): ReturnType<typeof run> {
   const root = mkdtempSync(join(tmpdir(), 'blocked-files-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   symlinkSync(modules, join(root, 'node_modules'));
@@ -15,18 +15,25 @@ test('a test file with an endless loop ends the test run, and the message names 
     `import { BlockedFiles } from ${JSON.stringify(join(import.meta.dirname, 'blocked-files.ts'))};
     export default { test: { pool: 'forks', reporters: ['default', new BlockedFiles(1000)] } };`,
   );
-  writeFileSync(
-    join(root, 'endless.test.ts'),
-    `import { test } from 'vitest';
-    test('first', () => {});
+  writeFileSync(join(root, 'example.test.ts'), `import { test } from 'vitest';${source}`);
+  return run(process.execPath, [join(modules, 'vitest', 'vitest.mjs'), 'run', '--root', root], { timeoutMs: 25_000 });
+}
+
+test('a test file with an endless loop ends the test run, and the message names the file and its last test', async () => {
+  const ended = await runTests(`
+    test('first', () => {}, 1000);
     test('second', async () => {
       await new Promise((resolve) => setTimeout(resolve, 500));
       for (;;);
-    }, 1000);`,
-  );
+    }, 1000);`);
 
-  const ended = await run(process.execPath, [join(modules, 'vitest', 'vitest.mjs'), 'run', '--root', root], { timeoutMs: 25_000 });
-
-  expect(ended.stderr).toContain('endless.test.ts blocks its process: the last test that ended was "first"');
+  expect(ended.stderr).toContain('example.test.ts blocks its process: the last test that ended was "first"');
   expect(ended.code).toBe(1);
+});
+
+test('a test may use its whole timeout in each attempt, and then fails with its own error', async () => {
+  const ended = await runTests(`test('waits', { timeout: 1500, retry: 1 }, () => new Promise(() => {}));`);
+
+  expect(ended.stderr).toContain('Test timed out in 1500ms');
+  expect(ended.stderr).not.toContain('blocks its process');
 });
