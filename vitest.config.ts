@@ -69,6 +69,8 @@ const projects: Project[] = [
 
   // `npm run campaign NAME`
   { name: 'clients-long', folders: ['test/compatibility/clients/long'], ...withProcesses },
+  // The benchmarks need all cores, so they run after the other files.
+  { name: 'benchmarks', files: ['test/compatibility/clients/long/benchmarks.test.ts'], ...withProcesses, sequence: { groupOrder: 2 } },
   { name: 'clients', folders: ['test/compatibility/clients'], ...withProcesses },
   { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
   { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },

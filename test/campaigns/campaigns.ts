@@ -81,7 +81,7 @@ export const campaigns: NamedPrograms = {
   clients: { summary: "run third-party clients and Kafka's tools against three brokers", command: vitestProject('clients') },
   'clients-long': {
     summary: 'run each client while brokers are killed, Kafka Streams and MirrorMaker 2',
-    command: vitestProject('clients-long'),
+    command: [...vitestProject('clients-long'), '--project', 'benchmarks'],
   },
   'client-versions': {
     summary: 'run old and new versions of each client against three brokers',
