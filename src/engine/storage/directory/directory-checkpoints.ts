@@ -31,8 +31,6 @@ interface DirectoryCheckpointOptions extends Pick<DirectoryCheckpointsOptions, '
    * records, or make followers delete their records.
    */
   readonly isStamped?: boolean;
-  /** Called before the checkpoint file is written, to fsync other files that must be on disk first. */
-  readonly prepare?: () => Promise<void>;
 }
 
 /** One checkpoint file of a data directory. If {@link save} is called several times during a write, a single further write follows. */
@@ -62,12 +60,11 @@ class DirectoryCheckpoint {
   }
 
   async #write(): Promise<void> {
-    const { clock, logs, offsetOf, runDiskOperation: guarded, prepare } = this.#options;
+    const { clock, logs, offsetOf, runDiskOperation: guarded } = this.#options;
     const collected = await clock.scheduler.map(logs(), (log) => {
       const offset = offsetOf(log);
       return offset === undefined ? undefined : { log, entry: this.#entryOf(log, offset) };
     });
-    await prepare?.();
     await guarded(() => {
       // Skip logs that were deleted in the meantime, because a new partition with the same name may already exist.
       const existing = new Set(logs());
@@ -94,11 +91,7 @@ export class DirectoryCheckpoints {
   readonly purgedTombstones: DirectoryCheckpoint;
 
   constructor({ disk, clock, path, logs, runDiskOperation: guarded }: DirectoryCheckpointsOptions) {
-    const saved = (
-      name: string,
-      offsetOf: DirectoryCheckpointOptions['offsetOf'],
-      more?: Pick<DirectoryCheckpointOptions, 'isStamped' | 'prepare'>,
-    ) =>
+    const saved = (name: string, offsetOf: DirectoryCheckpointOptions['offsetOf'], more?: Pick<DirectoryCheckpointOptions, 'isStamped'>) =>
       new DirectoryCheckpoint({
         file: new OffsetCheckpoint(disk, `${path}/${name}`),
         clock,
@@ -107,12 +100,7 @@ export class DirectoryCheckpoints {
         offsetOf,
         ...more,
       });
-    this.recoveryPoints = saved(recoveryPointFile, (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined), {
-      prepare: async () => {
-        const changed = logs().filter((log) => log.epochs.hasUnsavedChanges);
-        await clock.scheduler.forEach(changed, (log) => guarded(() => log.saveEpochs()));
-      },
-    });
+    this.recoveryPoints = saved(recoveryPointFile, (log) => (log.segments.hasFiles ? log.recoveryPoint : undefined));
     this.logStartOffsets = saved(logStartOffsetFile, (log) => undefinedIfZero(log.segments.logStartOffsetToSave), { isStamped: true });
     this.highWatermarks = saved(highWatermarkFile, (log) => (log.segments.hasFiles ? log.highWatermark : undefined));
     this.cleanedOffsets = saved(cleanedOffsetFile, (log) => log.compaction.cleanedOffset);

@@ -27,7 +27,7 @@ test('a clean shutdown does not fsync the files of a log that was saved while it
   const { directory, log } = await createLog(world);
   log.append(batchOf(['one', 'two']), { leaderEpoch: 1, origin: 'client' });
   await log.flush();
-  await log.saveEpochs();
+  await log.syncFiles();
   directory.startHousekeeping();
 
   expect(await countSyncs(world, () => world.clock.advance(30_000)), 'the log may still be in use').toBe(0);

@@ -5,6 +5,7 @@ import {
   DiskError,
   type DiskLock,
   directoryOf,
+  ignoreError,
   type Logger,
   type NameRules,
   nameRulesOf,
@@ -649,7 +650,6 @@ export class LogDirectory {
     const { disk, clock } = this.#host;
     const started = clock.monotonic();
     await undoInterruptedSalvages(disk, this.path);
-    const names = disk.list(this.path);
     const { path, quarantine } = this;
     const logger = this.#logger;
     const { incarnationId, isMigration, isStrict = isMetadataTopic } = this.#options;
@@ -678,7 +678,9 @@ export class LogDirectory {
       isStrict,
       createLog: (partition, recovered) => this.#createLog(partition, recovered),
     });
-    await clock.scheduler.forEach(names, (name) => this.#loadEntry(name, loader));
+    await clock.scheduler.forEach(journal.createdPartitions, (partition) => loader.recreate(partition));
+    await clock.scheduler.forEach(disk.list(path), (name) => this.#loadEntry(name, loader));
+    await loader.syncTopicIds();
     const logs = this.partitions();
     this.monitor.measureFreeSpace();
     const quarantineOutdated = (journalFile: string, logName: string) =>
@@ -767,7 +769,11 @@ export class LogDirectory {
     if (!hasFiles) return;
     const renaming = this.#directorySync
       .run()
-      .then(() => log?.deleted())
+      .then(() => {
+        log?.deleted();
+        // Commit the deletion, or recovery would create the partition again from its creation entry. On a full disk, the next commit does.
+        return this.#journal?.commitDeletions().catch(ignoreError);
+      })
       .finally(() => {
         if (this.#renaming.get(folded) === renaming) this.#renaming.delete(folded);
       });

@@ -1,16 +1,16 @@
 import { DiskError } from '#platform';
 import type { KafkaError } from '#protocol';
 import { syncPartitionMetadata } from '../disk/rewrite-file.ts';
-import { CorruptLogError, FailedWriteError, NoSpaceError } from '../format/errors.ts';
+import { CorruptLogError, FailedWriteError, fsync, LogDirectoryError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import type { LogConfig } from '../format/log-config.ts';
-import { readPartitionMetadata } from '../format/partition-metadata.ts';
+import { createPartitionMetadata, readPartitionMetadata } from '../format/partition-metadata.ts';
 import type { SavedCompaction } from '../log/log-compaction.ts';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog, PartitionLogOptions } from '../log/partition-log.ts';
 import type { Finding } from '../recovery/findings.ts';
 import { inspectDeletedSegments, inspectMissingTopicId, type PartitionFiles, unreadableLog } from '../recovery/inspect-files.ts';
-import type { JournalContent } from '../recovery/inspect-journal.ts';
+import type { CreatedPartition, JournalContent } from '../recovery/inspect-journal.ts';
 import type { Ending } from '../recovery/last-run.ts';
 import type { Owner } from '../recovery/quarantine.ts';
 import { type RecoveredLog, recoverLog } from '../recovery/recover-log.ts';
@@ -74,6 +74,37 @@ export class PartitionLoader {
   }
 
   /**
+   * Gives a new partition its directory and topic id again, if a power failure has lost them. The journal has the acknowledged records of
+   * such a partition. Call this before {@link load}.
+   * @throws LogDirectoryError if the disk is full or fails. The journal is then kept
+   */
+  recreate({ topic, partition, topicId }: CreatedPartition): void {
+    const { ending, checkpoints, host } = this.#options;
+    const { disk } = host;
+    const directory = `${host.path}/${partitionDirectoryName(topic, partition)}`;
+    try {
+      if (disk.stat(directory)) {
+        if (readPartitionMetadata(disk, directory) !== undefined) return;
+        const wasFlushed = (checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n;
+        const { kind } = inspectMissingTopicId({ disk, directory, names: disk.list(directory) }, ending, wasFlushed);
+        if (kind !== 'interruptedCreation' && kind !== 'unflushedPartition') return;
+      }
+    } catch (error) {
+      // Leave an unreadable directory to `load`, which reports it. The journal keeps its entries for a later start.
+      if (error instanceof DiskError) return;
+      throw error;
+    }
+    try {
+      disk.makeDirectory(directory);
+      createPartitionMetadata(disk, directory, topicId);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      const problem = `Acknowledged records cannot be restored from the journal, because creating ${directory} failed: ${error.message}`;
+      throw new LogDirectoryError(host.path, `${problem}. Fix this, and start again. Do not delete the journal.`, { cause: error });
+    }
+  }
+
+  /**
    * Recovers the log of a partition at startup.
    * @returns the log, or a {@link FailedPartition} if its files cannot be used. Undefined if the partition no longer has a directory,
    * because a crash interrupted its creation
@@ -118,10 +149,9 @@ export class PartitionLoader {
    * @returns false if the disk is full
    */
   async saveRecovered(): Promise<boolean> {
-    const { host, ending, repairs } = this.#options;
+    const { host, repairs } = this.#options;
     const { clock, logger } = host;
     try {
-      if (ending !== 'clean') await this.#syncRecovered();
       await clock.scheduler.forEach(this.#unsaved, (log) => log.syncFiles(), { parallel: 64 });
       await this.#saveCheckpoints();
       await clock.scheduler.forEach(this.#deferred, ({ owner, findings }) => repairs.carryOut(owner, findings));
@@ -162,7 +192,7 @@ export class PartitionLoader {
     const purge = purgedTombstones.file.find(topic, partition);
     const purgedTombstonesBefore = purge && (purge.stamp?.topicId ?? topicId) === topicId ? purge.offset : 0n;
     const log = createLog({ topic, partition, topicId, config, cleanedOffset, purgedTombstonesBefore }, recovered);
-    if (ending !== 'clean' || log.segments.hasUnsyncedChanges) this.#unsaved.push(log);
+    if (ending !== 'clean' || log.segments.hasUnsyncedChanges || log.epochs.hasUnsavedChanges) this.#unsaved.push(log);
     const findings = inspectDeletedSegments(files);
     if (findings.length > 0) this.#deferred.push({ owner, findings });
     return log;
@@ -190,18 +220,19 @@ export class PartitionLoader {
 
   /**
    * Fsyncs the topic id files and the data directory. After the broker was killed, they may be only in the page cache. A power failure
-   * could then remove partitions that are already in use (S9). Skips the partition directories, which recovery has already fsynced. Also
-   * skips the topic id of a log with a saved recovery point, because that log's first flush has fsynced it.
+   * could then remove partitions that are already in use (S9). Call this before the journal is deleted. Skips the partition directories,
+   * which recovery has already fsynced. Also skips the topic id of a log with a saved recovery point, because its first sync has fsynced it.
    */
-  #syncRecovered(): Promise<void> {
-    const { host, checkpoints, hadFailure } = this.#options;
+  async syncTopicIds(): Promise<void> {
+    const { host, ending, checkpoints, hadFailure } = this.#options;
+    if (ending === 'clean') return;
     const { path, health } = host;
     const options = { disk: host.disk, copy: hadFailure };
-    return health.runDiskOperation(async () => {
+    await health.runDiskOperation(async () => {
       const isFlushed = ({ topic, partition }: PartitionLog) => (checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n;
       const unflushed = this.#unsaved.filter((log) => !isFlushed(log));
       await host.clock.scheduler.forEach(unflushed, (log) => syncPartitionMetadata(log.directory, options));
-      await host.disk.syncDirectory(path);
+      await fsync(path, () => host.disk.syncDirectory(path));
     });
   }
 

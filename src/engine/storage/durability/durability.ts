@@ -12,8 +12,8 @@
  * 1. an fsync of the log's own files has started after its append, and has succeeded, or
  * 2. a journal frame with the record is fsynced, and all earlier records count.
  *
- * The journal is not used before the partition directory is durable, nor during a truncation, because recovery could not continue the log
- * from it. The journal keeps each record until rule 1 applies to it.
+ * The journal is not used during a truncation, because recovery could not continue the log from it. The journal keeps each record until
+ * rule 1 applies to it. It also keeps the name of a new partition, whose directory becomes durable with the first fsync of its files.
  *
  * Replication and Raft see {@link Durability.flushedOffset}. That is `durableOffset`, except with flush.mode=os, which waives the invariant.
  */
@@ -26,8 +26,10 @@ import { maxOffset, minOffset } from '#protocol';
  * bypass the journal and need its own fsync.
  */
 const maxLogsWithSmallFsyncs = 16;
-/** Appends larger than this multiple of `log.journal.max.append.bytes` always bypass the journal, however many logs are busy. */
+/** Appends larger than this multiple of `log.journal.max.append.bytes` bypass the journal, however many logs are busy. */
 const maxSizeFactor = 3;
+/** The same multiple for a log that was never fsynced. Its first sync also covers the new directory, and so takes several fsyncs. */
+const newLogSizeFactor = 32;
 /**
  * A log file is fsynced in the background when the journal holds this many bytes of that log. Otherwise, all these bytes would be fsynced
  * at once when the journal switches to its other file. New records would then wait for tens of milliseconds.
@@ -73,7 +75,6 @@ export class Durability {
    */
   #deferredOffset = 0n;
   #journaledBytesSinceSync = 0;
-  #isDirectoryDurable: boolean;
   #isTruncating: boolean;
 
   constructor(options: DurabilityOptions) {
@@ -85,7 +86,6 @@ export class Durability {
     this.#durableOffset = options.syncedOffset;
     this.#holeStart = options.syncedOffset;
     this.#holeEnd = options.logEndOffset;
-    this.#isDirectoryDurable = options.logEndOffset > 0n;
     this.#isTruncating = options.isTruncating;
   }
 
@@ -118,7 +118,7 @@ export class Durability {
    * durable.
    */
   get mayDeferWrites(): boolean {
-    return this.#maxJournalAppendBytes !== undefined && this.mode === 'fsync' && this.#isDirectoryDurable && !this.#isTruncating;
+    return this.#maxJournalAppendBytes !== undefined && this.mode === 'fsync' && !this.#isTruncating;
   }
 
   /**
@@ -129,7 +129,8 @@ export class Durability {
    * accepts larger appends
    */
   belongsInJournal(bytes: number, busyLogs: number): boolean {
-    const factor = Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
+    const isNew = this.#syncedOffset === 0n;
+    const factor = isNew ? newLogSizeFactor : Math.min(Math.max(busyLogs / maxLogsWithSmallFsyncs, 1), maxSizeFactor);
     return this.mayDeferWrites && bytes <= this.#maxJournalAppendBytes! * factor;
   }
 
@@ -181,7 +182,6 @@ export class Durability {
    */
   synced(isTruncating: boolean): void {
     this.#syncedOffset = maxOffset(this.#syncedOffset, this.#syncingOffset);
-    this.#isDirectoryDurable ||= this.#syncedOffset > 0n;
     this.#isTruncating = isTruncating;
     if (!this.#needsRecoveryPoint) this.#advance();
   }

@@ -1,5 +1,5 @@
 import { backoffMs, backoffs, type Clock } from '#platform';
-import { KafkaError } from '#protocol';
+import { KafkaError, minOffset } from '#protocol';
 import { awaitLater, type DurationHistogram, Semaphore, type Waiter } from '#util';
 import { NoSpaceError } from '../format/errors.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -47,6 +47,8 @@ export class Flusher {
    */
   readonly waitingLogs = new Set<LogFlusher>();
   readonly #syncs: Semaphore;
+  /** Admits long syncs to {@link #syncs}, so that a short sync never queues behind hundreds of them. */
+  readonly #longSyncs: Semaphore;
   #failure: KafkaError | undefined;
   readonly #busyLogs = new Set<LogFlusher>();
   #previousBusyLogs = 0;
@@ -55,6 +57,7 @@ export class Flusher {
   constructor(options: FlusherOptions) {
     this.options = options;
     this.#syncs = new Semaphore(options.parallelSyncs);
+    this.#longSyncs = new Semaphore(options.parallelSyncs);
   }
 
   get failure(): KafkaError | undefined {
@@ -82,18 +85,21 @@ export class Flusher {
   }
 
   /**
-   * Queues a sync of a log's own files. @param isUrgent true for the metadata log, which bypasses the queue. Leader elections must not wait
-   * for the syncs of thousands of logs
+   * Queues a sync of a log's own files.
+   * @param kind `urgent` for the metadata log, which bypasses the queue. Leader elections must not wait for the syncs of thousands of logs
    */
-  enqueue(log: LogFlusher, isUrgent: boolean): void {
-    const sync = () => (this.#failure ? undefined : log.runSync());
+  enqueue(log: LogFlusher, kind: 'urgent' | 'short' | 'long'): void {
+    const urgent = () => (this.#failure ? undefined : log.runSync());
+    const short = () => this.#syncs.run(urgent);
+    const long = () => this.#longSyncs.run(short);
     // Wait for the next tick, so that one sync covers all appends of the current tick.
-    void this.options.clock.nextTurn().then(() => (isUrgent ? sync() : this.#syncs.run(sync)));
+    void this.options.clock.nextTurn().then({ urgent, short, long }[kind]);
   }
 }
 
 export interface LogFlusherOptions {
   readonly name: string;
+  readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
   readonly segments: Segments;
@@ -101,12 +107,15 @@ export interface LogFlusherOptions {
   readonly syncedOffset: bigint;
   /** Whether each flush fsyncs the log's own files and saves the recovery point; see LogDirectoryOptions.isStrict. */
   readonly isStrict: boolean;
+  /** Makes the leader epochs durable, if they have changed. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
+  readonly saveEpochs: () => Promise<void>;
 }
 
 type Pending = PromiseWithResolvers<void>;
 
 /** The state of the {@link Flusher} for one log: the log's {@link Durability}, and the callers that wait for a flush of the log. */
 export class LogFlusher implements JournaledLog {
+  readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
   readonly durability: Durability;
@@ -114,6 +123,9 @@ export class LogFlusher implements JournaledLog {
   readonly #name: string;
   readonly #segments: Segments;
   readonly #isStrict: boolean;
+  readonly #saveEpochs: () => Promise<void>;
+  /** The records below this offset are fsynced in the log's own files, and their leader epochs are saved. */
+  #savedOffset: bigint;
   /** Callers of {@link flush}, in ascending order of the offset for which they wait. */
   readonly #flushes: { offset: bigint; readonly waiter: Waiter }[] = [];
   #listener: FlushListener | undefined;
@@ -125,14 +137,17 @@ export class LogFlusher implements JournaledLog {
   #isClosed = false;
   #isListed = false;
 
-  constructor(flusher: Flusher, { name, topicId, partition, segments, syncedOffset, isStrict }: LogFlusherOptions) {
+  constructor(flusher: Flusher, { name, topic, topicId, partition, segments, syncedOffset, isStrict, saveEpochs }: LogFlusherOptions) {
     const { journal, maxJournalAppendBytes } = flusher.options;
+    this.topic = topic;
     this.topicId = topicId;
     this.partition = partition;
     this.#flusher = flusher;
     this.#name = name;
     this.#segments = segments;
     this.#isStrict = isStrict;
+    this.#saveEpochs = saveEpochs;
+    this.#savedOffset = syncedOffset;
     this.durability = new Durability({
       syncedOffset,
       logEndOffset: segments.logEndOffset,
@@ -147,10 +162,10 @@ export class LogFlusher implements JournaledLog {
     return this.durability.syncedOffset;
   }
 
-  /** After a crash, recovery checks all batches from this offset on. Earlier segments are on disk with their indexes. */
+  /** After a crash, recovery checks all batches from this offset on. Earlier segments are on disk with their indexes and leader epochs. */
   get recoveryPoint(): bigint {
     const first = this.#isStrict ? undefined : this.#segments.firstUnsyncedOffset;
-    return first !== undefined && first < this.syncedOffset ? first : this.syncedOffset;
+    return minOffset(first ?? this.#savedOffset, this.#savedOffset);
   }
 
   /** Call this after each append. The journal copies `records`. */
@@ -170,6 +185,7 @@ export class LogFlusher implements JournaledLog {
     const to = this.#segments.logEndOffset;
     this.#flusher.options.journal?.forget(this, this.durability.logEndOffset, to);
     this.durability.truncated(to);
+    this.#savedOffset = minOffset(this.#savedOffset, to);
     for (const flush of this.#flushes) if (flush.offset > to) flush.offset = to;
   }
 
@@ -257,7 +273,7 @@ export class LogFlusher implements JournaledLog {
       if (this.#flusher.failure) throw this.#flusher.failure;
       // Do not count a closed log as synced, because the sync of a closed log skips the fsyncs of its directory.
       if (!this.#isClosed) this.durability.synced(this.#segments.isTruncating);
-      if (this.#isStrict && !this.#isClosed) await this.#saveRecoveryPoint();
+      if (!this.#isClosed) await this.#advanceRecoveryPoint();
       callers?.resolve();
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
@@ -274,17 +290,26 @@ export class LogFlusher implements JournaledLog {
   readonly #saveTruncation = async (): Promise<void> => {
     const { journal, saveCheckpoints } = this.#flusher.options;
     await journal?.commit();
+    await this.#saveEpochs();
     await saveCheckpoints();
   };
 
-  async #saveRecoveryPoint(): Promise<void> {
+  /**
+   * Saves the leader epochs after a sync, because recovery trusts them below the recovery point. Each log saves its own, so that the
+   * checkpoint of the recovery points, and with it the metadata log, never waits for the files of other logs.
+   */
+  async #advanceRecoveryPoint(): Promise<void> {
+    // Do not let flushes wait for the leader epochs. Recovery rebuilds them above the recovery point.
+    if (!this.#isStrict) this.#report();
     try {
-      await this.#flusher.options.saveRecoveryPoints();
+      await this.#saveEpochs();
+      if (!this.#segments.isTruncating && !this.#isClosed) this.#savedOffset = this.durability.syncedOffset;
+      if (this.#isStrict) await this.#flusher.options.saveRecoveryPoints();
     } catch (error) {
       // Ignore a full disk. The records are on disk, and recovery can start at the old recovery point.
       if (!(error instanceof NoSpaceError)) throw error;
     }
-    this.durability.recoveryPointSaved();
+    if (this.#isStrict) this.durability.recoveryPointSaved();
   }
 
   /** Notifies the waiting callers and the listener of the flush progress, and starts the next disk operation that is needed. */
@@ -312,7 +337,7 @@ export class LogFlusher implements JournaledLog {
     if (operation === 'commit journal') void flusher.options.journal!.commit();
     if ((operation === 'sync files' || this.#nextSync) && this.#sync === 'idle') {
       this.#sync = 'queued';
-      flusher.enqueue(this, this.#isStrict);
+      flusher.enqueue(this, this.#isStrict ? 'urgent' : this.#segments.needsLongSync ? 'long' : 'short');
     }
     const mayWait = !this.#isClosed || isWanted || this.#sync !== 'idle';
     if (mayWait !== this.#isListed) flusher.waitingLogs[mayWait ? 'add' : 'delete'](this);

@@ -33,8 +33,26 @@ export interface JournalEntry {
   readonly from: bigint;
   /** Log end offset after the change; -1n if the log was deleted. */
   readonly to: bigint;
-  /** The appended record batches. Empty if the log was truncated or deleted. */
+  /** The appended record batches. Empty if the log was created, truncated or deleted. */
   readonly records: Buffer;
+  /**
+   * Set only in a creation entry, which precedes the first records of a log. With the name, recovery can create the partition directory
+   * again. In all other respects, the entry is a truncation to offset 0.
+   */
+  readonly topic?: string | undefined;
+}
+
+/** The value of `from` in a creation entry. Such an entry stores the topic name in place of the records. */
+const createdFrom = -1n;
+const noRecords = Buffer.alloc(0);
+
+export function creationEntry({ topic, topicId, partition }: { topic: string; topicId: string; partition: number }): JournalEntry {
+  return { topicId, partition, from: createdFrom, to: 0n, records: noRecords, topic };
+}
+
+/** Size of the creation entry of a topic's partition. Topic names are ASCII. */
+export function creationEntryBytes(topic: string): number {
+  return entryHeaderBytes + topic.length;
 }
 
 /** Collects the entries of the next frame. Its buffer is reused. */
@@ -61,7 +79,8 @@ export class FrameBuilder {
   }
 
   /** Adds an entry, and copies its records. */
-  add({ topicId, partition, from, to, records }: JournalEntry): void {
+  add({ topicId, partition, from, to, topic, records: batches }: JournalEntry): void {
+    const records = topic === undefined ? batches : Buffer.from(topic);
     const at = this.#length;
     this.#length += entryHeaderBytes + records.length;
     this.#reserve(roundUpToBlocks(this.#length));
@@ -155,8 +174,14 @@ function checksumOf(frame: Buffer): number | undefined {
     let batchAt = at + entryHeaderBytes;
     if (batchAt > end) return undefined;
     covered.add(frame, at, batchAt);
+    // Offsets are never negative, so the sign of `from` identifies a creation entry.
+    const isCreation = frame.readInt8(at + fromAt) < 0;
     at = batchAt + frame.readInt32BE(at + recordsLengthAt);
     if (at < batchAt || at > end) return undefined;
+    if (isCreation) {
+      covered.add(frame, batchAt, at);
+      continue;
+    }
     while (batchAt < at) {
       const size = at - batchAt < recordBatchHeaderSize ? 0 : batchSizeAt(frame, batchAt);
       if (size < recordBatchHeaderSize || size > at - batchAt) return undefined;
@@ -178,7 +203,7 @@ class ChecksummedBytes {
   }
 
   add(source: Buffer, from: number, to: number): void {
-    if (this.#length + to - from > scratch.length) scratch = Buffer.concat([scratch], 2 * scratch.length);
+    if (this.#length + to - from > scratch.length) scratch = Buffer.concat([scratch], 2 * (this.#length + to - from));
     // For so few bytes, a loop is faster than a call of native code.
     for (let at = from; at < to; at++) scratch[this.#length++] = source[at]!;
   }
@@ -190,13 +215,12 @@ export function* entriesOf(frame: Buffer): Generator<JournalEntry> {
   for (let at = frameHeaderBytes; at < end; ) {
     const recordsAt = at + entryHeaderBytes;
     const next = recordsAt + frame.readInt32BE(at + recordsLengthAt);
-    yield {
-      topicId: frame.toString('base64url', at, at + partitionAt),
-      partition: frame.readInt32BE(at + partitionAt),
-      from: frame.readBigInt64BE(at + fromAt),
-      to: frame.readBigInt64BE(at + toAt),
-      records: frame.subarray(recordsAt, next),
-    };
+    const topicId = frame.toString('base64url', at, at + partitionAt);
+    const partition = frame.readInt32BE(at + partitionAt);
+    const from = frame.readBigInt64BE(at + fromAt);
+    yield from === createdFrom
+      ? creationEntry({ topic: frame.toString('utf8', recordsAt, next), topicId, partition })
+      : { topicId, partition, from, to: frame.readBigInt64BE(at + toAt), records: frame.subarray(recordsAt, next) };
     at = next;
   }
 }

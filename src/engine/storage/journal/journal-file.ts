@@ -91,6 +91,7 @@ export class JournalFile {
 
 /** A log whose records are written to the journal. */
 export interface JournaledLog {
+  readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
   /** All records below this offset are on disk in the log's own files. */

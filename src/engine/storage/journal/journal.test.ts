@@ -108,7 +108,7 @@ test('if the journal fails to write a truncation entry, it writes the entry agai
     track: (write) => write().finally(() => delay),
     handleError: (error) => new KafkaError('KAFKA_STORAGE_ERROR', String(error)),
   });
-  const log = { topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
+  const log = { topic: 'orders', topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
   journal.start();
   journal.add(log, 0n, 1n, batchOf(['old']));
   await journal.commit();
@@ -345,7 +345,7 @@ test('if the journal is removed while a commit waits for a slow fsync, the commi
     track: (sync) => sync().then(() => slowSyncs.promise),
     handleError: (error) => new KafkaError('KAFKA_STORAGE_ERROR', String(error)),
   });
-  const log = { topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
+  const log = { topic: 'orders', topicId, partition: 0, syncedOffset: 0n, journaled() {}, notJournaled() {}, async syncFiles() {} };
   journal.start();
   const commits: Promise<void>[] = [];
   for (let offset = 0n; offset < 2n; offset++) {

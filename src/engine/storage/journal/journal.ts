@@ -3,7 +3,7 @@ import type { KafkaError } from '#protocol';
 import { awaitLater, type DurationHistogram } from '#util';
 import type { NoSpaceError } from '../format/errors.ts';
 import { ownFiles } from '../format/own-files.ts';
-import { entriesOf, FrameBuilder } from './frame.ts';
+import { creationEntry, creationEntryBytes, entriesOf, FrameBuilder } from './frame.ts';
 import { type JournaledLog, JournalFile, minGrowthBytes } from './journal-file.ts';
 import { removeJournal } from './read-journal.ts';
 
@@ -118,12 +118,16 @@ export class Journal {
   }
 
   /**
-   * Adds records that were appended to a log. They are on disk after the next {@link commit}.
+   * Adds records that were appended to a log. They are on disk after the next {@link commit}. The first records of a log
+   * follow its creation entry, so that they do not have to wait for the fsyncs of the new partition directory.
    * @param from log end offset before the append @param to log end offset after the append
    * @returns false if the log must fsync its own files, because there is no space or `records` is too large
    */
   add(log: JournaledLog, from: bigint, to: bigint, records: Buffer): boolean {
-    if (!this.#isStarted || this.#failure || !this.#hasSpaceFor(records.length)) return false;
+    const isFirst = from === 0n;
+    const bytes = records.length + (isFirst ? creationEntryBytes(log.topic) : 0);
+    if (!this.#isStarted || this.#failure || !this.#hasSpaceFor(bytes)) return false;
+    if (isFirst) this.#frame.add(creationEntry(log));
     this.#frame.add({ topicId: log.topicId, partition: log.partition, from, to, records });
     this.#added.set(log, to);
     this.#isDirty = true;

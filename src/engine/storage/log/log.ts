@@ -165,6 +165,11 @@ export interface AppendOptions {
   transactionVersion?: number;
   /** True if the batches already have their final offsets. In this case, the first batch must start at the log end offset. */
   hasAssignedOffsets?: boolean;
+  /**
+   * True if the records are acknowledged before their flush (acks=1). They are then written to the page cache at once, so that they survive
+   * the end of the process. This costs one system call per append.
+   */
+  mustSurviveKill?: boolean;
 }
 
 export interface AppendInfo {

@@ -201,13 +201,18 @@ export class PartitionLog implements ReplicaLog {
     return this.epochs.latestEpoch;
   }
 
+  get #isClosed(): boolean {
+    return this.#state === 'closed';
+  }
+
   get failure(): KafkaError | undefined {
     // Create this error only when needed, because thousands of logs may be closed at the same time.
     if (this.#state === 'closed') this.#failure ??= closedLogError(this.name);
     return this.#failure;
   }
 
-  append(input: Buffer | RecordBatch, { origin, leaderEpoch, transactionVersion, hasAssignedOffsets }: AppendOptions): AppendInfo {
+  append(input: Buffer | RecordBatch, options: AppendOptions): AppendInfo {
+    const { origin, leaderEpoch, transactionVersion, hasAssignedOffsets, mustSurviveKill } = options;
     const { producers, epochs, tail } = this.#usableParts();
     const { config, logEndOffset: firstOffset } = this;
     const records = input instanceof RecordBatch ? input.buffer : input;
@@ -243,7 +248,7 @@ export class PartitionLog implements ReplicaLog {
       position += batch.sizeInBytes;
       offset = batch.nextOffset;
     }
-    this.#write(staged, received, now);
+    this.#write(staged, received, now, mustSurviveKill);
     return this.#appendInfo(firstOffset, stampsTime ? now : -1);
   }
 
@@ -481,7 +486,7 @@ export class PartitionLog implements ReplicaLog {
     return replaced;
   }
 
-  /** Creates the files of a new log, and makes them durable. Otherwise, the first append creates them, and the first flush fsyncs them. */
+  /** Creates the files of a new log, and makes them durable. Otherwise, the first append creates them, and the first sync fsyncs them. */
   createFiles(): Promise<void> {
     this.#ownParts().segments.createFiles();
     return this.syncFiles();
@@ -499,13 +504,14 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /** Writes and fsyncs the leader epoch checkpoint, if the leader epochs have changed. */
-  async saveEpochs(): Promise<void> {
+  async #saveEpochs(): Promise<void> {
+    if (this.#isClosed || !this.epochs.hasUnsavedChanges) return;
+    const { disk, health, monitor } = this.#host;
     try {
-      if (this.#state !== 'closed' && this.epochs.hasUnsavedChanges)
-        await this.epochs.save(this.#host.disk, `${this.directory}/${epochCheckpointFile}`);
+      await monitor.trackSync(() => this.epochs.save(disk, `${this.directory}/${epochCheckpointFile}`), 'checkpoint');
     } catch (error) {
       // Ignore errors of a closed log, because its directory may have been renamed.
-      if (this.#state !== 'closed') throw error;
+      if (!this.#isClosed) throw health.handleDiskError(error, this.directory);
     }
   }
 
@@ -515,7 +521,7 @@ export class PartitionLog implements ReplicaLog {
     this.#state = 'closing';
     if (!this.#failure) {
       await this.#saveAll();
-      await this.saveEpochs();
+      await this.#saveEpochs();
     }
     this.halt();
   }
@@ -540,7 +546,8 @@ export class PartitionLog implements ReplicaLog {
 
   #createParts(recovered?: RecoveredLog & SavedCompaction): LogParts {
     const host = this.#host;
-    const { name, directory, topicId, partition, config } = this;
+    const { name, directory, topic, topicId, partition, config } = this;
+    const saveEpochs = () => this.#saveEpochs();
     const segments = new Segments({ host, name, directory, topicId, config }, recovered);
     const { epochs = new EpochCache(), producers = new ProducerStates(), syncedOffset = 0n, purgedTombstonesBefore = 0n } = recovered ?? {};
     const tail = host.cache.tail();
@@ -560,7 +567,7 @@ export class PartitionLog implements ReplicaLog {
         damageScan: this.strict ? undefined : this.damageScan,
         corrupted: (error) => this.markCorrupt(error),
       }),
-      flusher: new LogFlusher(host.flusher, { name, topicId, partition, segments, syncedOffset, isStrict: this.strict }),
+      flusher: new LogFlusher(host.flusher, { name, topic, topicId, partition, segments, syncedOffset, isStrict: this.strict, saveEpochs }),
       compaction: new LogCompaction(segments, host.checkpoints, { cleanedOffset, purgedTombstonesBefore }),
     };
   }
@@ -614,14 +621,14 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /** Appends batches that are staged in the tail cache. */
-  #write(staged: Buffer, batches: readonly RecordBatch[], now: number): void {
+  #write(staged: Buffer, batches: readonly RecordBatch[], now: number, mustSurviveKill = false): void {
     const { segments, tail, epochs, producers, flusher } = this.#parts;
     const { hasFiles } = segments;
     let offset = segments.logEndOffset;
     try {
       const baseOffset = segments.baseOffsetOfNextSegment(batches, staged.length, now);
       if (baseOffset !== undefined) this.#roll(baseOffset, now);
-      segments.append(staged, batches, flusher.durability.mayDeferWrites ? tail.stagedMemory : undefined);
+      segments.append(staged, batches, flusher.durability.mayDeferWrites && !mustSurviveKill ? tail.stagedMemory : undefined);
     } catch (error) {
       tail.discard();
       throw error;
@@ -637,7 +644,7 @@ export class PartitionLog implements ReplicaLog {
     }
     flusher.appended(staged);
     // With flush.mode=os, fsync the topic id of a new partition here, because no flush will do so later.
-    if (!hasFiles && this.#config.flush === 'os') background(segments.syncPartition(), this.#host.logger, 'fsync a new partition', 'debug');
+    if (!hasFiles && this.#config.flush === 'os') this.#syncInBackground();
   }
 
   #appendInfo(firstOffset: bigint, logAppendTimeMs: number): AppendInfo {
@@ -682,7 +689,7 @@ export class PartitionLog implements ReplicaLog {
     const isEarlier = earlier !== undefined && earlier.offset < segments.logEndOffset;
     const encode = () => encodeProducerSnapshot(isEarlier ? earlier.entries : producers.snapshot());
     segments.prepareCleanShutdown({ offset: isEarlier ? earlier.offset : segments.logEndOffset, encode });
-    if (!segments.hasUnsyncedChanges && flusher.syncedOffset >= segments.logEndOffset) return false;
+    if (!segments.hasUnsyncedChanges && flusher.recoveryPoint >= segments.logEndOffset) return false;
     await flusher.syncFiles();
     return true;
   }

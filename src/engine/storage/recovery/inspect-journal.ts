@@ -1,6 +1,7 @@
 import { type Clock, type Disk, type DiskFile, freeMemory } from '#platform';
 import { batchesIn } from '#protocol';
 import { EpochCache } from '../format/epoch-cache.ts';
+import { partitionDirectoryName } from '../format/file-names.ts';
 import { blockBytes, entriesOf, frameHeaderBytes, type JournalEntry, readFrameHeader, roundUpToBlocks } from '../journal/frame.ts';
 import { type JournaledPartition, readKeptEntries } from '../journal/kept-entries.ts';
 import { openJournalFiles, readFrames } from '../journal/read-journal.ts';
@@ -9,6 +10,11 @@ import type { Finding } from './findings.ts';
 const sectorBytes = 512;
 const readBytes = 256 * blockBytes;
 
+/** A partition that got its first records in the last run. Its directory may never have reached the disk. */
+export interface CreatedPartition extends JournaledPartition {
+  readonly topic: string;
+}
+
 /** What the journal of the last run contains. */
 export class JournalContent {
   readonly findings: Finding[] = [];
@@ -16,6 +22,12 @@ export class JournalContent {
   readonly #ranges = new Map<string, { from: bigint; to: bigint }[]>();
   /** The leader epochs of these records, by partition. */
   readonly #epochs = new Map<string, EpochCache>();
+  readonly #created = new Map<string, CreatedPartition>();
+
+  /** The partitions whose creation is in the journal, unless their deletion is there too. */
+  get createdPartitions(): Iterable<CreatedPartition> {
+    return this.#created.values();
+  }
 
   /**
    * Whether the journal has all records of a partition from `offset` up to `upTo`. If so, these records can be appended to a log that ends
@@ -30,8 +42,10 @@ export class JournalContent {
     return this.#epochs.get(`${topicId}-${partition}`)?.epochOf(offset - 1n);
   }
 
-  add({ topicId, partition, from, to, records }: JournalEntry): void {
+  add({ topic, topicId, partition, from, to, records }: JournalEntry): void {
     const key = `${topicId}-${partition}`;
+    if (topic !== undefined) this.#created.set(key, { topic, topicId, partition });
+    if (to < 0n) this.#created.delete(key);
     const ranges = this.#ranges.get(key) ?? [];
     this.#ranges.set(key, ranges);
     if (records.length === 0) for (const range of ranges) range.to = range.to < to ? range.to : to;
@@ -47,7 +61,11 @@ export class JournalContent {
 /** Reads the journal of the last run, and finds the frames that cannot be replayed. */
 export async function inspectJournal(disk: Disk, clock: Clock, directory: string): Promise<JournalContent> {
   const content = new JournalContent();
-  for await (const entry of readKeptEntries(disk, directory)) content.add(entry);
+  for await (const entry of readKeptEntries(disk, directory)) {
+    // Ignore the creation of an unreadable log whose directory is gone, because no entry records the deletion of such a log.
+    const isDeleted = entry.topic !== undefined && !disk.stat(`${directory}/${partitionDirectoryName(entry.topic, entry.partition)}`);
+    if (!isDeleted) content.add(entry);
+  }
   const { scheduler } = clock;
   const files = openJournalFiles(disk, directory);
   const add = (kind: Finding['kind'], path: string, from: number, to: number) =>

@@ -234,6 +234,11 @@ export class Segments {
     return hasUnsyncedFiles || this.#isTruncating || this.#isDirectoryUnsynced || this.#snapshots.hasUnwritten;
   }
 
+  /** Whether {@link sync} needs several fsyncs in a row, because the log is new, was truncated or has a new segment. */
+  get needsLongSync(): boolean {
+    return this.#isPartitionUnsynced || this.#isTruncating || this.#unsynced.size > 0;
+  }
+
   /** Base offset of the first inactive segment that is not completely on disk; undefined if there is none. */
   get firstUnsyncedOffset(): bigint | undefined {
     return this.#unsynced.size === 0 ? undefined : this.#list.find((segment) => this.#unsynced.has(segment))?.baseOffset;
@@ -363,8 +368,8 @@ export class Segments {
 
   /**
    * Appends batches to the active segment. If this method throws, nothing was appended.
-   * @param memory the memory that contains `bytes`. If it is given, the write may be deferred. Otherwise, the bytes are in the page cache
-   * when this method returns
+   * @param memory the memory that contains `bytes`. If it is given, the write may be deferred. Otherwise, the whole log is in the page
+   * cache when this method returns
    */
   append(bytes: Buffer, batches: readonly RecordBatch[], memory: BlockMemory | undefined): void {
     this.createFiles();
@@ -372,6 +377,7 @@ export class Segments {
     const { writes } = this.#host;
     this.#isActiveFileUnsynced = true;
     try {
+      if (memory === undefined) for (const segment of this.#unsynced) segment.openFile!.writeNow();
       if (memory !== undefined && writes.accepts(bytes.length)) this.#activeFile!.append(bytes, memory, writes);
       else this.#activeFile!.write([bytes], active.size);
     } catch (error) {
@@ -549,7 +555,7 @@ export class Segments {
    * point
    */
   async sync(saveTruncation: () => Promise<void>): Promise<void> {
-    if (this.#isPartitionUnsynced && this.hasFiles) await this.syncPartition();
+    if (this.#isPartitionUnsynced && this.hasFiles) await this.#syncPartition();
     if (this.#isClosed || !this.hasFiles) return;
     const inactive = [...this.#unsynced];
     const indexed = this.#mustSaveActiveIndexes ? [...inactive, this.active] : inactive;
@@ -583,10 +589,9 @@ export class Segments {
   }
 
   /**
-   * Fsyncs the topic id file and the directory name of a new partition. Topic creation skips this, because thousands of fsyncs would take
-   * many seconds.
+   * Fsyncs the topic id file and the directory name of a new partition. Until then, the journal can create the partition again.
    */
-  async syncPartition(): Promise<void> {
+  async #syncPartition(): Promise<void> {
     const { disk, monitor, syncDataDirectory } = this.#host;
     await this.#syncDirectory();
     await this.#syncUnlessClosed(() => monitor.trackSync(() => syncPartitionMetadata(this.#directory, { disk, copy: false })));
