@@ -3,7 +3,7 @@ import { backoffMs, backoffs, type Clock, type Logger, NetworkError, sleep, type
 import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequestInput, FetchResponse } from '#protocol/apis/fetch.ts';
 import { CorruptLogError, LogStartWithinBatchError, NoSpaceError, OffsetGapError } from '#storage';
-import { andThen, awaitLater, type MaybePromise, orElse } from '#util';
+import { awaitLater, type MaybePromise, type Waiter } from '#util';
 import { type FetchPosition, FetchSession } from './fetch-session.ts';
 import { CommittedRecordsMissingError, type FetchedRecords, type Follower } from './follower.ts';
 import type { LogChanges } from './log-changes.ts';
@@ -53,6 +53,11 @@ type PartitionResponse = FetchResponse['responses'][number]['partitions'][number
 
 /** Delay before new partitions are fetched for the first time, so that one fetch request can add many new partitions. */
 const newPartitionsDelayMs = 2;
+/**
+ * Maximum time that a fetch waits for the disk work of the previous response. Most flushes share one fsync of the journal, so a short wait
+ * lets one request confirm them all.
+ */
+const maxDiskWaitMs = 100;
 const noRecords = Buffer.alloc(0);
 /**
  * The longest backoff of a partition, as a multiple of replica.fetch.backoff.ms. The backoff grows because the leader may still be opening
@@ -69,9 +74,10 @@ const firstWarningMs = 15_000;
 const warningIntervalMs = 60_000;
 
 /**
- * Fetches records from one leader broker, for all local replicas that follow it. Repeats three steps: fetch, append and fsync. The next
- * fetch must wait for the fsync, because the fetch offset tells the leader that all earlier records are flushed on this broker. The
- * partitions in a response are flushed in parallel. Partitions without changes are skipped, so idle partitions cost nothing.
+ * Fetches records from one leader broker, for all local replicas that follow it. Each partition repeats three steps: fetch, append and
+ * fsync. Its next fetch must wait for the fsync, because the fetch offset tells the leader that all earlier records are flushed on this
+ * broker. A partition whose flush or truncation takes long leaves the fetch session until it is done, so that the others continue.
+ * Partitions without changes are skipped, so idle partitions cost nothing.
  */
 export class ReplicaFetcher {
   readonly leaderId: number;
@@ -81,6 +87,12 @@ export class ReplicaFetcher {
   readonly #partitions = new Map<Partition, () => void>();
   /** Partitions whose fetch position has changed since the last request. */
   readonly #changed = new Set<Partition>();
+  /** Partitions whose flush or truncation is running. */
+  readonly #diskWork = new Set<Partition>();
+  /** The part of {@link #diskWork} that no fetch has waited for yet. Each flush or truncation may delay only one fetch. */
+  readonly #newDiskWork = new Set<Partition>();
+  /** Ends the wait for {@link #newDiskWork}; undefined outside this wait. */
+  #endDiskWait: (() => void) | undefined;
   /** Number of consecutive errors, by partition. */
   readonly #failures = new Map<Partition, number>();
   /** Monotonic time of the next warning, while all requests fail. */
@@ -98,6 +110,11 @@ export class ReplicaFetcher {
 
   get hasNoPartitions(): boolean {
     return this.#partitions.size === 0;
+  }
+
+  /** Whether the last request to the leader has failed, so that this broker has evidence that it cannot reach the leader. */
+  get isFailing(): boolean {
+    return this.#warnAt !== undefined && this.#session.size > 0;
   }
 
   /** Starts to fetch a partition from this leader immediately, even if another fetch is waiting for its response. */
@@ -125,6 +142,11 @@ export class ReplicaFetcher {
     }
   }
 
+  /** Fetches a partition again after its backoff or its disk work, unless it was removed in the meantime. */
+  #resume(partition: Partition): void {
+    if (this.#partitions.has(partition)) this.#startFetching(partition);
+  }
+
   remove(partition: Partition): void {
     this.#partitions.get(partition)?.();
     this.#partitions.delete(partition);
@@ -149,6 +171,7 @@ export class ReplicaFetcher {
     const { settings } = this.#options;
     try {
       while (!this.#closed && this.#partitions.size > 0) {
+        await this.#flushChanged();
         while (this.#changed.size > 0) await this.#updatePositions();
         if (this.#closed) return;
         this.#excludeThrottled();
@@ -160,18 +183,57 @@ export class ReplicaFetcher {
     }
   }
 
-  /** Flushes the logs of changed partitions and adds their new fetch positions to the next request. */
-  async #updatePositions(): Promise<void> {
+  /** Flushes the logs of changed partitions, and waits a short time for these flushes and for truncations. */
+  async #flushChanged(): Promise<void> {
+    const { clock } = this.#options;
     // Wait for the next iteration of the event loop, so that the appends of other requests and fetches in this iteration share the fsync.
-    if ([...this.#changed].some(isDirty)) await this.#options.clock.nextTurn();
-    const changed = [...this.#changed];
-    this.#changed.clear();
-    for (const [partition, error] of await flushAll(changed.filter(isDirty))) this.#handleFailure(partition, error);
+    if (this.#changed.values().some(isDirty)) await clock.nextTurn();
+    for (const partition of this.#changed) this.#flushIfDirty(partition);
+    if (this.#newDiskWork.size === 0) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = clock.after(maxDiskWaitMs, (this.#endDiskWait = resolve));
+    await promise;
+    timer.cancel();
+    this.#endDiskWait = undefined;
+    this.#newDiskWork.clear();
+  }
+
+  #flushIfDirty(partition: Partition): void {
+    if (isDirty(partition) && !this.#diskWork.has(partition)) partition.log.flushFor(this.#startDiskWork(partition));
+  }
+
+  /** Keeps a partition out of the next requests until the returned waiter is resolved or rejected. */
+  #startDiskWork(partition: Partition): Waiter {
+    this.#diskWork.add(partition);
+    this.#newDiskWork.add(partition);
+    const end = () => {
+      this.#diskWork.delete(partition);
+      this.#newDiskWork.delete(partition);
+      if (this.#newDiskWork.size === 0) this.#endDiskWait?.();
+    };
+    return {
+      resolve: () => {
+        if (this.#endDiskWait === undefined) this.#resume(partition);
+        else this.#changed.add(partition);
+        end();
+      },
+      reject: (error) => {
+        this.#handleFailure(partition, error);
+        end();
+      },
+    };
+  }
+
+  /** Adds the new fetch positions of changed partitions to the next request. Leaves out the partitions that wait for the disk. */
+  async #updatePositions(): Promise<void> {
     const { scheduler } = this.#options.clock;
-    for (const partition of changed) {
-      const { following: follower, log } = partition;
-      if (!this.#partitions.has(partition) || follower?.leaderId !== this.leaderId) this.#removeFromSession(partition);
-      else if (log.flushedOffset === log.logEndOffset) this.#session.set(fetchPositionOf(partition, follower));
+    for (const partition of this.#changed) {
+      this.#changed.delete(partition);
+      const { following: follower } = partition;
+      const isFollowing = this.#partitions.has(partition) && follower?.leaderId === this.leaderId;
+      if (isFollowing) this.#flushIfDirty(partition);
+      if (isFollowing && !isDirty(partition) && !this.#diskWork.has(partition)) this.#session.set(fetchPositionOf(partition, follower));
+      else this.#removeFromSession(partition);
       // Yield to the event loop if necessary. A partition that changes in the meantime is updated again before the next fetch.
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
@@ -233,32 +295,34 @@ export class ReplicaFetcher {
     }
   }
 
-  /** Applies a fetch response: appends the records of all partitions. {@link #updatePositions} then flushes all logs together. */
+  /** Applies a fetch response: appends the records of all partitions, and starts truncations. Does not wait for the disk. */
   async #applyResponse({ responses }: FetchResponse): Promise<void> {
     const { scheduler } = this.#options.clock;
-    const work: Promise<void>[] = [];
     for (const { topicId, partitions } of responses) {
       for (const partitionResponse of partitions) {
         const requested = this.#session.get(topicId, partitionResponse.partitionIndex);
         if (requested === undefined) continue;
         this.#changed.add(requested.replica);
         this.#options.throttle.count(requested.replica, partitionResponse.records?.length ?? 0);
-        const applying =
-          this.#partitions.has(requested.replica) && isCurrent(requested) ? this.#applyPartition(requested, partitionResponse) : undefined;
-        if (applying !== undefined) work.push(awaitLater(applying));
+        if (this.#partitions.has(requested.replica) && isCurrent(requested)) this.#applyPartition(requested, partitionResponse);
         const pause = scheduler.pause();
         if (pause !== undefined) await pause;
       }
     }
-    await Promise.all(work);
   }
 
-  #applyPartition(requested: RequestedPosition, response: PartitionResponse): MaybePromise<void> {
+  #applyPartition(requested: RequestedPosition, response: PartitionResponse): void {
     const { replica } = requested;
-    return orElse(
-      () => andThen(applyFetchResponse(requested, response), () => void this.#failures.delete(replica)),
-      (error) => void this.#handleFailure(replica, error),
-    );
+    try {
+      const applying = applyFetchResponse(requested, response);
+      if (applying === undefined) return void this.#failures.delete(replica);
+      // Leave the session now, so that a second response cannot change the log during this work.
+      this.#removeFromSession(replica);
+      const { resolve, reject } = this.#startDiskWork(replica);
+      applying.then(() => void this.#failures.delete(replica)).then(resolve, reject);
+    } catch (error) {
+      this.#handleFailure(replica, error);
+    }
   }
 
   /** Schedules a retry for a partition that has failed, so that the other partitions continue. */
@@ -300,9 +364,7 @@ export class ReplicaFetcher {
   #excludeFor(partition: Partition, pauseMs: number): void {
     this.#changed.delete(partition);
     this.#removeFromSession(partition);
-    this.#options.clock.after(pauseMs, () => {
-      if (this.#partitions.has(partition)) this.#startFetching(partition);
-    });
+    this.#options.clock.after(pauseMs, () => this.#resume(partition));
   }
 
   #removeFromSession({ topicId, index }: Partition): void {
@@ -319,25 +381,6 @@ export class ReplicaFetcher {
 
 function isDirty({ log }: Partition): boolean {
   return log.flushedOffset < log.logEndOffset;
-}
-
-/** Flushes the logs of partitions in parallel. @returns the error of each partition whose flush has failed */
-function flushAll(partitions: readonly Partition[]): Promise<[Partition, unknown][]> {
-  return new Promise((resolveAll) => {
-    const failures: [Partition, unknown][] = [];
-    let pending = partitions.length;
-    const resolve = () => {
-      if (--pending === 0) resolveAll(failures);
-    };
-    if (pending === 0) resolveAll(failures);
-    for (const partition of partitions) {
-      const reject = (error: unknown) => {
-        failures.push([partition, error]);
-        resolve();
-      };
-      partition.log.flushFor({ resolve, reject });
-    }
-  });
 }
 
 /** Whether the replica still follows the same leader, and its log still ends at the requested fetch offset. */

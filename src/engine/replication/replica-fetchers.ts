@@ -37,6 +37,11 @@ export class ReplicaFetchers {
     }
   }
 
+  /** Ids of the leaders whose last fetch has failed. */
+  get unreachableLeaders(): number[] {
+    return [...this.#byLeader.values()].filter(({ isFailing }) => isFailing).map(({ leaderId }) => leaderId);
+  }
+
   /** Delays the first fetch of a new partition until all new partitions are open. Call this before {@link fetchFromLeader}. */
   deferNewPartition(partition: Partition): void {
     this.#deferred?.add(partition);
