@@ -111,6 +111,8 @@ export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof add
     explainReadOnly: options.bucket && ((partition, step) => later.backup().explainReadOnly(partition, step)),
     brokerEpoch: () => later.membership().brokerEpoch,
     hasBrokerSession: () => later.membership().lifecycle.hasBrokerSession,
+    cutOffFollowers: () => later.membership().lifecycle.cutOffFollowers,
+    isKnownToBeDead: (brokerId) => later.membership().deadBrokerDetector.isKnownToBeDead(brokerId),
     isCurrentIncarnation: (applied) => later.membership().isRegisteredIn(applied),
     onFatalError: onFatal,
   });

@@ -50,7 +50,7 @@ export interface BrokerServices extends AdvertisedCluster, Pick<GroupServiceOpti
   readonly goals: Pick<GoalService, 'runner'>;
   readonly backup: Pick<BackupService, 'participant' | 'monitor' | 'awaitUpload'>;
   readonly replicaManager: ReplicaManager;
-  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived' | 'isKnownToBeDead'>;
+  readonly deadBrokerDetector: Pick<DeadBrokerDetector, 'heartbeatReceived'>;
   readonly newTopics: NewTopics;
   /** Memory for requests and responses. */
   readonly memory: MemoryBudget;
@@ -110,7 +110,7 @@ export type LoginDependencies = Uses<'audit' | 'clientLogins' | 'certificates'>;
 export type MembershipDependencies = AdvertisedCluster & Uses<'raft' | 'roles' | 'startup' | 'brokerAuthenticator'>;
 export type ShareDependencies = AdvertisedBrokers &
   Uses<'random' | 'partitions' | 'groups' | 'share' | 'topicCreator' | 'responses' | 'testOverrides' | 'hasBrokerSession'>;
-export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'deadBrokerDetector' | 'topicCreator'>;
+export type TopicDependencies = AdvertisedCluster & Uses<'partitions' | 'topicCreator'>;
 export type TransactionDependencies = Uses<
   'audit' | 'partitions' | 'coordinators' | 'groups' | 'transactions' | 'transactionVerifier' | 'producerIds' | 'topicCreator'
 >;

@@ -257,6 +257,8 @@ function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderCo
     brokerEpoch: () => 100n,
     mayJoinIsr: () => true,
     hasBrokerSession: () => true,
+    cutOffFollowers: () => [],
+    isKnownToBeDead: () => false,
     slowReplicaRole: () => undefined,
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: lagMs,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { compareLogPositions, type LogPosition, type PartitionImage } from '#metadata';
+import { maxOffset } from '#protocol';
 import { type FetchProgress, FollowerProgress } from './follower-progress.ts';
 import { Handover, type Urgency } from './handover.ts';
 import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState } from './isr-state.ts';
@@ -37,6 +38,10 @@ export interface LeaderContext {
   mayJoinIsr(brokerId: number, brokerEpoch?: bigint): boolean;
   /** Whether this broker's session with the controller is active, so that no other broker takes over its partitions. */
   hasBrokerSession(): boolean;
+  /** Ids of the brokers that reach the controller, and have told it that their fetches from this broker fail. */
+  cutOffFollowers(): readonly number[];
+  /** Whether the address of a broker has recently refused a connection. */
+  isKnownToBeDead(brokerId: number): boolean;
   /** See `ReplicaManager.handOverAll`. */
   isStopping?(): boolean;
   /** Returns whether a follower with a slow disk is needed in this ISR. Returns undefined if the follower's disk is not slow. */
@@ -83,8 +88,6 @@ export class Leader {
   #replacement: (InSyncReplica & { readonly at: number }) | undefined;
   /** Whether this leader may propose an ISR that excludes itself. False after the controller has rejected such a proposal. */
   #mayStepDown = true;
-  /** Start of the period in which the followers reach the controller, but do not fetch from this leader. */
-  #unreachableSince: number | undefined;
   /** The partition metadata that requests a handover (a planned leader change). */
   #plan: Leadership | undefined;
   #handover: Handover | undefined;
@@ -133,9 +136,13 @@ export class Leader {
     return this.#replacement?.brokerId;
   }
 
-  /** Whether {@link proposeShrinkage} suspects that no follower can connect to this leader. If so, call that method again soon. */
-  get seemsUnreachable(): boolean {
-    return this.#unreachableSince !== undefined;
+  /** Whether this leader has decided to give up the partition, so that the controller may elect another replica at any moment. */
+  get isSteppingDown(): boolean {
+    return this.#replacement !== undefined || this.#handover?.state === 'proposed' || this.#proposesToLeaveIsr;
+  }
+
+  get #proposesToLeaveIsr(): boolean {
+    return this.#isr.proposal?.isr.every(({ brokerId }) => brokerId !== this.#context.nodeId) === true;
   }
 
   /**
@@ -177,7 +184,7 @@ export class Leader {
 
   /** Called when the controller has definitely rejected an ISR change. */
   dropRejectedIsr(): void {
-    if (this.#isr.proposal?.isr.every(({ brokerId }) => brokerId !== this.#context.nodeId)) {
+    if (this.#proposesToLeaveIsr) {
       this.#mayStepDown = false;
       this.#replacement = undefined;
     }
@@ -258,9 +265,11 @@ export class Leader {
     return this.#followers.some(isAwaited);
   }
 
-  /** Whether a follower in the ISR still fetches, so that a handover can succeed. */
-  hasLiveSuccessor(now: number): boolean {
-    return this.maximalIsr.some((id) => this.progressOf(id) !== undefined && !this.#isSilent(id, now));
+  /** Whether a handover may still succeed, because some follower in the ISR is neither dead nor cut off. A silent one may wait for its disk. */
+  get hasLiveSuccessor(): boolean {
+    const context = this.#context;
+    const isLive = (id: number) => !context.isKnownToBeDead(id) && !context.cutOffFollowers().includes(id);
+    return this.maximalIsr.some((id) => this.progressOf(id) !== undefined && isLive(id));
   }
 
   #findUrgency(): Urgency | undefined {
@@ -300,27 +309,21 @@ export class Leader {
 
   /**
    * Proposes to remove followers from the ISR if they have not caught up for replica.lag.time.max.ms. Also removes followers that fetch
-   * below the high watermark, because they have lost committed records. Followers that reach the controller but do not fetch probably
-   * cannot connect to this leader. If removing them would leave too few replicas, the leader proposes to remove itself instead. This is
-   * safe, because they are still in the ISR and have all committed records.
+   * below the high watermark, because they have lost committed records. If the followers cannot reach this leader, and the partition needs
+   * them, the leader proposes to remove itself instead. The new ISR then has only followers with all acknowledged records (P17).
+   * @param acknowledgedOffset this broker may have acknowledged the records below this offset with acks=1, also in earlier leader epochs
    */
-  proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
-    const isUnreachable = this.#watchReachability(now);
+  proposeShrinkage(log: LogOffsets, now: number, acknowledgedOffset = this.acknowledgedOffset): IsrProposal | undefined {
     if (this.#isr.proposal !== undefined) return undefined;
-    const hasLostRecords = (id: number) => {
-      const offset = this.progressOf(id)?.logEndOffset ?? -1n;
-      return offset >= 0n && offset < log.highWatermark;
-    };
     const stays = (id: number) =>
       id === this.#context.nodeId ||
-      (!hasLostRecords(id) && this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
-    const { isr } = this.#isr;
-    if (isr.every(stays)) return isUnreachable ? this.#propose(isr.filter((id) => id !== this.#context.nodeId)) : undefined;
-    const staying = isr.filter(stays);
-    const isWritable = staying.length >= this.#context.minInsyncReplicas(this.#partition);
-    const cutOff = isr.filter((id) => !stays(id) && !hasLostRecords(id) && this.#isSilent(id, now) && this.#context.mayJoinIsr(id));
-    if (isWritable || cutOff.length === 0 || !this.#mayStepDown) return this.#propose(staying);
-    return this.#propose([...staying.filter((id) => id !== this.#context.nodeId), ...cutOff]);
+      (!this.#hasLostRecords(id, log) &&
+        this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
+    const staying = this.isr.filter(stays);
+    const hasAcknowledged = (id: number) => maxOffset(this.progressOf(id)!.logEndOffset, log.highWatermark) >= acknowledgedOffset;
+    const successors = this.#findBetterLeaders(staying, log, now).filter(hasAcknowledged);
+    if (successors.length > 0) return this.#propose(successors);
+    return staying.length < this.isr.length ? this.#propose(staying) : undefined;
   }
 
   /**
@@ -369,25 +372,30 @@ export class Leader {
   }
 
   /**
-   * Checks whether this leader is unreachable: no follower has connected for replica.lag.time.max.ms, and the followers could accept writes
-   * without this leader. Follower lag cannot reveal this in an idle partition. A transaction coordinator's partition, for example, may be
-   * idle only because other brokers cannot reach its leader.
+   * Finds the in-sync followers that would serve the partition better than this leader, because they cannot reach it. Silence alone is no
+   * evidence of that, because a follower may be waiting for its disk. The follower must also have reported that its fetches fail.
+   * @param staying the members of the ISR that do not lag
    */
-  #watchReachability(now: number): boolean {
+  #findBetterLeaders(staying: readonly number[], log: LogOffsets, now: number): readonly number[] {
     const context = this.#context;
-    const others = this.isr.filter((id) => id !== context.nodeId);
-    // A follower that has never fetched may still be creating its log.
-    const isCutOff = (id: number) => this.#isSilent(id, now) && this.progressOf(id)!.logEndOffset >= 0n && context.mayJoinIsr(id);
-    const canTakeOver = others.every(isCutOff) && others.length >= Math.max(2, context.minInsyncReplicas(this.#partition));
-    if (!canTakeOver || !this.#mayStepDown || !context.hasBrokerSession()) {
-      this.#unreachableSince = undefined;
-      return false;
+    const reporting = context.cutOffFollowers();
+    if (reporting.length === 0 || !this.#mayStepDown) return [];
+    const isCutOff = (id: number, forMs?: number) => reporting.includes(id) && this.#isSilent(id, now, forMs) && context.mayJoinIsr(id);
+    const followers = this.isr.filter((id) => id !== context.nodeId && !this.#hasLostRecords(id, log));
+    const minimum = context.minInsyncReplicas(this.#partition);
+    if (staying.length < this.isr.length) {
+      const cutOff = followers.filter((id) => !staying.includes(id) && isCutOff(id));
+      return staying.length >= minimum || cutOff.length === 0 ? [] : [...followers.filter((id) => staying.includes(id)), ...cutOff];
     }
-    // Wait longer than the broker session timeout before this leader counts as unreachable. That gives live followers time to fetch again
-    // after a pause of this process. It also gives the controller time to fence dead followers.
-    this.#unreachableSince ??= now;
-    const isConfirmed = now - this.#unreachableSince > 1.5 * context.maxSilenceMs;
-    return isConfirmed && others.every((id) => this.#isSilent(id, now, context.replicaLagTimeMaxMs));
+    // Leave an idle partition too, although nobody lags. A transaction coordinator's partition, for example, may be idle only because other
+    // brokers cannot reach its leader.
+    const canTakeOver = followers.length >= Math.max(2, minimum) && followers.every((id) => isCutOff(id, context.replicaLagTimeMaxMs));
+    return canTakeOver ? followers : [];
+  }
+
+  #hasLostRecords(id: number, log: LogOffsets): boolean {
+    const offset = this.progressOf(id)?.logEndOffset ?? -1n;
+    return offset >= 0n && offset < log.highWatermark;
   }
 
   #isSilent(id: number, now: number, forMs = this.#context.maxSilenceMs): boolean {

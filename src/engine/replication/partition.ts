@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Clock, ignoreError, type Logger } from '#platform';
-import { KafkaError, maxOffset, RecordBatch } from '#protocol';
+import { KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import {
   type AppendInfo,
   type AppendOptions,
@@ -29,11 +29,11 @@ import type { ValidatedBatch, ValidatedBytes } from './validated-batch.ts';
 /** Result of an append to the log of the leader. */
 export interface AppendResult {
   readonly info: AppendInfo;
-  /** Whether the records may be acknowledged only after they are committed. If so, the `CommitWait` of the append reports the outcome. */
+  /** Whether the records may not be acknowledged yet. If so, the `CommitWait` of the append reports the outcome. */
   readonly mustWait: boolean;
 }
 
-/** Waits for the records of an append. Resolved when they are committed, and rejected if this leader cannot commit them. */
+/** Waits for the records of an append. Resolved when they may be acknowledged, and rejected if this leader cannot commit them. */
 export interface CommitWait extends Waiter {
   /** After this time, the wait is rejected with REQUEST_TIMED_OUT, although the records may still be committed. */
   readonly timeoutMs: number;
@@ -112,10 +112,16 @@ export class Partition implements FlushListener {
   #roleChanges = 0;
   #closed = false;
   readonly #trust: LogTrust;
+  /**
+   * This broker may have acknowledged the records below this offset with acks=1, and no other leader has confirmed them since. After a
+   * restart, that is true for the whole log.
+   */
+  #acknowledgedOffset: bigint;
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
     this.#trust = new LogTrust(options.log.logEndOffset > options.log.logStartOffset);
+    this.#acknowledgedOffset = options.log.logEndOffset;
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -157,12 +163,23 @@ export class Partition implements FlushListener {
 
   /**
    * Whether this leader has lost its lease. It has then lost contact with the controller and with at least one in-sync follower. Such a
-   * leader cannot commit records, and another broker may already have replaced it. The leader rejects writes, so that producers refresh
-   * their metadata. Reads continue.
+   * leader cannot commit records, and another broker may already have replaced it. The leader rejects writes with acks=all, so that
+   * producers refresh their metadata. Reads continue.
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
     return leader !== undefined && leader.followers.length > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
+  }
+
+  /**
+   * Whether another broker may have replaced this leader: it has lost its lease, and some other replica may be running. The leader then
+   * rejects all writes. If the other replicas are dead, writes with acks=1 continue, as in Apache Kafka.
+   */
+  get mayBeReplaced(): boolean {
+    if (this.#leader === undefined || this.#host.hasBrokerSession()) return false;
+    // Check all followers, and before the lease is lost, because each check runs in the background.
+    const running = this.#leader.followers.filter(({ brokerId }) => !this.#host.isKnownToBeDead(brokerId));
+    return running.length > 0 && this.hasLostLease;
   }
 
   /**
@@ -238,9 +255,9 @@ export class Partition implements FlushListener {
     return this.#leader !== undefined && this.highWatermark < this.#leader.startOffset;
   }
 
-  /** Whether produce requests with acks=all are waiting for their records to be committed. */
+  /** Whether produce requests are waiting for their acknowledgement. */
   get hasWaitingProducers(): boolean {
-    return this.#createdWrites !== undefined && this.#createdWrites.producers.size > 0;
+    return this.#createdWrites !== undefined && this.#createdWrites.producers.size + this.#createdWrites.held.size > 0;
   }
 
   /**
@@ -340,7 +357,7 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns.
+   * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns. With acks=1, it is in the page cache.
    * @param wait used only if the result has `mustWait`, and never before this method returns
    * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the log rejects the batch or the disk is full. In all these cases, nothing was
    * appended.
@@ -536,16 +553,9 @@ export class Partition implements FlushListener {
     this.#pauseEnded = undefined;
   }
 
-  /**
-   * Checks whether a batch may be appended during a handover.
-   * @returns the acks value to use for the batch. acks=1 becomes acks=all if the controller may already have elected the next leader,
-   * because uncommitted records could then be lost
-   * @throws HandoverError
-   */
-  #admitDuring(handover: Handover, acks: number): number {
-    const now = this.#now();
-    if (!handover.refusesRecords(now)) return handover.state === 'proposed' && acks === 1 ? -1 : acks;
-    throw new HandoverError(this.name, handover.isPausing(now) ? (this.#pauseEnded ??= Promise.withResolvers()).promise : undefined);
+  #handoverError(handover: Handover): HandoverError {
+    const ended = handover.isPausing(this.#now()) ? (this.#pauseEnded ??= Promise.withResolvers()).promise : undefined;
+    return new HandoverError(this.name, ended);
   }
 
   #assertHasReplica(brokerId: number): void {
@@ -620,7 +630,7 @@ export class Partition implements FlushListener {
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
     this.#createdWrites?.expire(this.#now());
-    if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
+    if (this.hasWaitingProducers && this.hasLostLease) this.#writes().failProducers(this.#lostLeaseError());
     this.#stepDown();
     // Recompute the high watermark periodically. A follower that is about to join the ISR can hold it back, but only for a limited time.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
@@ -647,15 +657,15 @@ export class Partition implements FlushListener {
 
   #append(
     records: Buffer | RecordBatch,
-    requestedAcks: number,
+    acks: number,
     wait: CommitWait | undefined,
     origin: AppendOptions['origin'],
     transactionVersion: number,
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;
-    if (this.hasLostLease) throw this.#lostLeaseError();
-    const acks = leader.handover === undefined ? requestedAcks : this.#admitDuring(leader.handover, requestedAcks);
+    if (acks === -1 ? this.hasLostLease : this.mayBeReplaced) throw this.#lostLeaseError();
+    if (leader.handover?.refusesRecords(this.#now())) throw this.#handoverError(leader.handover);
     const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
     // During a restore, reject all other appends: even a transaction marker would take the offset of a restored record. Producers and
@@ -668,17 +678,33 @@ export class Partition implements FlushListener {
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
     if (leader.followers.length > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
-    const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
+    const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion, mustSurviveKill: acks === 1 });
     if (!info.duplicate) {
       this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;
       this.traffic.bytesIn += records instanceof RecordBatch ? records.sizeInBytes : records.length;
     }
-    const mustWait = acks === -1 && info.lastOffset >= this.highWatermark;
-    if (mustWait && wait !== undefined) this.#writes().producers.add(info.lastOffset, this.#now() + wait.timeoutMs, wait);
-    if (acks === 1 && info.lastOffset >= leader.acknowledgedOffset) leader.acknowledgedOffset = info.lastOffset + 1n;
+    const mustWait = (acks === -1 || (acks === 1 && this.#mayStepDown(leader))) && info.lastOffset >= this.highWatermark;
+    if (mustWait && wait !== undefined)
+      this.#writes()[acks === -1 ? 'producers' : 'held'].add(info.lastOffset, this.#now() + wait.timeoutMs, wait);
+    if (acks === 1 && !mustWait) this.#noteAcknowledgement(leader, info.lastOffset + 1n);
     this.log.flushInBackground(this);
     this.changes.notifyFollowers();
     return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, mustWait };
+  }
+
+  /**
+   * Whether a step-down of this leader could discard a record that it appends now. Records with acks=1 then wait until they are committed,
+   * or until that is no longer possible (P17). An unverified leader waits only for running followers, which could have a more recent log.
+   */
+  #mayStepDown(leader: Leader): boolean {
+    return leader.isSteppingDown || (this.#trust.mayStepDown && leader.awaitsFirstFetch(this.#now()));
+  }
+
+  /** Call this when the records below `offset` are acknowledged with acks=1. From then on, no step-down may discard them. */
+  #noteAcknowledgement(leader: Leader, offset: bigint): void {
+    if (offset > leader.acknowledgedOffset) leader.acknowledgedOffset = offset;
+    if (offset > this.#acknowledgedOffset) this.#acknowledgedOffset = offset;
+    if (offset > this.highWatermark) this.#trust.noteAcknowledgement();
   }
 
   /**
@@ -730,7 +756,7 @@ export class Partition implements FlushListener {
   }
 
   #shrinkIsr(): void {
-    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now());
+    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now(), minOffset(this.#acknowledgedOffset, this.log.logEndOffset));
     if (shrinkage === undefined) return;
     const stays = shrinkage.isr.some(({ brokerId }) => brokerId === this.#host.nodeId);
     this.#propose(shrinkage, stays ? 'a follower is lagging' : 'its followers do not reach this broker');
@@ -763,11 +789,33 @@ export class Partition implements FlushListener {
     const following = this.#following;
     if (following === undefined) return;
     this.#trust.stopFollowing(following.leaderEpoch, following.contact, this.log.logEndOffset === 0n);
+    if (following.contact === 'caught up') this.#acknowledgedOffset = 0n;
     following.end();
     this.#following = undefined;
   }
 
+  /** Commits the records that all in-sync replicas have, and acknowledges the writes that need not wait any longer. */
   #raiseHighWatermark(): void {
+    this.#commitRecords();
+    const leader = this.#leader;
+    const held = this.#createdWrites?.held;
+    if (leader === undefined || held === undefined || held.size === 0) return;
+    const offset = this.#mayStepDown(leader) ? this.highWatermark : this.log.logEndOffset;
+    this.#failProducersIfReadOnly();
+    this.#noteAcknowledgement(leader, offset);
+    held.release(offset);
+  }
+
+  /**
+   * Checks again whether this broker may acknowledge records. If the process was paused after the append, the cluster's lease on the bucket
+   * may have expired (B17).
+   */
+  #failProducersIfReadOnly(): void {
+    const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
+    if (readOnly !== undefined) this.#writes().failProducers(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
+  }
+
+  #commitRecords(): void {
     const { log } = this;
     assertOffsetsInOrder(log);
     if (this.highWatermark === log.logEndOffset) return;
@@ -778,10 +826,7 @@ export class Partition implements FlushListener {
     if (this.#trust.state === 'unverified leader' && offset > this.#leader!.startOffset && this.#leader!.awaitsFirstFetch(this.#now()))
       return;
     log.highWatermark = offset;
-    // Check again whether this broker may acknowledge records. If the process was paused after the append, the cluster's lease on the
-    // bucket may have expired (B17).
-    const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
-    if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
+    this.#failProducersIfReadOnly();
     this.#createdWrites?.producers.release(offset);
     this.changes.notifyAll();
     if (this.#leader?.handover !== undefined) this.advanceHandover();

@@ -70,6 +70,8 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   readonly maxSilenceMs: number;
   /** See {@link PartitionDependencies.hasBrokerSession}. */
   readonly hasBrokerSession: () => boolean;
+  readonly cutOffFollowers: PartitionDependencies['cutOffFollowers'];
+  readonly isKnownToBeDead: PartitionDependencies['isKnownToBeDead'];
   readonly explainReadOnly?: PartitionDependencies['explainReadOnly'];
   /** Broker epoch of this broker process; -1 before the broker is registered. */
   readonly brokerEpoch: () => bigint;
@@ -197,6 +199,11 @@ export class ReplicaManager {
     return false;
   }
 
+  /** Ids of the leaders from which this broker cannot fetch. The controller passes this on to them. */
+  get unreachableLeaders(): number[] {
+    return this.#fetchers.unreachableLeaders;
+  }
+
   /**
    * Describes the partitions whose leader lacks committed records. Another replica may still have these records. Undefined if there is no
    * such partition.
@@ -293,7 +300,7 @@ export class ReplicaManager {
 
   /**
    * Starts to hand over the partitions that this broker leads, before a shutdown. Waits until a controlled shutdown would lose no records,
-   * but at most `timeoutMs`. Does not wait for a partition whose in-sync followers have all stopped fetching. Afterwards, partitions that
+   * but at most `timeoutMs`. Does not wait for a partition whose in-sync followers are all dead or cut off. Afterwards, partitions that
    * have other replicas reject writes.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
@@ -302,7 +309,7 @@ export class ReplicaManager {
     this.#isStopping = true;
     const partitions = this.partitions.all();
     for (const partition of partitions) partition.advanceHandover();
-    const isDraining = ({ leader, log }: Partition) => leader?.isDrained(log) === false && leader.hasLiveSuccessor(clock.monotonic());
+    const isDraining = ({ leader, log }: Partition) => leader?.isDrained(log) === false && leader.hasLiveSuccessor;
     for (const partition of partitions) while (isDraining(partition) && clock.monotonic() < deadline) await sleep(clock, drainPollMs);
     const names = partitions.filter(({ leader }) => leader?.hasOnlyCopy).map(({ name }) => name);
     const advice = 'start this broker before the others. If another broker leads first, they are set aside';
@@ -459,6 +466,8 @@ export class ReplicaManager {
       replicaLagTimeMaxMs,
       maxSilenceMs,
       hasBrokerSession,
+      cutOffFollowers: this.#options.cutOffFollowers,
+      isKnownToBeDead: this.#options.isKnownToBeDead,
       clock,
       logger,
       traffic,
@@ -669,12 +678,12 @@ export class ReplicaManager {
     this.repairs.repairDue().catch((error: unknown) => this.#handleError(error));
     const { scheduler } = this.#options.clock;
     let index = this.#checks++;
+    const isCutOff = this.#options.cutOffFollowers().length > 0;
     for (const partition of this.partitions) {
       const isDue = index++ % checksPerIdleCheck === 0;
       const { failure } = partition.log;
       if (failure instanceof CorruptLogError) this.#takeReplicaOffline(partition, failure);
-      else if (isDue || partition.isWaitingForFollowers || partition.leader?.seemsUnreachable || partition.leader?.handover)
-        partition.tick();
+      else if (isDue || isCutOff || partition.isWaitingForFollowers || partition.leader?.handover) partition.tick();
       const pause = scheduler.pause();
       if (pause !== undefined) await pause;
     }

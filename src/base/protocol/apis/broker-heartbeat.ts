@@ -1,4 +1,4 @@
-import { brokerHeartbeatRequestExtensions } from '../extensions/tagged-fields.ts';
+import { brokerHeartbeatRequestExtensions, brokerHeartbeatResponseExtensions } from '../extensions/tagged-fields.ts';
 import { array, bool, defineApi, errorCode, int32, int64, type RequestOf, type ResponseInput, uuid } from '../schema/index.ts';
 
 /**
@@ -31,6 +31,7 @@ export const brokerHeartbeat = defineApi({
     isCaughtUp: bool({ default: false }),
     isFenced: bool({ default: true }),
     shouldShutDown: bool(),
+    ...brokerHeartbeatResponseExtensions,
   },
 });
 

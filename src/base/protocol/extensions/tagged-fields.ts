@@ -77,6 +77,14 @@ export const brokerHeartbeatRequestExtensions = {
    * show yet.
    */
   damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
+  /** Ids of the leaders from which this broker tries to fetch, and whose last fetch has failed. */
+  unreachableLeaders: array(int32(), { versions: '0+', tag: 10_004 }),
+};
+
+/** Fields of a BrokerHeartbeat response. */
+export const brokerHeartbeatResponseExtensions = {
+  /** Ids of the brokers that have listed the receiver in `unreachableLeaders`. A leader needs this evidence to step down. */
+  cutOffFollowers: array(int32(), { versions: '0+', tag: 10_000 }),
 };
 
 /** Fields of a partition in an AlterPartition request. */

@@ -37,6 +37,8 @@ export interface LifecycleOptions {
   /** Returns the log positions of this broker's replicas, for the partitions that need an unclean recovery. */
   readonly logPositions: () => readonly ReportedLog[];
   readonly damageChanges: () => BrokerHeartbeatRequest['damageChanges'];
+  /** Returns the ids of the leaders from which this broker cannot fetch. */
+  readonly unreachableLeaders: () => number[];
   readonly heartbeatIntervalMs: number;
   /** The broker config broker.session.timeout.ms. */
   readonly sessionTimeoutMs: number;
@@ -77,6 +79,7 @@ export class BrokerLifecycle {
   #sessionEndMs = Number.NEGATIVE_INFINITY;
   /** Whether the controller delays unfencing this broker until other brokers have started. */
   #waitsForOthers = false;
+  #cutOffFollowers: readonly number[] = [];
   #inFlight = false;
   #reportAgain = false;
   #failures = 0;
@@ -108,6 +111,11 @@ export class BrokerLifecycle {
    */
   get hasBrokerSession(): boolean {
     return this.isRunning && this.#options.clock.monotonic() < this.#sessionEndMs;
+  }
+
+  /** Ids of the brokers that have told the controller that they cannot fetch from this broker. Empty without a broker session. */
+  get cutOffFollowers(): readonly number[] {
+    return this.hasBrokerSession ? this.#cutOffFollowers : [];
   }
 
   /** Whether this broker's session expired at least one session timeout ago. A normal controller election would have finished by then. */
@@ -270,6 +278,7 @@ export class BrokerLifecycle {
         mayVote: this.#options.mayVote,
         logPositions: this.#options.logPositions(),
         damageChanges: this.#options.damageChanges(),
+        unreachableLeaders: this.#options.unreachableLeaders(),
       },
       { timeoutMs: this.#state === 'stopping' ? 1000 : 2000, channel: 'heartbeat', refusal: (result) => result.errorCode },
     );
@@ -283,6 +292,7 @@ export class BrokerLifecycle {
       return;
     }
     if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
+    this.#cutOffFollowers = response.cutOffFollowers;
     this.#waitsForOthers = response.isFenced && response.isCaughtUp && !wantsFence;
     if (!response.isFenced) this.#sessionEndMs = sentAt + this.#options.sessionTimeoutMs * safeSessionFraction;
     if (response.shouldShutDown) this.#mayStop.resolve();

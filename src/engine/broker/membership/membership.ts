@@ -88,6 +88,7 @@ export class Membership {
       lostPartitions: [...logDirectory.lostPartitions],
       logPositions: () => replicaManager.describeLogsForRecovery(),
       damageChanges: () => replicaManager.describeDamageChanges(),
+      unreachableLeaders: () => replicaManager.unreachableLeaders,
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       sessionTimeoutMs: settings.sessionTimeoutMs,
       channel,

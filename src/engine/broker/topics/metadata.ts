@@ -148,13 +148,11 @@ function describeTopic(topic: TopicImage, dependencies: TopicDependencies): Topi
 function describePartition(
   topic: TopicImage,
   partition: PartitionImage,
-  { image, partitions, deadBrokerDetector }: TopicDependencies,
+  { image, partitions }: TopicDependencies,
 ): TopicResponse['partitions'][number] {
   // Return no leader if this broker has lost its lease, so that clients ask the other replicas. The exception is when all other replicas
-  // are dead, because consumers can then read only from this broker.
-  const mayBeReplaced =
-    partitions.hasLostLease(topic.name, partition.partition) &&
-    partition.replicas.filter((id) => id !== partition.leader && !deadBrokerDetector.isKnownToBeDead(id)).length > 0;
+  // are dead, because clients can then use only this broker.
+  const mayBeReplaced = partitions.replica(topic.name, partition.partition)?.mayBeReplaced === true;
   const hasLeader = image().brokers.get(partition.leader) !== undefined && !mayBeReplaced;
   return {
     errorCode: hasLeader ? 'NONE' : 'LEADER_NOT_AVAILABLE',

@@ -40,6 +40,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
   state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
+  state.sessions.reportUnreachableLeaders(broker.id, request.unreachableLeaders);
   const mark = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
   const respond: Respond = ({ isFenced, shouldShutDown = false }) => ({
     throttleTimeMs: 0,
@@ -47,6 +48,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     isCaughtUp,
     isFenced,
     shouldShutDown,
+    cutOffFollowers: state.sessions.followersCutOffFrom(broker.id, now),
   });
   if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
   if (wantFence) {

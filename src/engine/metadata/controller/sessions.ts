@@ -23,6 +23,8 @@ interface Session {
   stoppingSince: number | undefined;
   /** The log positions that the last heartbeat has reported, by topic id and partition. */
   logs?: ReadonlyMap<string, ReportedLog>;
+  /** The leaders that the broker could not reach at its last heartbeat. */
+  unreachableLeaders?: readonly number[];
 }
 
 /**
@@ -60,6 +62,17 @@ export class BrokerSessions {
   /** Stores the log positions that a heartbeat has reported. Call this after the heartbeat has renewed the session. */
   reportLogs(brokerId: number, logs: readonly ReportedLog[]): void {
     if (logs.length > 0) this.#byBroker.get(brokerId)!.logs = new Map(logs.map((log) => [`${log.topicId}/${log.partition}`, log]));
+  }
+
+  /** Stores which leaders a broker cannot reach. Call this after the heartbeat has renewed the session. */
+  reportUnreachableLeaders(brokerId: number, leaderIds: readonly number[]): void {
+    this.#byBroker.get(brokerId)!.unreachableLeaders = leaderIds;
+  }
+
+  /** Ids of the live brokers whose last heartbeat has reported that they cannot reach a leader. */
+  followersCutOffFrom(leaderId: number, now: number): number[] {
+    const isCutOff = ({ expiresAt, unreachableLeaders }: Session) => expiresAt > now && unreachableLeaders?.includes(leaderId);
+    return [...this.#byBroker].filter(([, session]) => isCutOff(session)).map(([brokerId]) => brokerId);
   }
 
   /** Returns the log position of a partition, as reported in the last heartbeat of the broker's current incarnation. */

@@ -96,6 +96,7 @@ export class TestService {
       logPositions: [],
       damageChanges: [],
       typicalSyncMs: -1,
+      unreachableLeaders: [],
       ...changes,
     };
     return responseOrError(this.service.handle(brokerHeartbeatApi, request, 2));

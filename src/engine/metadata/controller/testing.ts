@@ -145,6 +145,7 @@ export class TestCluster {
       cordonedLogDirs?: string[];
       logPositions?: ReportedLog[];
       typicalSyncMs?: number;
+      unreachableLeaders?: number[];
       damageChanges?: BrokerHeartbeatRequest['damageChanges'];
     } = {},
   ): BrokerHeartbeatResponseInput {
@@ -160,6 +161,7 @@ export class TestCluster {
       logPositions: [],
       damageChanges: [],
       typicalSyncMs: -1,
+      unreachableLeaders: [],
       ...changes,
     };
     return this.execute(finishSteps(brokerHeartbeat(this.controller, request, this.now)));
