@@ -79,6 +79,23 @@ describe('disk monitor: fsyncs that do not complete', () => {
     expect(changes).toEqual([]);
   });
 
+  test('one long fsync counts as a hung disk only after 30 s, if other fsyncs succeed meanwhile', async () => {
+    const { world, monitor, changes, pass } = monitored();
+    void monitor.trackSync(() => sleep(world.clock, 60_000));
+    const passWithShortSyncs = async (seconds: number) => {
+      for (let second = 0; second < seconds; second++) {
+        void monitor.trackSync(() => sleep(world.clock, 40));
+        await pass(1000);
+      }
+    };
+
+    await passWithShortSyncs(29);
+    expect(changes).toEqual([]);
+    await passWithShortSyncs(2);
+
+    expect(changes).toEqual(['hung']);
+  });
+
   test('saving unchanged checkpoints, which needs no fsync, does not make an idle disk look fast', async () => {
     const world = startWorld();
     const { directory } = await createLog(world);

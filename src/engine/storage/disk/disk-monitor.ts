@@ -8,8 +8,10 @@ import { PendingSyncs, type SyncKind } from './pending-syncs.ts';
 
 /** A disk counts as slow when an fsync takes longer than this. */
 const slowSyncMs = 1000;
-/** A disk counts as hung when an fsync takes longer than this. */
+/** A disk counts as hung when an fsync takes longer than this, and no other fsync succeeds meanwhile. */
 const hungSyncMs = 2500;
+/** A single fsync that takes longer than this also counts as a hung disk, because its partition cannot continue. */
+const stuckSyncMs = 30_000;
 const probeAfterIdleMs = 500;
 
 /**
@@ -203,9 +205,10 @@ export class DiskMonitor {
   }
 
   #determineState(): DiskState {
-    const { oldestMs, stalledMs } = this.#syncs;
+    const { oldestMs, stalledMs, sinceSuccessMs } = this.#syncs;
+    const hangs = Math.min(stalledMs, sinceSuccessMs) >= hungSyncMs || stalledMs >= stuckSyncMs;
     // A hung disk stays `hung` until its fsyncs are no longer slow. Otherwise the state could change back and forth.
-    if (this.#state === 'hung' ? oldestMs >= slowSyncMs : stalledMs >= hungSyncMs) return 'hung';
+    if (this.#state === 'hung' ? oldestMs >= slowSyncMs : hangs) return 'hung';
     if (this.#space.isFull) return 'full';
     if (oldestMs >= slowSyncMs) return 'slow';
     return this.#space.level === 'low' ? 'low' : 'ok';

@@ -20,6 +20,8 @@ export class PendingSyncs {
   readonly #pending = new Set<{ readonly startedAt: number; readonly kind: SyncKind }>();
   /** The last time that the queue of pending fsyncs advanced, because its oldest fsync completed. */
   #advancedAt = 0;
+  /** The last time that any fsync succeeded. */
+  #succeededAt = 0;
   #runningMs = 0;
   #checkedAt: number;
 
@@ -51,6 +53,11 @@ export class PendingSyncs {
     return ofCheckpoints;
   }
 
+  /** Milliseconds since any fsync last succeeded. If others succeed, a long fsync shows a large file rather than a hung disk. */
+  get sinceSuccessMs(): number {
+    return this.#now() - this.#succeededAt;
+  }
+
   async track<T>(sync: () => Promise<T>, kind: SyncKind): Promise<T> {
     const started = { startedAt: this.#now(), kind };
     this.#pending.add(started);
@@ -59,6 +66,7 @@ export class PendingSyncs {
     try {
       const result = await sync();
       hasSucceeded = true;
+      if (kind === 'fsync') this.#succeededAt = this.#now();
       return result;
     } finally {
       endSample(hasSucceeded);
