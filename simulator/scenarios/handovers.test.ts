@@ -79,13 +79,14 @@ async function setUp(cluster: ScenarioCluster): Promise<[string, string, string]
   return [leader, ...followers];
 }
 
-/** Lets a follower lag, but not the metadata: its fsyncs of `orders` take longer. */
-function delay(cluster: ScenarioCluster, name: string, ms: number): void {
+/** Lets a follower lag, but not the metadata: its fsyncs of `orders` take longer. @returns a function that ends this for later fsyncs */
+function delay(cluster: ScenarioCluster, name: string, ms: number): () => void {
   const { replicaManager } = cluster.cluster.broker(name)!;
   const { log } = replicaManager.partitions.replica('orders', 0)!;
   const { clock } = cluster.world.node(name).platform;
   const flushFor = log.flushFor.bind(log);
   log.flushFor = (waiter) => void clock.after(ms, () => flushFor(waiter));
+  return () => void (log.flushFor = flushFor);
 }
 
 async function elect(cluster: ScenarioCluster): Promise<ErrorName | undefined> {
@@ -224,6 +225,98 @@ scenario(
     await writer.expectNoLoss();
   },
 );
+
+scenario('P17: a stopping leader waits for followers that were silent for seconds, because of their disks', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(500);
+  const ends = followers.map((follower) => delay(cluster, follower, 6000));
+  await cluster.runForMs(4000);
+  for (const end of ends) end();
+
+  await cluster.waitFor(cluster.cluster.stop(leader));
+
+  await writer.expectNoLoss();
+});
+
+for (const acks of [1, -1])
+  scenario(
+    `followers that wait 15 s for their disks depose no leader, and delay no other topic (acks=${acks})`,
+    manual,
+    async (cluster) => {
+      const [leader, ...followers] = await setUp(cluster);
+      await cluster.createTopic('quiet', { partitions: 3 });
+      const quiet = [0, 1, 2].find((partition) => cluster.leaderOf('quiet', partition) === leader)!;
+      const writer = new Writer(cluster, { acks, intervalMs: 50 });
+      await cluster.runForMs(1000);
+
+      const ends = followers.map((follower) => delay(cluster, follower, 15_000));
+      await cluster.runForMs(1000);
+      expect(await cluster.produceOnce(leader, 'quiet', 'quiet:0:', { partition: quiet, timeoutMs: 500 })).toMatchObject({
+        errorCode: 'NONE',
+      });
+      await cluster.runForMs(13_000);
+      for (const end of ends) end();
+
+      expect(cluster.partitionImage('orders').isr).toEqual([idOf(cluster, leader)]);
+      await writer.expectNoLoss();
+    },
+  );
+
+for (const { acks, result } of [
+  { acks: -1, result: 'steps down' },
+  { acks: 1, result: 'stays, because it has the only copy' },
+])
+  scenario(`P17: with acks=${acks}, a leader that its followers cannot reach ${result}`, manual, async (cluster) => {
+    await cluster.createTopic('orders');
+    const others = cluster.followersOf('orders').concat(cluster.leaderOf('orders'));
+    const leader = others.find((name) => name !== cluster.cluster.controller)!;
+    await cluster.startReassignment(
+      'orders',
+      [...new Set([leader, ...others])].map((name) => idOf(cluster, name)),
+    );
+    await elect(cluster);
+    const writer = new Writer(cluster, { acks, intervalMs: 50 });
+    await cluster.runForMs(1000);
+    const { network } = cluster.world;
+
+    for (const name of cluster.followersOf('orders')) {
+      network.setConditions({ dropsNewConnections: true }, name, leader);
+      network.reset(name, leader);
+    }
+    await cluster.runForMs(11_000);
+
+    expect(cluster.leaderOf('orders') === leader).toBe(acks === 1);
+    network.setConditions({ dropsNewConnections: false });
+    await writer.expectNoLoss();
+  });
+
+scenario('P15: the last running broker accepts acks=1, and keeps these records when the others return', manual, async (cluster) => {
+  const [, ...followers] = await setUp(cluster);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(500);
+
+  for (const name of followers) cluster.crash(name);
+  await cluster.runForMs(15_000);
+  expect(writer.refused).toEqual([]);
+  for (const name of followers) cluster.start(name);
+
+  await writer.expectNoLoss();
+});
+
+scenario('P15: records with acks=1 survive a kill of the only broker', { brokers: 1, seeds: 3 }, async (cluster) => {
+  await cluster.createTopic('orders');
+  const name = cluster.leaderOf('orders');
+  const writer = new Writer(cluster, { intervalMs: 5 });
+  cluster.world.node(name).disk.stallNext('sync', 2000);
+  await cluster.runForMs(200);
+
+  writer.stop();
+  cluster.crash(name);
+  cluster.start(name);
+
+  await writer.expectNoLoss();
+});
 
 scenario('a leader that dies during its handover is replaced at once', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);

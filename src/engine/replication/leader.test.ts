@@ -194,24 +194,34 @@ describe('ISR shrinkage', () => {
     expect(leader.proposeShrinkage(log({ logEndOffset: 11n }), 5 * lagMs + 1) !== undefined).toBe(result === 'leaves');
   });
 
-  test.each([
-    { when: 'both followers stay silent', expected: [2, 3] },
-    { when: 'it has only just noticed their silence', watchedMs: 1000 },
-    { when: 'it does not hear the controller either', context: { hasBrokerSession: () => false } },
-    { when: 'the followers are fenced', context: { mayJoinIsr: () => false } },
-    { when: 'the followers alone are too few', context: { minInsyncReplicas: () => 3 } },
-    { when: 'a follower has never fetched', fetched: [2] },
-  ])('the leader of an idle partition with silent followers proposes the ISR $expected when $when', ({
-    context,
-    watchedMs = 5000,
-    fetched = [2, 3],
-    expected,
-  }) => {
-    const leader = createLeader({ isr: [1, 2, 3] }, context);
-    for (const id of fetched) recordFetch(leader, id, 0n, log({}));
+  const bothCutOff = { cutOffFollowers: () => [2, 3] };
 
-    expect(leader.proposeShrinkage(log({}), 60_000)).toBeUndefined();
-    expect(leader.proposeShrinkage(log({}), 60_000 + watchedMs)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
+  test.each([
+    { when: 'both report that they cannot reach it', context: bothCutOff, expected: [2, 3] },
+    { when: 'they report nothing', context: {} },
+    { when: 'only one of them reports that', context: { cutOffFollowers: () => [2] } },
+    { when: 'they have fetched since their report', context: bothCutOff, fetchedAt: 59_500 },
+    { when: 'they are fenced', context: { ...bothCutOff, mayJoinIsr: () => false } },
+    { when: 'they alone are too few', context: { ...bothCutOff, minInsyncReplicas: () => 3 } },
+  ])('the leader of an idle partition with silent followers proposes the ISR $expected when $when', ({ context, fetchedAt, expected }) => {
+    const leader = createLeader({ isr: [1, 2, 3] }, context);
+    for (const id of [2, 3]) recordFetch(leader, id, 0n, log({}), fetchedAt);
+
+    expect(leader.proposeShrinkage(log({}), 60_000)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
+  });
+
+  test.each([
+    { when: 'both are cut off', context: bothCutOff, acknowledged: 5n, expected: [2, 3] },
+    { when: 'they report nothing, because they wait for their disks', context: {}, acknowledged: 5n, expected: [1] },
+    { when: 'only one has all records with acks=1', context: bothCutOff, acknowledged: 7n, expected: [3] },
+    { when: 'it has the only copy of a record with acks=1 (P17)', context: bothCutOff, acknowledged: 8n, expected: [1] },
+  ])('a leader with silent, lagging followers proposes the ISR $expected when $when', ({ context, acknowledged, expected }) => {
+    const leader = createLeader({ isr: [1, 2, 3] }, { ...context, minInsyncReplicas: () => 2 });
+    const ends = log({ logEndOffset: 10n, highWatermark: 5n });
+    recordFetch(leader, 2, 5n, ends);
+    recordFetch(leader, 3, 7n, ends);
+
+    expect(leader.proposeShrinkage(ends, 60_000, acknowledged)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
   });
 
   test('an in-sync follower that fetches below the high watermark leaves the ISR immediately, because it has lost committed records', () => {

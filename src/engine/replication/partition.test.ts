@@ -293,6 +293,60 @@ describe('leadership changes', () => {
   });
 });
 
+describe('records with acks=1 on an unverified leader (P17)', () => {
+  /** Elects a restarted leader with one record of epoch 1. Its ISR is too small, and broker 2 is eligible. */
+  async function electUnverifiedLeader({ isFollowerRunning }: { isFollowerRunning: boolean }) {
+    const host = await Host.start();
+    const { log } = await host.replica();
+    log.append(batchOf(['before the restart']), { leaderEpoch: 1, origin: 'client' });
+    const follower = { isRunning: isFollowerRunning };
+    const partition = host.createPartition(log, { minInsyncReplicas: () => 2, mayJoinIsr: () => follower.isRunning });
+    const leadership = { partition: 0, leaderEpoch: 2, replicas: [nodeId, 2], isr: [nodeId], elr: [2], partitionEpoch: 1 };
+    await host.finish(partition.becomeLeader(leadership));
+    const fetchFrom = (fetchOffset: bigint) => {
+      follower.isRunning = true;
+      const fetch = { replicaId: 2, brokerEpoch: 8n, currentLeaderEpoch: 2, lastFetchedEpoch: 1, logStartOffset: 0n };
+      errorNameOf(() => partition.handleFollowerFetch({ ...fetch, fetchOffset, session: { lastUsed: host.platform.clock.monotonic() } }));
+    };
+    return { host, partition, fetchFrom };
+  }
+
+  test('the record is acknowledged as soon as the running follower has shown its log, although the ISR is too small', async () => {
+    const { host, partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: true });
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['click']), 1, minuteMs).committed);
+    await host.advance(100);
+    expect(waiting.state).toBe('waiting');
+
+    fetchFrom(1n);
+    await host.advance(1);
+
+    expect([waiting.state, waiting.errorName, partition.highWatermark]).toEqual([expect.not.stringMatching('waiting'), undefined, 0n]);
+  });
+
+  test('the record is not acknowledged if the leader steps down for a longer log', async () => {
+    const { host, partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: true });
+    const waiting = new ObservedPromise(appendTo(partition, batchOf(['click']), 1, minuteMs).committed);
+
+    fetchFrom(2n);
+    await host.advance(10_000);
+    partition.tick();
+    expect(partition.leader!.proposal).toMatchObject({ isr: [{ brokerId: 2 }] });
+    partition.resign();
+    await host.advance(1);
+
+    expect(waiting.errorName).toBe('NOT_LEADER_OR_FOLLOWER');
+  });
+
+  test('a leader that has acknowledged a record does not step down when a follower returns with a longer log', async () => {
+    const { partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: false });
+    const { committed } = appendTo(partition, batchOf(['click']), 1, minuteMs);
+
+    fetchFrom(2n);
+
+    expect([committed, partition.leader!.isSteppingDown]).toEqual([undefined, false]);
+  });
+});
+
 describe('reads from the log', () => {
   test('a read returns a batch larger than maxBytes only if it is the first batch and atLeastOne is set', async () => {
     const host = await Host.start();

@@ -74,6 +74,47 @@ describe('fetch requests of a follower', () => {
     expect(leader.requests[1]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 1n, lastFetchedEpoch: leaderEpoch });
   });
 
+  test.each([
+    { work: 'flush', written: [], response: { records: buildLogBatch(['slow'], 0n) }, fetchOffset: 1n },
+    {
+      work: 'truncation',
+      written: [buildLogBatch(['same'], 0n, 1), buildLogBatch(['diverged'], 1n, 3)],
+      response: { divergingEpoch: { epoch: 2, endOffset: 1n } },
+      fetchOffset: 1n,
+    },
+  ])('a slow $work of one partition does not delay the fetches of another', async ({ written, response, fetchOffset }) => {
+    const { leader, host, fetcher } = await startFetcher({}, { written });
+    const other = await createReplica(host, 1);
+    other.becomeFollower({ leaderId, leaderEpoch });
+    fetcher.add(other);
+    await host.advance(10);
+    host.disk.stallNext('sync', 20_000);
+
+    leader.send(response);
+    await host.advance(150);
+    expect(leader.requestedPartitions.slice(1)).toMatchObject([{ partitions: [1] }]);
+    await host.advance(30_000);
+    leader.sendEmptyResponse(0);
+    await host.advance(10);
+
+    expect(leader.requests.at(-1)?.topics[0]?.partitions).toContainEqual(expect.objectContaining({ partition: 0, fetchOffset }));
+  });
+
+  test('a fetcher counts as failing from a failed request until the next response, and not while it waits for the disk', async () => {
+    const { leader, host, fetcher } = await startFetcher();
+    const states = [];
+
+    leader.fail(new NetworkError('ETIMEDOUT', 'no response'));
+    await host.advance(1000);
+    states.push(fetcher.isFailing);
+    host.disk.stallNext('sync', 20_000);
+    leader.send({ records: buildLogBatch(['slow'], 0n) });
+    await host.advance(15_000);
+    states.push(fetcher.isFailing);
+
+    expect(states).toEqual([true, false]);
+  });
+
   test('with flush.mode=os a follower fetches without waiting for an fsync', async () => {
     const { leader, host } = await startFetcher({ flush: 'os' });
     await host.advance(1);
@@ -89,7 +130,7 @@ describe('fetch requests of a follower', () => {
     const { leader, host, partition, fetcher } = await startFetcher({}, { follows: false });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, partitionEpoch: 0, isr: [1], replicas: [1, 2] }));
     host.disk.setSlowness(1000);
-    appendTo(partition, batchOf(['in the page cache']), 1, 1000);
+    appendTo(partition, batchOf(['in the page cache']), 0, 1000);
 
     partition.becomeFollower({ leaderId, leaderEpoch });
     fetcher.add(partition);
