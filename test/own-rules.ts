@@ -1,0 +1,84 @@
+/** The part of docs/reference/differences.md that lists the rules which users can notice. docs/internals/own-rules.md has all rules. */
+
+type Row = readonly [when: string, here: string, kafka: string];
+
+const writes: readonly Row[] = [
+  ['You write with `acks=all`', 'The response waits for an fsync on all in-sync replicas.', 'It waits for their page caches.'],
+  ['You write with `acks=1`', 'Consumers see the record after the fsyncs. ListOffsets waits up to 0.5 s for that.', 'No fsync is needed.'],
+  ['The ISR becomes too small', 'Waiting writes fail at once.', 'They wait for their timeout.'],
+  [
+    'A leader has just started, or is about to step down',
+    'Writes wait until the running followers have fetched, for up to 3 s, or until the leader knows that it stays.',
+    '`acks=1` does not wait.',
+  ],
+];
+
+const leaders: readonly Row[] = [
+  [
+    'A leader moves as planned, or its broker stops',
+    'Writes pause for up to 0.5 s, until the next leader has all records. A stop waits up to 5 s. ElectLeaders fails if the preferred replica lags.',
+    'The last records with `acks=1` can be lost.',
+  ],
+  ['A broker dies or freezes', 'It is fenced at once if its port is closed, and otherwise after 3 s.', 'It is fenced after 9 s.'],
+  [
+    'Followers cannot connect to their leader',
+    'The leader steps down after 10 s, unless it has the only copy of a record with `acks=1`.',
+    'It stays, and refuses `acks=all`.',
+  ],
+  [
+    'A leader hears neither the controller nor its followers',
+    'After 3 s it sends clients to other brokers. If the other replicas are dead, `acks=1` and reads continue.',
+    'It keeps its clients.',
+  ],
+  ['A broker has no controller', 'It delivers no records of share groups.', 'It continues.'],
+  ['A restarted leader has an older log than a follower', 'It steps down, unless it has acknowledged a record.', 'The follower truncates.'],
+  [
+    'No replica is known to have all records',
+    'The controller elects the most recent log, when all replicas have reported.',
+    'It elects the last known leader, or waits for you.',
+  ],
+];
+
+const disks: readonly Row[] = [
+  ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
+  ['No fsync succeeds for 2.5 s, or one takes 30 s', 'The broker refuses records, and others lead, until the disk responds.', 'Nothing.'],
+  [
+    'A disk is five times as slow as the others for 12 s',
+    'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',
+    'Nothing.',
+  ],
+  ['Records are damaged', 'Reads of these offsets fail until the broker has repaired them from a copy.', 'Consumers get errors.'],
+  [
+    'A follower has records that its leader lacks',
+    'It moves them to a `-stray` directory. If they were committed, it goes offline instead.',
+    'It deletes them.',
+  ],
+  ['A replica was down while compaction removed tombstones', 'It copies the whole log again.', 'Deleted keys come back.'],
+  ['The clock jumps ahead', 'Retention ignores the jump.', 'Retention deletes records early.'],
+];
+
+const cluster: readonly Row[] = [
+  ['Brokers come and go', 'The controller chooses the voters, and replaces one that is down for 60 s.', 'You change the voters.'],
+  ['A broker from `--peers` starts late', 'Topics with too few replicas get one on that broker.', 'You reassign partitions.'],
+  ['All brokers start, and a voter is missing', 'The election waits up to 10 s for that voter.', 'It starts at once.'],
+  ['A broker finds that its peers have another cluster', 'It stops or joins them, and says why.', 'It logs errors.'],
+  [
+    'The cluster has a bucket',
+    'Retention waits for uploads. A cluster that another one has replaced refuses records.',
+    'It has no backup.',
+  ],
+];
+
+function renderTable(title: string, rows: readonly Row[]): string[] {
+  return ['', `### ${title}`, '', '| when | here | Apache Kafka |', '|---|---|---|', ...rows.map((row) => `| ${row.join(' | ')} |`)];
+}
+
+export const ownRules = [
+  '## What the cluster does by itself',
+  '',
+  'Times are the defaults. [Our own rules](../internals/own-rules.md) gives the evidence and the test for each rule.',
+  ...renderTable('Writes', writes),
+  ...renderTable('Leaders', leaders),
+  ...renderTable('Disks and logs', disks),
+  ...renderTable('The cluster', cluster),
+];
