@@ -110,7 +110,8 @@ scenario(
     cluster.start(second);
     await cluster.waitUntil(() => cluster.cluster.latestImage!.brokers.get(cluster.cluster.nodeIdOf(second))!.fenced === false);
     await cluster.runForMs(100);
-    expect(cluster.replicaOn(second, 'orders', partition).log.logEndOffset).toBe(0n);
+    // Only the first record was fsynced, together with the new directory.
+    expect(cluster.replicaOn(second, 'orders', partition).log.logEndOffset).toBe(1n);
     for (const request of fetches) resendRequest(cluster.world, request);
     await cluster.runForMs(700);
 

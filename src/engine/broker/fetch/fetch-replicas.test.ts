@@ -165,6 +165,7 @@ describe('Fetch requests of followers', () => {
     { fetchOffset: 0n, end: 0n, because: 'a lagging follower delays ListOffsets for up to 500 ms' },
   ])('after a follower fetches from offset $fetchOffset, ListOffsets returns $end: $because', async ({ fetchOffset, end }) => {
     const broker = await startLeader();
+    await broker.send(fetch, 18, buildFetchRequest({}, { replicaState: followerState }));
     appendTo(broker.leader(), buildBatch(['a']), 1, 1000);
     const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1n }] }];
     const waiting = broker.dispatch(listOffsets, 11, { replicaId: -1, topics });
