@@ -52,7 +52,6 @@ export class LocalLogs {
 
   /** Call this with every metadata change, including those that the broker replays at startup. */
   noteAssignments({ topics }: MetadataDelta): void {
-    for (const { name } of topics.deleted) this.#options.logDirectory.deletedTopics.set(name, true);
     if (this.#assigned === undefined) return;
     for (const { topic, partition } of topics.changedPartitions)
       if (partition.replicas.includes(this.#options.nodeId)) this.#assigned.set(replicaKey(topic.id, partition.partition), topic.name);

@@ -30,7 +30,7 @@ export function javaProgram(client: string, mainClass: string, ...before: readon
 /** Returns a program that is built from test/compatibility/clients/go/. */
 export function goProgram(
   client: string,
-  binary: 'franz' | 'franzTransactions' | 'franzLogin' | 'franzRegistry' | 'franzRelay' | 'kafkaGo' | 'sarama' | 'saramaLogin',
+  binary: 'franz' | 'franzTransactions' | 'franzLogin' | 'franzRegistry' | 'franzRelay' | 'goPlain' | 'kafkaGo' | 'sarama' | 'saramaLogin',
   ...before: readonly string[]
 ): MaybeProgram {
   const command = thirdParty[binary];

@@ -3,7 +3,7 @@ import { configRecord, newLeaderRecord, removeTopicRecord } from '#metadata/test
 import { baseOffsetOfCondition, buildRecordBatch, crc32c, RecordBatch, type RequestInput, type ResponseOf } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import { readOptions } from '#replication/testing.ts';
-import { buildBatch, decodeFrame, ordersId, recordTexts, recreatedOrdersId, TestBroker } from '../testing.ts';
+import { buildBatch, decodeFrame, ordersId, recordTexts, TestBroker } from '../testing.ts';
 
 const versionsWithTopicNames = [3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 
@@ -43,20 +43,39 @@ describe('Produce', () => {
   });
 
   describe('the first batch of an unknown idempotent producer', () => {
-    async function write(broker: TestBroker, baseSequence: number, producerId = 7n) {
+    const refused = 'NOT_ENOUGH_REPLICAS';
+
+    async function write(broker: TestBroker, baseSequence: number, producerId = 7n, version = 9) {
       const records = buildBatch([`${baseSequence}`], { producerId, producerEpoch: 0, baseSequence });
-      return only(await broker.send(produce, 9, buildProduceRequest(9, records))).errorCode;
+      return only(await broker.send(produce, version, buildProduceRequest(version, records))).errorCode;
     }
 
-    test('must have sequence 0 in a partition that has never had a record (KAFKA-15591, I1)', async () => {
+    async function writeAll(broker: TestBroker, sequences: readonly number[]) {
+      const errors = [];
+      for (const sequence of sequences) errors.push(await write(broker, sequence));
+      return errors;
+    }
+
+    test('is not overtaken by later batches in a partition that has never had a record (KAFKA-15591, I1)', async () => {
       const broker = await startWithOrdersTopic();
 
-      expect([await write(broker, 1), await write(broker, 0), await write(broker, 1)]).toEqual([
-        'OUT_OF_ORDER_SEQUENCE_NUMBER',
-        'NONE',
-        'NONE',
-      ]);
-      expect(await recordTextsOf(broker)).toEqual(['0:0', '1:1']);
+      expect(await writeAll(broker, [1, 2, 0, 1, 2])).toEqual([refused, refused, 'NONE', 'NONE', 'NONE']);
+      expect(await recordTextsOf(broker)).toEqual(['0:0', '1:1', '2:2']);
+    });
+
+    test('may have any sequence when it comes again, because the producer may have outlived its topic (I6)', async () => {
+      const broker = await startWithOrdersTopic();
+
+      expect(await writeAll(broker, [5, 6, 5, 6, 7])).toEqual([refused, refused, 'NONE', 'NONE', 'NONE']);
+      expect(await recordTextsOf(broker)).toEqual(['0:5', '1:6', '2:7']);
+    });
+
+    test('is not overtaken after its refusal, even if another producer has written since (I6)', async () => {
+      const broker = await startWithOrdersTopic();
+      await write(broker, 5);
+      await write(broker, 0, 8n);
+
+      expect(await writeAll(broker, [6, 5, 6])).toEqual([refused, 'NONE', 'NONE']);
     });
 
     test("may have any sequence if the partition has had records, because the producer's state may have expired (I6)", async () => {
@@ -70,12 +89,8 @@ describe('Produce', () => {
       ]);
     });
 
-    test.each([1, 2])('may have any sequence in a recreated topic whose previous incarnation was on broker %i (I6)', async (leader) => {
-      const broker = await startWithOrdersTopic([leader]);
-      broker.commitMetadata(removeTopicRecord(ordersId));
-      await broker.createTopic('orders', recreatedOrdersId);
-
-      expect(await write(broker, 5)).toBe('NONE');
+    test('may have any sequence in the Produce version of kafkajs (I6)', async () => {
+      expect(await write(await startWithOrdersTopic(), 5, 7n, 7)).toBe('NONE');
     });
 
     test('may have any sequence if the producer id is derived from an Idempotency-Key', async () => {

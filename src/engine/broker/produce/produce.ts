@@ -28,6 +28,12 @@ import { resolveTopic } from '../topics/topics.ts';
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
 import type { BatchSource, BatchValidator } from './batch-validator.ts';
 
+/**
+ * The Produce version of kafkajs, which is exempt from the rule for a partition's first batch. After any refusal, kafkajs reuses the
+ * sequence numbers of the request's other partitions, and silently loses records. It needs no rule, because it has one request in flight.
+ */
+const kafkajsVersion = 7;
+
 export interface ProduceDependencies extends AdvertisedBrokers {
   readonly clock: Clock;
   readonly log: Logger;
@@ -270,7 +276,12 @@ class Appends implements BatchSource, SchemaCheckSource {
 
   /** Appends a batch to its log, and puts its offsets into the response. */
   #write(append: Append, batch: ValidatedBatch): void {
-    const { info, mustWait } = append.partition!.append(batch, this.#request.acks, append);
+    const partition = append.partition!;
+    if (this.#context.apiVersion !== kafkajsVersion) {
+      partition.checkLeader();
+      partition.log.checkFirstBatch(batch);
+    }
+    const { info, mustWait } = partition.append(batch, this.#request.acks, append);
     if (mustWait) this.#waitCount++;
     append.response.baseOffset = info.firstOffset;
     if (info.logAppendTimeMs !== -1) append.response.logAppendTimeMs = BigInt(info.logAppendTimeMs);

@@ -13,7 +13,7 @@ import {
   type Timer,
 } from '#platform';
 import { KafkaError } from '#protocol';
-import { awaitLater, BoundedMap, DurationHistogram, SingleFlight } from '#util';
+import { awaitLater, DurationHistogram, SingleFlight } from '#util';
 import { type CleanerSettings, LogCleaner } from '../cleaner/log-cleaner.ts';
 import { Scrubber } from '../cleaner/scrubber.ts';
 import { BackgroundWrites } from '../disk/background-writes.ts';
@@ -39,6 +39,7 @@ import { restoreFromJournal } from '../journal/restore.ts';
 import type { LogHost } from '../log/log-host.ts';
 import { PartitionLog } from '../log/partition-log.ts';
 import { RetentionClock } from '../log/retention-clock.ts';
+import { FirstBatches } from '../producers/first-batches.ts';
 import { limitProducers } from '../producers/producer-limit.ts';
 import { forgetEvictedRecords } from '../read/file-batches.ts';
 import { ReadAhead } from '../read/read-ahead.ts';
@@ -100,8 +101,6 @@ export class LogDirectory {
   readonly path: string;
   /** How long the fsyncs of the journal and of the logs took. */
   readonly syncTimes = new DurationHistogram();
-  /** Names of the most recently deleted topics that this process has seen, including topics without a replica on this broker. */
-  readonly deletedTopics = new BoundedMap<string, true>(10_000);
   readonly monitor: DiskMonitor;
   readonly retentionClock: RetentionClock;
   readonly scrubber: Scrubber;
@@ -238,7 +237,7 @@ export class LogDirectory {
       decompression: options.decompression,
       savesRecentBatches: options.isMigration ?? false,
       hasBucket: options.hasBucket ?? false,
-      deletedTopics: this.deletedTopics,
+      firstBatches: new FirstBatches(),
       syncDataDirectory: () => this.#directorySync.run(),
     };
     this.#cleaner = new LogCleaner(this.#host, () => [...this.#usedLogs]);

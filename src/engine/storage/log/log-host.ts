@@ -1,6 +1,7 @@
 import type { Logger } from '#platform';
 import type { DecompressionAccount } from '#protocol';
 import type { Flusher } from '../durability/flusher.ts';
+import type { FirstBatches } from '../producers/first-batches.ts';
 import type { ReadAhead } from '../read/read-ahead.ts';
 import type { TailCache } from '../read/tail-cache.ts';
 import type { Quarantine } from '../recovery/quarantine.ts';
@@ -44,6 +45,5 @@ export interface LogHost extends SegmentsHost {
   readonly savesRecentBatches: boolean;
   /** See LogDirectoryOptions.hasBucket. */
   readonly hasBucket: boolean;
-  /** See LogDirectory.deletedTopics. */
-  readonly deletedTopics: { has(name: string): boolean };
+  readonly firstBatches: FirstBatches;
 }

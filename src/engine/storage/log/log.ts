@@ -118,6 +118,11 @@ export interface ReplicaLog extends Log {
   /** Checks that the disk can accept new records. @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
   assertAcceptsRecords(): void;
   /**
+   * Refuses a client's batch once if it may have overtaken the first batch of this log. Call this right before the append.
+   * @throws KafkaError NOT_ENOUGH_REPLICAS
+   */
+  checkFirstBatch(batch: RecordBatch): void;
+  /**
    * Marks the log as corrupt if its last batch has a higher leader epoch than the partition. The CRC of a batch does not cover its epoch.
    * @throws CorruptLogError
    */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { background } from '#platform';
-import { buildEmptyBatch, firstDerivedProducerId, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
+import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
@@ -223,7 +223,6 @@ export class PartitionLog implements ReplicaLog {
       producers.checkDuplicate(received[0]!, duplicate);
       return this.#duplicateInfo(duplicate);
     }
-    if (firstOffset === 0n && origin === 'client') this.#checkFirstBatch(received[0]!);
     for (const batch of received) if (batch.producerId >= 0n) producers.check(batch, origin, transactionVersion);
     if (hasAssignedOffsets) assertContiguousOffsets(received, firstOffset);
     if (origin === 'client' || origin === 'restore') this.#admit(records.length);
@@ -272,6 +271,10 @@ export class PartitionLog implements ReplicaLog {
     // Do not cache these batches, because there are no readers yet. Caching them would only leave garbage in V8's old generation after
     // their eviction.
     tail.clear();
+  }
+
+  checkFirstBatch(batch: RecordBatch): void {
+    if (!this.failure && !this.producers.get(batch.producerId)) this.#host.firstBatches.check(this, batch);
   }
 
   assertAcceptsRecords(): void {
@@ -437,6 +440,7 @@ export class PartitionLog implements ReplicaLog {
     if (this.failure || this.#used) return 0;
     const { segments, producers, config } = this;
     producers.expire(now, config.producerIdExpirationMs);
+    if (this.logEndOffset > 0n) this.#host.firstBatches.forget(this);
     const { monitor, logger } = this.#host;
     const uploadedOffset = minOffset(this.#highWatermark, this.uploaded?.endOffset ?? this.#highWatermark);
     const needsSpace = monitor.isFull || monitor.state === 'low';
@@ -529,6 +533,7 @@ export class PartitionLog implements ReplicaLog {
   /** Closes all files without a flush, as if the broker had crashed. */
   halt(): void {
     this.#state = 'closed';
+    this.#host.firstBatches.forget(this);
     if (!this.#used) closeParts(this.#parts);
   }
 
@@ -649,17 +654,6 @@ export class PartitionLog implements ReplicaLog {
 
   #appendInfo(firstOffset: bigint, logAppendTimeMs: number): AppendInfo {
     return { firstOffset, lastOffset: this.logEndOffset - 1n, logAppendTimeMs, logStartOffset: this.logStartOffset, duplicate: false };
-  }
-
-  /**
-   * Rejects a batch with a sequence number above 0 if the log has never had a record. Such a batch has overtaken the producer's first
-   * batch, which could then never be appended (KAFKA-15591, I1). Unlike Kafka 4.5, this broker skips the check for a recreated topic, where
-   * producers continue their old sequence. librdkafka and kafkajs would never recover from the error.
-   */
-  #checkFirstBatch({ producerId, baseSequence }: RecordBatch): void {
-    if (baseSequence <= 0 || producerId < 0n || producerId >= firstDerivedProducerId || this.#host.deletedTopics.has(this.topic)) return;
-    const message = `Producer ${producerId} sent sequence ${baseSequence}, expected 0, because ${this.name} has never had a record`;
-    throw new KafkaError('OUT_OF_ORDER_SEQUENCE_NUMBER', message);
   }
 
   #duplicateInfo({ lastOffset, offsetDelta, timestamp }: ProducerBatch): AppendInfo {
