@@ -197,6 +197,15 @@ describe('Broker startup', () => {
     await world.pass(60_000);
     expect(world.warnings).toHaveLength(2);
   });
+
+  test('a broker that does not support the feature levels of the cluster names the fix', async () => {
+    const world = new LifecycleTest();
+    world.register = () => ({ errorCode: 'UNSUPPORTED_VERSION', brokerEpoch: -1n });
+    world.lifecycle.start();
+    await world.pass(100);
+
+    expect(world.lifecycle.notRunningReason).toContain('start this broker with the version that the other brokers run');
+  });
 });
 
 describe('Heartbeats of an unfenced broker', () => {

@@ -1,3 +1,4 @@
+import type { MetadataImage } from './image/image.ts';
 import { metadataVersionFeature, supportedMetadataVersions } from './image/metadata-versions.ts';
 
 /**
@@ -27,6 +28,14 @@ export const shareVersionFeature = 'share.version';
 /** Feature for the metadata quorum. Level 1 enables dynamic voters (KIP-853), which are always enabled here. */
 export const kraftVersionFeature = 'kraft.version';
 
+/**
+ * Feature for changes of this project that all brokers must understand. Level 0 is the first release, and is not stored. Before you add a
+ * level, read "Feature levels" in docs/internals/metadata.md.
+ */
+export const kafkaLiteVersionFeature = 'kafkalite.version';
+
+const supportedKafkaLiteVersions = { min: 0, max: 0 } as const;
+
 export interface SupportedFeature {
   readonly name: string;
   readonly minVersion: number;
@@ -34,8 +43,7 @@ export interface SupportedFeature {
 }
 
 /**
- * Features and levels that this version supports, with Kafka's names. Used by ApiVersions, broker registration and UpdateFeatures. A
- * maximum level of 0 means that the feature is not supported.
+ * Features and levels that this version supports. Used by ApiVersions, broker registration and UpdateFeatures.
  */
 export const supportedFeatures: readonly SupportedFeature[] = [
   { name: metadataVersionFeature, minVersion: supportedMetadataVersions.min, maxVersion: supportedMetadataVersions.max },
@@ -45,4 +53,22 @@ export const supportedFeatures: readonly SupportedFeature[] = [
   { name: shareVersionFeature, minVersion: 0, maxVersion: 2 },
   { name: streamsVersionFeature, minVersion: 0, maxVersion: 1 },
   { name: transactionVersionFeature, minVersion: 0, maxVersion: 2 },
+  { name: kafkaLiteVersionFeature, minVersion: supportedKafkaLiteVersions.min, maxVersion: supportedKafkaLiteVersions.max },
 ];
+
+/** The finalized level of kafkalite.version. Every registered broker supports it. */
+export function kafkaLiteVersionOf(image: MetadataImage): number {
+  return image.features.get(kafkaLiteVersionFeature) ?? 0;
+}
+
+/** Whether a broker supports a feature level. A broker that announces no range supports only level 0, as in Apache Kafka. */
+export function supportsLevel(range: { readonly min: number; readonly max: number } | undefined, level: number): boolean {
+  return range === undefined ? level === 0 : range.min <= level && level <= range.max;
+}
+
+/** Explains why this version must not use metadata whose kafkalite.version is too high. Returns undefined if it may. */
+export function explainNewerVersion(image: MetadataImage): string | undefined {
+  const [level, { max }] = [kafkaLiteVersionOf(image), supportedKafkaLiteVersions];
+  if (level <= max) return undefined;
+  return `the cluster's ${kafkaLiteVersionFeature} is ${level}, but this version supports at most ${max}. Use the newer version that the cluster was upgraded to`;
+}

@@ -56,6 +56,7 @@ export { type ControllerState, isActive } from './controller/state.ts';
 export { type TieredStart, tieredStartRecord, tieringChangesOfConfigs } from './controller/tiered-start.ts';
 export { compareLogPositions, type LogPosition, needsUncleanRecovery } from './controller/unclean-recovery.ts';
 export {
+  explainNewerVersion,
   groupVersionFeature,
   kraftVersionFeature,
   shareVersionFeature,

@@ -194,3 +194,13 @@ test('a metadata log with an unsupported metadata.version is rejected', () => {
     metadata.handleCommit(createBatch(0, [{ name: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 99 } }])),
   ).toThrow('metadata.version is 99');
 });
+
+test('a kafkalite.version above the supported levels stops the broker before any listener sees the batch', () => {
+  const { loader: metadata } = createLoader();
+  const offsets: bigint[] = [];
+  metadata.onImage(({ offset }) => offsets.push(offset));
+  const raised = createBatch(0, [{ name: 'FeatureLevelRecord', value: { name: 'kafkalite.version', featureLevel: 99 } }]);
+
+  expect(() => metadata.handleCommit(raised)).toThrow(/kafkalite.version is 99, but .* Use the newer version/);
+  expect(offsets).toEqual([]);
+});

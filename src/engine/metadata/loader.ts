@@ -4,6 +4,7 @@ import { ProtocolError } from '#protocol';
 import { decodeMetadataRecord, type MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { CommittedRecords, DeliveredSnapshot } from '#raft';
 import { finishSteps, type Steps } from '#util';
+import { explainNewerVersion } from './features.ts';
 import type { MetadataDelta } from './image/delta.ts';
 import { emptyImage, type MetadataImage } from './image/image.ts';
 import { ImageBuilder, type LogPosition, loadSnapshotImage } from './image/image-builder.ts';
@@ -239,8 +240,10 @@ export function* snapshotRecords(image: MetadataImage): Generator<Buffer> {
   for (const record of imageToRecords(image)) yield encodeRecord(record, level);
 }
 
-/** Stops the broker if it does not support the metadata.version of the cluster. */
+/** Stops the broker if it does not support the kafkalite.version or the metadata.version of the cluster. */
 function checkVersion(image: MetadataImage): void {
+  const newer = explainNewerVersion(image);
+  if (newer !== undefined) assert.fail(newer);
   const level = image.features.get(metadataVersionFeature);
   if (level === undefined) return;
   const { min, max } = supportedMetadataVersions;

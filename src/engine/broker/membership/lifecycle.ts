@@ -259,6 +259,8 @@ export class BrokerLifecycle {
     if (error === 'DUPLICATE_BROKER_REGISTRATION')
       return `another broker with the id ${this.#options.nodeId} is running, or its session has not timed out yet: each broker needs a unique id`;
     if (error === 'POLICY_VIOLATION') return explainRetirement(this.#options.nodeId);
+    if (error === 'UNSUPPORTED_VERSION')
+      return 'this version does not support the feature levels of the cluster: start this broker with the version that the other brokers run';
     return `the controller rejected the registration of this broker (${error})`;
   }
 

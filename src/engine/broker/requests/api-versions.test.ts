@@ -40,6 +40,7 @@ describe('ApiVersions', () => {
     expect(response.supportedFeatures.some(({ name }) => name === 'metadata.version')).toBe(true);
     expect(response.finalizedFeatures.map(({ name }) => name)).toContain('metadata.version');
     expect(response.finalizedFeaturesEpoch).toBe(broker.image.offset);
+    expect(response.supportedFeatures.filter(({ maxVersion }) => maxVersion === 0)).toEqual([]);
   });
 
   test.each([

@@ -37,8 +37,9 @@ export const handleApiVersions = handler(
         .map(advertisedVersions),
       throttleTimeMs: 0,
       // Below version 4, omit features whose minimum version is 0, because they break older Java clients (KAFKA-17011).
+      // Always omit features that have only level 0, as Apache Kafka does.
       supportedFeatures: supportedFeatures
-        .filter((feature) => apiVersion >= 4 || feature.minVersion > 0)
+        .filter((feature) => feature.maxVersion > 0 && (apiVersion >= 4 || feature.minVersion > 0))
         .map(({ name, minVersion, maxVersion }) => ({ name, minVersion, maxVersion })),
       finalizedFeaturesEpoch: image().offset,
       // Add the level of kraft.version, because it is a property of the quorum and not a feature in the metadata log.

@@ -7,6 +7,7 @@ import {
   clusterConfigRecords,
   configResourceCodes,
   EffectiveConfigs,
+  explainNewerVersion,
   fencingRecords,
   imageToRecords,
   initialPartitionState,
@@ -84,6 +85,8 @@ export function* createMetadata(
   { random, takeOver, retentionMs, transactionCount, topicDefaults, offsetsRetentionMinutes }: RestoreInput,
 ): Steps<NewMetadata> {
   const { count, firstId = 1, replicationFactor = 1, excludedTopics = [] } = shape;
+  const newer = explainNewerVersion(old);
+  if (newer !== undefined) throw new RestoreError(newer);
   if (replicationFactor > count)
     throw new RestoreError(
       `a replication factor of ${replicationFactor} needs ${replicationFactor} brokers, but the cluster gets only ${count}`,

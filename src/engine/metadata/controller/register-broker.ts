@@ -6,6 +6,7 @@ import {
 } from '#protocol/apis/broker-registration.ts';
 import type { Steps } from '#util';
 import { isRetired, newBrokerGoalRecords } from '../configs/goals.ts';
+import { kafkaLiteVersionFeature, kafkaLiteVersionOf, supportsLevel } from '../features.ts';
 import type { BrokerImage } from '../image/image.ts';
 import { metadataVersionFeature } from '../image/metadata-versions.ts';
 import { brokerRecord, metadataVersionOf } from '../image/records.ts';
@@ -81,9 +82,11 @@ function findRegistrationError(
 /** True if the broker supports all finalized feature levels. A broker that does not support them could not read the metadata log. */
 function supportsFinalizedFeatures(state: ControllerState, request: BrokerRegistrationRequest): boolean {
   const finalized = new Map(state.image.features).set(metadataVersionFeature, metadataVersionOf(state.image));
+  // Check level 0 too, although it is not stored, because a later version may no longer support it.
+  finalized.set(kafkaLiteVersionFeature, kafkaLiteVersionOf(state.image));
   return [...finalized].every(([feature, level]) => {
     const range = request.features.find(({ name }) => name === feature);
-    return range !== undefined && range.minSupportedVersion <= level && level <= range.maxSupportedVersion;
+    return supportsLevel(range && { min: range.minSupportedVersion, max: range.maxSupportedVersion }, level);
   });
 }
 

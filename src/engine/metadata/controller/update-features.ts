@@ -2,7 +2,7 @@ import { asKafkaError, KafkaError } from '#protocol';
 import { updateFeatures as api, type UpdateFeaturesRequest, type UpdateFeaturesResponseInput } from '#protocol/apis/update-features.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { eligibleLeaderReplicasFeature, kraftVersionFeature, supportedFeatures } from '../features.ts';
+import { eligibleLeaderReplicasFeature, kraftVersionFeature, supportedFeatures, supportsLevel } from '../features.ts';
 import { hasSameRecords, metadataVersionFeature } from '../image/metadata-versions.ts';
 import { defineControllerApi } from './controller-api.ts';
 import { findDuplicate } from './find-duplicate.ts';
@@ -52,8 +52,7 @@ function updateFeature(state: ControllerState, { feature, maxVersionLevel: level
     throw refuse(`the supported levels are ${supported.minVersion} to ${supported.maxVersion}`);
   for (const broker of state.image.brokers.all()) {
     const range = broker.features.find(({ name }) => name === feature);
-    if (level > 0 && (range === undefined || level < range.min || level > range.max))
-      throw refuse(`broker ${broker.id} does not support this level`);
+    if (!supportsLevel(range, level)) throw refuse(`broker ${broker.id} does not support this level; change its version, or retire it`);
   }
   const current = feature === kraftVersionFeature ? supported.maxVersion : (state.image.features.get(feature) ?? 0);
   if (level > current && upgradeType !== upgradeTypes.upgrade) throw refuse(`the current level is ${current}, so this is not a downgrade`);
