@@ -1,4 +1,5 @@
 import { isUnderReplicated } from '#metadata';
+import { maxOffset } from '#protocol';
 import type { Partition } from '#replication';
 import { defineCounter, defineGauge } from '../definition.ts';
 import type { Collector, ScrapeContext } from '../metric-samples.ts';
@@ -50,7 +51,7 @@ const followerLagRecords = defineGauge(
   'kafkalite_replication_lag_records',
   'leader',
   ['follower'],
-  'Lag of a follower in records, summed over all partitions led by this broker. The label follower is a broker id.',
+  'Lag of a follower in records, summed over all partitions led by this broker. Until its first fetch from a new leader, only records since the election count. The label follower is a broker id.',
 );
 const followerLagSeconds = defineGauge(
   'kafkalite_replication_lag_seconds',
@@ -126,10 +127,11 @@ async function collectReplicationMetrics(scrape: ScrapeContext): Promise<void> {
 }
 
 function addFollowerLags({ leader, log }: Partition, now: number, lags: Map<number, Lag>): void {
-  for (const progress of leader?.followers ?? []) {
+  if (leader === undefined) return;
+  for (const progress of leader.followers) {
     const lag = lags.get(progress.brokerId) ?? { records: 0, ms: 0 };
-    // The log end offset of a follower is unknown before its first fetch. Until then, calculate its lag from the log start offset.
-    const followerEndOffset = progress.logEndOffset < 0n ? log.logStartOffset : progress.logEndOffset;
+    // Before a follower's first fetch, count only the records since the election. The leader does not know which older records it has.
+    const followerEndOffset = progress.logEndOffset < 0n ? maxOffset(leader.startOffset, log.logStartOffset) : progress.logEndOffset;
     lag.records += Math.max(0, Number(log.logEndOffset - followerEndOffset));
     lag.ms = Math.max(lag.ms, progress.lagMs(log.logEndOffset, now));
     lags.set(progress.brokerId, lag);
