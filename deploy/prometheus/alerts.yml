@@ -132,6 +132,13 @@ groups:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has not become a voter
           description: The metadata quorum tolerates fewer failures. Run kafka-lite-cluster quorum describe.
 
+      - alert: KafkaLitePossibleLoss
+        expr: kafkalite:problem{kind="possible-loss"}
+        labels: { severity: warning }
+        annotations:
+          summary: Replicas on broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} may have lost acknowledged records
+          description: Read reason.txt in the broker's -stray directories. Check that no records are missing, and then move the directories away.
+
       - alert: KafkaLiteNoSpareVoter
         expr: kafkalite:problem{kind="no-spare-voter"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}
         for: 10m

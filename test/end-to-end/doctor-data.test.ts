@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { BrokerProcesses } from '../support/broker-processes.ts';
@@ -8,7 +8,7 @@ import { runCommand, temporaryDirectory } from './cluster.ts';
 async function doctor(...args: string[]): Promise<{ code: unknown; problems: string[] }> {
   const { code, output } = await runInProcess(['doctor', '--json', ...args]);
   const { findings } = JSON.parse(output) as { findings: { what: string; level: string; seen: string }[] };
-  const problems = findings.filter(({ what, level }) => /^(Data|Set aside)/.test(what) && level !== 'ok');
+  const problems = findings.filter(({ what, level }) => /^(Data|Set aside|Records)/.test(what) && level !== 'ok');
   return { code, problems: problems.map(({ level, seen }) => `${level} ${seen}`) };
 }
 
@@ -32,8 +32,18 @@ test('doctor verifies the data directory of a stopped broker, and lists the quar
   appendFileSync(segment, 'half a batch');
   brokers.startBroker(1);
   await brokers.waitUntilReady();
-  expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([expect.stringMatching(/^warn .*orders-0\.\w+-stray \(12 B/)]);
+  expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([
+    expect.stringMatching(/^note .*orders-0\.\w+-stray \(12 B/),
+    expect.stringMatching(/^warn .*may have lost acknowledged records: see .*orders-0\.\w+-stray/),
+  ]);
+  const readVerdict = async () => (await fetch(brokers.url(1, '/readyz'))).json();
+  expect(await readVerdict()).toMatchObject({ health: 'warn', trouble: null, problems: [{ kind: 'possible-loss' }] });
   expect(await (await fetch(brokers.url(1, '/metrics'))).text()).toMatch(/^kafkalite_set_aside_bytes_total\S* 12$/m);
+
+  const stray = readdirSync(brokers.dataDirectoryOf(1)).find((name) => name.endsWith('-stray'));
+  rmSync(`${brokers.dataDirectoryOf(1)}/${stray}`, { recursive: true });
+  await expect.poll(readVerdict, { timeout: 30_000 }).toMatchObject({ health: 'ok' });
+  expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([]);
 });
 
 test('doctor and cluster status warn that the first broker was started without --peers, until it restarts with the flag', async () => {

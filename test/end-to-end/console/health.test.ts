@@ -76,11 +76,11 @@ describe.skipIf(!hasChromium)('the four reports on health', { timeout: 300_000 }
     return distinct(Array.from(text.matchAll(/^kafkalite_problem\{kind="(.+?)",level="(.+?)"/gm), ([, kind, level]) => `${level} ${kind}`));
   }
 
-  /** A finding without a kind would be an opinion of `doctor` alone. Only it lists what a crash or a repair has set aside. */
+  /** A finding without a kind would be an opinion of `doctor` alone. */
   async function readDoctor(): Promise<string[]> {
     const { output } = await runInProcess(['doctor', '--json', '-b', `localhost:${brokers.port(1)}`]);
     const { findings } = JSON.parse(output) as { findings: { what: string; level: string; kind?: string }[] };
-    const problems = findings.filter(({ what, level }) => (level === 'warn' || level === 'fail') && !what.startsWith('Set aside'));
+    const problems = findings.filter(({ level }) => level === 'warn' || level === 'fail');
     return distinct(problems.map(({ what, level, kind }) => `${level} ${kind ?? what}`));
   }
 

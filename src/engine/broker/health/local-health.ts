@@ -18,7 +18,7 @@ import type { Raft } from '#raft';
 import type { ReplicaManager } from '#replication';
 import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
-import { pluralize } from '#text';
+import { listFirst, pluralize } from '#text';
 import type { KafkaServer } from '#transport';
 import type { BrokerStatus } from '../membership/broker-status.ts';
 import { countPartitionsNotInSync, findAwaitedVoters, findDownVoters } from '../membership/quorum-status.ts';
@@ -113,6 +113,12 @@ export class LocalHealth {
     );
     add('missing-records', replicaManager.describeRecordsMissingOnLeaders());
     add('damaged-records', replicaManager.repairs.describe());
+    const losses = logDirectory.quarantine.losses.map(({ path }) => path);
+    add(
+      'possible-loss',
+      losses.length > 0 && `replicas may have lost acknowledged records: see ${listFirst(losses, 3)}`,
+      'Each directory has a reason.txt. If no records are missing, or you accept the loss, move the directories away to end this warning.',
+    );
     add('clock-jump', logDirectory.retentionClock.problem);
     add('bucket-unusable', status.backup?.trouble);
     for (const { listener, certificateExpiresAt = Number.POSITIVE_INFINITY } of servers) {

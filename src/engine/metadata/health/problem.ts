@@ -40,6 +40,7 @@ const kinds = {
   'disk-almost-full': { level: 'warn', field: 'trouble', subject: 'Disk of broker', summary: 'a disk is almost full' },
   'clock-jump': { level: 'warn', field: 'trouble', subject: 'Clock of broker' },
   'not-voting': { level: 'warn', field: 'trouble', subject: 'Voter' },
+  'possible-loss': { level: 'warn', field: 'warnings', subject: 'Records of broker', summary: 'a replica may have lost records' },
   'no-spare-voter': { level: 'warn', field: 'warnings', subject: 'Quorum' },
   'shared-rack': { level: 'warn', field: 'warnings', subject: 'Racks' },
   unbalanced: { level: 'warn', field: 'warnings', subject: 'Balance' },

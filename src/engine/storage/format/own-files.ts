@@ -29,6 +29,8 @@ export const ownFiles = {
   quarantineReason: 'reason.txt',
   /** Marks a `-stray` directory that may have the last copy of acknowledged records. The file contains the topic id of these records. */
   quarantineKeep: 'keep',
+  /** Marks a `-stray` directory of a recovery that may have lost acknowledged records. Its content is ignored. */
+  quarantineLoss: 'loss',
 
   // raft/
   electionCopy: 'metadata-election.json',

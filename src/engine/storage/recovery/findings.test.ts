@@ -277,7 +277,7 @@ test.each(
   const after = snapshot();
   if (action === 'fail') for (const [path, bytes] of before) if (path.endsWith('.log')) expect(after.get(path), path).toEqual(bytes);
   if (expected.gone) expect([...after.keys()].filter((path) => expected.gone!.test(path))).toEqual([]);
-  const quarantined = [...after].filter(([path]) => path.includes('-stray/') && !path.endsWith('reason.txt'));
+  const quarantined = [...after].filter(([path]) => path.includes('-stray/') && !/\/(reason\.txt|loss)$/.test(path));
   expect(quarantined.length > 0).toBe(action === 'quarantine');
   for (const [name, content] of Object.entries(expected.quarantined ?? {})) {
     const [, bytes] = quarantined.find(([path]) => path.includes(`-stray/${name}`))!;

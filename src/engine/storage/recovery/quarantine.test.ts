@@ -81,3 +81,19 @@ test('if the disk fills up during a copy into the quarantine, the incomplete cop
 
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([]);
 });
+
+test('only a recovery that may have lost acknowledged records, or intact records, count as a loss, also after a restart', async () => {
+  const world = startWorld();
+  const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
+  const { quarantine } = await openDirectory(world);
+  await quarantine.add(owner, 'torn', { ranges });
+  await quarantine.add(owner, 'shortened', { isLoss: true });
+  await quarantine.add(owner, 'kept', { ranges, keptFor: 'id' });
+
+  world.disk = world.disk.restart();
+
+  expect((await openDirectory(world)).quarantine.losses).toMatchObject([
+    { reason: 'shortened', bytes: 0 },
+    { reason: 'kept', bytes: 7 },
+  ]);
+});

@@ -29,6 +29,8 @@ export interface QuarantineItem {
    * them or the topic is deleted.
    */
   readonly keptFor?: string;
+  /** Whether the log may have lost acknowledged records in this incident. False for a torn write, or for damage that a copy has replaced. */
+  readonly isLoss: boolean;
 }
 
 /** A part of a file to copy into the quarantine. The file itself does not change. */
@@ -42,6 +44,13 @@ export interface ByteRange {
 export interface Owner {
   readonly topic: string;
   readonly partition: number;
+}
+
+/** The bytes to quarantine. */
+interface Content extends Partial<Pick<QuarantineItem, 'keptFor' | 'isLoss'>> {
+  /** The files to move, in order. They are moved after the byte ranges were copied. */
+  readonly files?: readonly string[];
+  readonly ranges?: readonly ByteRange[];
 }
 
 export interface QuarantineOptions {
@@ -80,6 +89,11 @@ export class Quarantine {
     return this.#items;
   }
 
+  /** The {@link items} whose logs may have lost acknowledged records. Does not access the disk if there are none. */
+  get losses(): readonly QuarantineItem[] {
+    return this.#items.filter(({ isLoss, path }) => isLoss && exists(this.#options.disk, path));
+  }
+
   /** Finds the directories of earlier runs. Call this before anything is quarantined. */
   load(): void {
     this.#items = listQuarantine(this.#options.disk, this.#options.path);
@@ -89,21 +103,17 @@ export class Quarantine {
   /**
    * Moves whole files, and copies byte ranges of files, into a new quarantine directory. The result is durable when the promise resolves.
    * The caller must then shorten or overwrite the source files of the byte ranges.
-   * @param content.files the files to move, in order. They are moved after the byte ranges were copied
    * @returns undefined if the disk is full. Some of the files may have been moved
    * @throws DiskError, FailedWriteError
    */
-  async add(
-    owner: Owner,
-    reason: string,
-    { files = [], ranges = [], keptFor }: { files?: readonly string[]; ranges?: readonly ByteRange[]; keptFor?: string },
-  ): Promise<QuarantineItem | undefined> {
+  async add(owner: Owner, reason: string, { files = [], ranges = [], keptFor, isLoss }: Content): Promise<QuarantineItem | undefined> {
     const { disk } = this.#options;
     const path = `${this.#options.path}/${this.nameFor(owner)}`;
     let moved = 0;
     try {
       disk.makeDirectory(path);
       if (keptFor !== undefined) this.keep(path, keptFor);
+      if (isLoss) writeNote(disk, `${path}/${ownFiles.quarantineLoss}`, '');
       for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
       // The directory must be on disk before files are moved into it.
       await this.#sync(this.#options.path);
@@ -181,18 +191,19 @@ function readItem(disk: Disk, path: string): QuarantineItem | undefined {
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const content: { bytes: number; reason: string; keptFor?: string } = { bytes: 0, reason: '' };
+  const content: { bytes: number; reason: string; keptFor?: string; isLoss: boolean } = { bytes: 0, reason: '', isLoss: false };
   try {
     for (const file of disk.list(path)) {
       if (file === ownFiles.quarantineReason) content.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else if (file === ownFiles.quarantineKeep) content.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
+      else if (file === ownFiles.quarantineLoss) content.isLoss = true;
       else content.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
     // Ignore a disk error, because an unreadable directory may be the reason why the partition was quarantined.
     if (!(error instanceof DiskError)) throw error;
   }
-  return { path, partition: name.partition, timeMs, ...content };
+  return { path, partition: name.partition, timeMs, ...content, isLoss: content.isLoss || content.keptFor !== undefined };
 }
 
 /** Writes a text file into a quarantine directory. Ignores errors, because the broker also logs the reason for the quarantine. */

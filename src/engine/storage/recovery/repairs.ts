@@ -83,10 +83,11 @@ export class Repairs {
     const content = {
       files: files.filter((file) => disk.stat(file)!.size > 0),
       ranges: tail && !(await isAllZeros(disk, tail)) ? [tail] : [],
+      isLoss: findingRows[kind].mayLoseRecords === true,
     };
     const isEmpty = content.files.length + content.ranges.length === 0;
     // If a log has lost its end (`shortenedLog`), there may be no bytes to quarantine. Create a quarantine directory anyway, with only the
-    // reason in it, so that `doctor` reports the loss.
+    // reason in it, so that the broker reports the loss.
     if ((isEmpty && kind !== 'shortenedLog') || (await quarantine.add(owner, reason, content)) || isEmpty) return;
     // The disk has no space for the quarantine copy.
     // - The end of a partition's log may hold acknowledged records. Keep those bytes and throw, so that the next start tries again.

@@ -2,6 +2,8 @@ import { formatBytes } from '#text';
 import type { Finding } from './finding.ts';
 import type { DirectoryStatus } from './inspect-cluster.ts';
 
+type SetAside = NonNullable<DirectoryStatus['setAside']>[number];
+
 export function directoryFindings(directories: readonly DirectoryStatus[]): Finding[] {
   return directories.flatMap(({ broker, path, freeBytes, totalBytes, setAside = [] }): Finding[] => {
     const space =
@@ -13,13 +15,16 @@ export function directoryFindings(directories: readonly DirectoryStatus[]): Find
   });
 }
 
-/** Lists the quarantined data of a broker. Only the last finding has the advice, because the advice is the same for all findings. */
-export function quarantineFindings(what: string, items: NonNullable<DirectoryStatus['setAside']>): Finding[] {
+/**
+ * Lists the quarantined data of a broker. Only the last finding has the advice, because the advice is the same for all findings.
+ * @param items have `isLoss` only if they were read from a disk. A running broker reports such items itself, as the problem `possible-loss`
+ */
+export function quarantineFindings(what: string, items: readonly (SetAside & { readonly isLoss?: boolean })[]): Finding[] {
   const advice =
     'Brokers never use these bytes again. They may be the only copy of lost records, so delete them only if no records are missing.';
-  return items.map(({ path, bytes, timeMs, reason }, index) => ({
+  return items.map(({ path, bytes, timeMs, reason, isLoss }, index) => ({
     what,
-    level: 'warn',
+    level: isLoss ? 'warn' : 'note',
     seen: `${path} (${formatBytes(bytes)}, ${new Date(timeMs).toISOString()})${reason && `: ${reason}`}`,
     ...(index === items.length - 1 && { advice }),
   }));
