@@ -22,8 +22,8 @@ export interface CleaningRules {
   readonly keys: OffsetMap;
   readonly mappedUpTo: bigint;
   /**
-   * Returns the state of an active producer. Compaction keeps the last batch of each active producer, because recovery reads the producer's
-   * epoch and sequence number from that batch.
+   * Returns the state of an active producer at the end of the dirty section. Compaction keeps the last batch in this state, because
+   * recovery reads the producer's epoch and sequence number from that batch.
    */
   readonly producer: (producerId: bigint) => ProducerState | undefined;
   /** compression.gzip.level or compression.zstd.level, if the topic sets one. */

@@ -2,6 +2,8 @@ import { type MemoryLease, type RecordBatch, withMemory } from '#protocol';
 import type { Steps, Task } from '#util';
 import type { LogHost } from '../log/log-host.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import { loadSnapshot } from '../producers/producer-reload.ts';
+import { type ProducerState, ProducerStates } from '../producers/producer-state.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentView } from '../segment/segment-view.ts';
 import { type CleaningRules, cleanBatch, removeAllRecords } from './clean-batch.ts';
@@ -72,7 +74,7 @@ export class Cleaning {
     await this.#wait(() => log.compaction.allowOffsetGaps());
     const { keys, mappedUpTo } = await this.#wait(() => this.#buildOffsetMap());
     const transactions = new TransactionTracker(log.segments.abortedTransactions(firstOffset, this.#section.to));
-    const producers = new Map(log.producers.all.map((state) => [state.producerId, state]));
+    const producers = await this.#wait(() => this.#findCommittedProducers());
     const rules: CleaningRules = {
       now: this.#host.retentionClock.now(),
       deleteRetentionMs: config.deleteRetentionMs,
@@ -92,6 +94,30 @@ export class Cleaning {
     }
     await this.#wait(() => log.compaction.saveCleanedOffset(mappedUpTo));
     return { cleanedTo: mappedUpTo, bytesBefore, bytesAfter };
+  }
+
+  /**
+   * Returns the states of the active producers at the end of the dirty section. Their current states may depend on uncommitted batches.
+   * After a truncation of those, the log would lack a producer's last sequence number, and would reject its next batch.
+   */
+  async #findCommittedProducers(): Promise<Map<bigint, ProducerState>> {
+    if (this.#log.producers.count === 0) return new Map();
+    const { to } = this.#section;
+    const now = this.#host.clock.now();
+    const view = this.#view;
+    const states = new ProducerStates();
+    loadSnapshot(states, this.#log.segments, now, to);
+    // Replay the batches after the snapshot. Usually there are none, because each segment roll writes a snapshot.
+    const from = states.endOffset;
+    for (const segment of view.segments) {
+      if (segment.baseOffset >= to || view.endOffsetOf(segment) <= from) continue;
+      await walkSegment({ view, segment, offset: from }, this.#walk, (batch) => {
+        if (batch.baseOffset >= from) states.apply(batch, now);
+        states.forgetStableTransactions(to);
+        return true;
+      });
+    }
+    return new Map(states.all.filter(({ producerId }) => this.#log.producers.get(producerId)).map((state) => [state.producerId, state]));
   }
 
   /** Maps each key of the dirty section to its latest offset. Stops when the map is full. */

@@ -119,3 +119,34 @@ test('compaction does not merge segments whose offsets are too far apart for one
   expect(restarted.failedPartitions()).toEqual([]);
   expect(await listRecords(restarted.partition('orders', 0)!)).toHaveLength(2);
 });
+
+describe.each(['a roll', 'a truncation'] as const)('compaction of a section that ends at %s', (end) => {
+  test.each([
+    { later: 'the next sequence', producerEpoch: 0, baseSequence: 2 },
+    { later: 'a new producer epoch', producerEpoch: 1, baseSequence: 0 },
+  ])('keeps the last committed batch of a producer whose uncommitted batch has $later', async ({ producerEpoch, baseSequence }) => {
+    const { world, directory, log, write, close } = await createCompactedLog();
+    const producer = { producerId: 7n, producerEpoch: 0 };
+    write([put('kept', 'first')], { ...producer, baseSequence: 0 });
+    write([put('a', 'replaced')], { ...producer, baseSequence: 1 });
+    write([put('a', 'latest')]);
+    await close();
+    if (end === 'a truncation') {
+      // A truncation starts a segment without a snapshot, so the cleaner must replay the batches.
+      write([put('b', 'committed')]);
+      await log.truncateTo(write([put('b', 'uncommitted')]));
+      await log.syncFiles();
+      log.highWatermark = log.logEndOffset;
+    }
+    const uncommitted = write([put('c', 'uncommitted')], { ...producer, producerEpoch, baseSequence });
+    await directory.clean();
+    expect(await listRecords(log)).not.toContain('1 a=replaced');
+    await log.truncateTo(uncommitted);
+    await directory.close();
+    for (const name of world.disk.list(log.directory)) if (name.endsWith('.snapshot')) world.disk.remove(`${log.directory}/${name}`);
+
+    const { producers } = (await openDirectory(world)).partition('orders', 0)!;
+
+    expect(producers.get(7n)!.batches.at(-1)).toMatchObject({ lastSequence: 1, lastOffset: 1n });
+  });
+});
