@@ -7,7 +7,7 @@ export const metadataPartition = '__cluster_metadata-0';
 export type Files = ReadonlyMap<string, Buffer>;
 
 const checkpointPattern = /-offset-checkpoint$/;
-const partitionHintPattern = /\/(leader-epoch-checkpoint|\d{20}\.(index|timeindex|txnindex|checksum|snapshot))$/;
+const partitionHintPattern = /\/(leader-epoch-checkpoint(\.stamp)?|\d{20}\.(index|timeindex|txnindex|checksum|snapshot))$/;
 
 /** Whether a file is one of the four checkpoints with an offset per partition. */
 export function isCheckpoint(path: string): boolean {

@@ -23,6 +23,8 @@ export const ownFiles = {
   ballast: 'ballast',
   /** For each partition, the offset below which compaction may have removed tombstones. */
   purgedTombstones: 'forgotten-deletions-checkpoint',
+  /** Ties the leader epoch checkpoint to its topic. This file is in the directory of the partition. */
+  epochStamp: 'leader-epoch-checkpoint.stamp',
   /** Marks an unfinished salvage. This file is in the directory of the corrupt partition. */
   salvageMarker: 'salvage-in-progress',
   /** The file in a `-stray` directory that says why the data was quarantined. */

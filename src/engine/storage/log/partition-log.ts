@@ -5,6 +5,7 @@ import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
 import { epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
+import { writeEpochStamp } from '../format/epoch-stamp.ts';
 import { CorruptLogError, LaterEpochError, NoSpaceError } from '../format/errors.ts';
 import { partitionDirectoryName } from '../format/file-names.ts';
 import { isCompacted, type LogConfig } from '../format/log-config.ts';
@@ -512,6 +513,7 @@ export class PartitionLog implements ReplicaLog {
     if (this.#isClosed || !this.epochs.hasUnsavedChanges) return;
     const { disk, health, monitor } = this.#host;
     try {
+      if (!this.strict) writeEpochStamp({ disk, directory: this.directory, topicId: this.topicId }, this.epochs.entries);
       await monitor.trackSync(() => this.epochs.save(disk, `${this.directory}/${epochCheckpointFile}`), 'checkpoint');
     } catch (error) {
       // Ignore errors of a closed log, because its directory may have been renamed.

@@ -13,6 +13,7 @@ import {
 } from '../format/batch-scan.ts';
 import { type EpochEntry, epochCheckpointFile, type PartitionOffset, readEpochCheckpoint } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
+import { hasEpochStamp } from '../format/epoch-stamp.ts';
 import {
   derivedSuffixes,
   logStartSuffix,
@@ -541,7 +542,8 @@ class Inspection {
 
   /**
    * Detects a bit flip that has lowered the leader epoch in the first batch of an epoch. Takes the expected epoch from the leader epoch
-   * checkpoint. The checkpoint may be stale, so the next batch must have the expected epoch too.
+   * checkpoint. The checkpoint may be stale, so the next batch must have the expected epoch too. The checkpoint must also have this
+   * topic's stamp, because the same epoch can start one batch earlier in a deleted topic.
    */
   #describeLoweredEpoch(batch: RecordBatch, index: number, position: number): string | undefined {
     const { baseOffset, partitionLeaderEpoch: epoch } = batch;
@@ -550,7 +552,8 @@ class Inspection {
       return undefined;
     const next = this.#epochAt(index, position + batch.sizeInBytes, { checkCrc: true });
     const isConfirmed = next === (this.#savedEpochsByStart.get(batch.lastOffset + 1n) ?? saved);
-    return isConfirmed ? `a batch with leader epoch ${epoch}, expected ${saved}` : undefined;
+    if (!isConfirmed || !hasEpochStamp(this.#evidence, this.#savedEpochs)) return undefined;
+    return `a batch with leader epoch ${epoch}, expected ${saved}`;
   }
 
   /**
