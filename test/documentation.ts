@@ -103,6 +103,8 @@ function renderDifferences(): string {
     '',
     'If the first batch in a partition has a sequence number above 0, it gets the retriable error NOT_ENOUGH_REPLICAS once, and its retry is accepted. Apache Kafka 4.4 accepts it at once, even if it has overtaken an earlier batch, which then fails. See [producers](../internals/storage.md#producers).',
     '',
+    'A reassignment removes no replica while all replicas that stay are known to be [damaged](../operating/lost-disks.md#a-corrupt-partition).',
+    '',
     'On a disk that ignores case, as on Windows and macOS, a topic whose name differs from another only in case is refused with INVALID_TOPIC_EXCEPTION. So is a name that the disk [cannot store](../internals/storage.md#names). A Metadata request that cannot auto-create a topic because of its name also returns this error.',
     '',
     '| here | Apache Kafka | because |',

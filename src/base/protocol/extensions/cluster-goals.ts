@@ -17,6 +17,8 @@ export type ObstacleKind =
   | 'too-few-brokers'
   /** A replica is out of sync. It must catch up before another replica of the partition can be removed. */
   | 'out-of-sync'
+  /** All replicas that stay are damaged. One of them must be repaired before another replica of the partition can be removed. */
+  | 'damaged-replica'
   /** The disk of the new broker has no room for the replica. */
   | 'disk-full'
   /** The new replicas are not catching up, probably because producers write faster than the replication throttle allows. */

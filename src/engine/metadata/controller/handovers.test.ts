@@ -100,3 +100,20 @@ test('a leader with a damaged log stays the leader if all other replicas are dam
 
   expect(cluster.partition('orders')).toMatchObject({ leader: 1, successor: -1 });
 });
+
+test.each([
+  { staying: [1], damaged: [1] },
+  { staying: [2, 3], damaged: [2, 3] },
+  { staying: [2], damaged: [1, 2, 3] },
+])('a reassignment to the damaged replicas $staying removes no replica until one of them is repaired (C3)', ({ staying, damaged }) => {
+  const cluster = createReplicatedCluster();
+  for (const id of damaged) reportDamage(cluster, id);
+  cluster.reassign('orders', staying);
+  cluster.handOver();
+  expect(cluster.partition('orders').replicas).toHaveLength(3);
+
+  reportDamage(cluster, staying[0]!, false);
+  cluster.handOver();
+
+  expect(cluster.partition('orders')).toMatchObject({ leader: staying[0], replicas: staying, removingReplicas: [] });
+});

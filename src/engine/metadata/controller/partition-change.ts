@@ -150,7 +150,7 @@ export function changePartition(
     isIntact: (id) => !damaged.includes(id),
     isUncleanAllowed: () => (target.election === undefined ? isUncleanElectionEnabled(view, topic.name) : target.election === 'unclean'),
   };
-  const reassigned = completeReassignment(requested, minInsyncReplicas);
+  const reassigned = completeReassignment(requested, minInsyncReplicas, rules.isIntact);
   const keepsLeader = isWorking(requested.leader);
   const draft = keepsLeader && !reassigned.replicas.includes(requested.leader) ? requested : reassigned;
   draft.damagedReplicas = damaged.filter((id) => draft.replicas.includes(id));
@@ -171,14 +171,22 @@ export function changePartition(
   return toChangeRecord(topic.id, partition, draft, target.emptyReplicas ?? []);
 }
 
-/** Completes a reassignment if all added replicas are in sync, and the ISR has enough members without the removed replicas. */
-function completeReassignment(draft: MutablePartition, minInsyncReplicas: (factor: number) => number): MutablePartition {
+/**
+ * Completes a reassignment if all added replicas are in sync, and the ISR has enough members without the removed replicas. One of these
+ * members must be intact, because a removed replica may otherwise have the last copy of the damaged records (C3).
+ */
+function completeReassignment(
+  draft: MutablePartition,
+  minInsyncReplicas: (factor: number) => number,
+  isIntact: (brokerId: number) => boolean,
+): MutablePartition {
   const { addingReplicas, removingReplicas } = draft;
   if (addingReplicas.length + removingReplicas.length === 0) return draft;
   const stays = (id: number) => !removingReplicas.includes(id);
   const replicas = draft.replicas.filter(stays);
   const isr = draft.isr.filter(stays);
   if (isr.length < minInsyncReplicas(replicas.length) || !addingReplicas.filter(stays).every((id) => isr.includes(id))) return draft;
+  if (removingReplicas.length > 0 && !isr.some(isIntact)) return draft;
   const directories = replicas.map((id) => directoryOfReplica(draft, id));
   return { ...draft, replicas, directories, isr, addingReplicas: [], removingReplicas: [] };
 }

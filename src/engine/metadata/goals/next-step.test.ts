@@ -352,3 +352,17 @@ test('with auto.replica.rebalance.enable, a balance waits for new brokers, sprea
   expect([...cluster.leaders('orders'), ...cluster.leaders('__consumer_offsets')].sort()).toEqual([1, 1, 2, 2, 3, 3]);
   expect([cluster.replicas('__consumer_offsets'), cluster.goals.balance]).toEqual([['1,2,3', '1,2,3', '1,2,3'], false]);
 });
+
+test('a retirement waits, and says why, while the only replica that stays is damaged (C3)', () => {
+  const cluster = new GoalCluster().startBrokers(1, 2).withTopic('orders', [1, 2]);
+  const topicId = cluster.image.topics.byName('orders')!.id;
+  cluster.heartbeat(1, { damageChanges: [{ topicId, partition: 0, isDamaged: true }] });
+  cluster.alter({ retire: [2], allowFewerReplicas: true });
+  cluster.settle();
+  expect([cluster.replicas(), cluster.obstacles]).toEqual([['1,2'], ['damaged-replica 1']]);
+
+  cluster.heartbeat(1, { damageChanges: [{ topicId, partition: 0, isDamaged: false }] });
+  cluster.settle();
+
+  expect([cluster.replicas(), cluster.image.brokers.get(2)]).toEqual([['1'], undefined]);
+});

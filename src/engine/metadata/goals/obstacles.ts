@@ -35,6 +35,8 @@ function explain(kind: ObstacleKind, brokerId: number | undefined, partitions: s
       return `Too few brokers stay for the replicas of ${partitions}. Add a broker, or repeat \`cluster retire\` and allow fewer replicas.`;
     case 'out-of-sync':
       return `Waiting until broker ${brokerId} is in sync for ${partitions}.`;
+    case 'damaged-replica':
+      return `Waiting until broker ${brokerId} has repaired ${partitions}, because no intact replica would stay. \`kafka-lite-cluster doctor\` says what the repair needs.`;
     case 'disk-full':
       return `The disk of broker ${brokerId} has no room for ${partitions}. Free some space, add a broker, or cancel the goal.`;
     case 'throttle':

@@ -162,10 +162,12 @@ function findCopyObstacle({ image }: MetadataView, move: OpenMove): Obstacle | u
 }
 
 /**
- * Creates the obstacle for a move that must wait until more replicas are in sync. The obstacle names a broker that is down or out of sync.
+ * Creates the obstacle for a move that must wait until more replicas are in sync, or until one is repaired. The obstacle names a broker
+ * that is down, out of sync or damaged.
  */
 function awaitStayingReplica({ image }: MetadataView, move: OpenMove): Obstacle {
-  const { isr, replicas } = move.partition;
+  const { isr, replicas, damagedReplicas } = move.partition;
+  if (move.to.every((id) => isr.includes(id) && damagedReplicas.includes(id))) return obstacleOf('damaged-replica', move.to[0]!, move);
   const id = [...move.to, ...replicas].find((each) => replicas.includes(each) && !isr.includes(each)) ?? move.to[0]!;
   return obstacleOf(isActive(image.brokers.get(id)) ? 'out-of-sync' : 'broker-down', id, move);
 }

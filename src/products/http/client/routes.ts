@@ -210,7 +210,7 @@ export type BrokerFaults = {
 };
 
 export type Obstacle = {
-  /** `broker-down`, `no-leader`, `too-few-brokers`, `out-of-sync`, `disk-full`, `throttle` or `voters` */
+  /** `broker-down`, `no-leader`, `too-few-brokers`, `out-of-sync`, `damaged-replica`, `disk-full`, `throttle` or `voters` */
   kind: string;
   /** The broker that causes the obstacle, if it is a single one */
   broker: number | null;

@@ -23,7 +23,9 @@ const Load = Type.Object(
 
 const Obstacle = Type.Object(
   {
-    kind: Type.String({ description: '`broker-down`, `no-leader`, `too-few-brokers`, `out-of-sync`, `disk-full`, `throttle` or `voters`' }),
+    kind: Type.String({
+      description: '`broker-down`, `no-leader`, `too-few-brokers`, `out-of-sync`, `damaged-replica`, `disk-full`, `throttle` or `voters`',
+    }),
     broker: nullable(Type.Integer(), 'The broker that causes the obstacle, if it is a single one'),
     message: Type.String({ description: 'The cause and the fix' }),
   },
