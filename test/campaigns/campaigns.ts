@@ -15,6 +15,10 @@ export const campaigns: NamedPrograms = {
     summary: 'move leaders in every planned way under acks=1, and check every record',
     command: ['test/campaigns/handovers/main.ts'],
   },
+  'small-servers': {
+    summary: 'write to 1,000 partitions, move them and restart the brokers, with slow disks and little CPU (needs Linux)',
+    command: ['test/campaigns/small-servers/main.ts'],
+  },
   crash: {
     summary: 'kill all brokers at once under load, and check every acknowledged record',
     command: ['test/campaigns/crash/kill-all.ts'],

@@ -31,6 +31,8 @@ export interface KafkaProcessOptions {
   readonly startMs?: number;
   /** Additional lines for each broker's server.properties. */
   readonly properties?: Readonly<Record<string, string | number>>;
+  /** Additional environment variables for each broker. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Additional arguments for `kafka-storage format`. */
   readonly formatArgs?: readonly string[];
   /**
@@ -145,7 +147,7 @@ export class KafkaProcesses {
     const heap = this.#options.heap ?? '1g';
     const jvm = [`-Xms${heap}`, `-Xmx${heap}`, '-Dorg.slf4j.simpleLogger.defaultLogLevel=info', `-Djdk.net.hosts.file=${this.#hosts(id)}`];
     const command = [...(this.#options.machine?.(id).wrapper ?? []), 'java', ...jvm, '-cp', classpath, 'kafka.Kafka', this.#file(id)];
-    node.child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'ignore', log] });
+    node.child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'ignore', log], env: { ...process.env, ...this.#options.env } });
     closeSync(log);
   }
 

@@ -147,6 +147,7 @@ install_testcontainers() {
 install_go_clients &
 for program in kcat curl unzip; do debian_package "$program" "$program"; done
 [ "$(uname)" != Linux ] || debian_package iproute2 ip
+[ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
 debian_package default-jdk-headless javac
 debian_package maven mvn
 install_java_and_python_clients &

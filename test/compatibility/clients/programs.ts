@@ -30,7 +30,17 @@ export function javaProgram(client: string, mainClass: string, ...before: readon
 /** Returns a program that is built from test/compatibility/clients/go/. */
 export function goProgram(
   client: string,
-  binary: 'franz' | 'franzTransactions' | 'franzLogin' | 'franzRegistry' | 'franzRelay' | 'goPlain' | 'kafkaGo' | 'sarama' | 'saramaLogin',
+  binary:
+    | 'franz'
+    | 'franzTransactions'
+    | 'franzLogin'
+    | 'franzRegistry'
+    | 'franzRelay'
+    | 'goPlain'
+    | 'kafkaGo'
+    | 'sarama'
+    | 'saramaLogin'
+    | 'saramaPlain',
   ...before: readonly string[]
 ): MaybeProgram {
   const command = thirdParty[binary];
