@@ -102,6 +102,7 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
   );
   for (const { name, failures } of writers)
     for (const [message, count] of failures) console.log(`${name}: ${count} sends failed: ${message}`);
+  if (operator.leaderless.size > 0) console.log(`${describePartitions([...operator.leaderless])} showed no leader for a time`);
   console.log(`longest wait of the quiet topic: ${Math.max(0, ...rows.slice(1).map((row) => Number(row[2])))} ms`);
   return [...problems, ...findHarm(brokers, operator)];
 }
@@ -116,10 +117,10 @@ async function checkRecords(client: KafkaClient, options: { topic: string; parti
 
 /** Finds step-downs, other leader changes that nobody has asked for, and `-stray` directories. */
 function findHarm(brokers: Brokers, { unplannedMoves }: Operator): string[] {
-  const harm = unplannedMoves.size > 0 ? [`${describePartitions([...unplannedMoves])} lost their leader without a reason`] : [];
+  const harm = unplannedMoves.size > 0 ? [`${describePartitions([...unplannedMoves])} got another leader without a request`] : [];
   for (const id of brokers.ids) {
     const stepDowns = readFileSync(brokers.outputFileOf(id), 'utf8').split(stepDownWarning).length - 1;
-    if (stepDowns > 0) harm.push(`broker ${id} stepped down ${stepDowns} times`);
+    if (stepDowns > 0) harm.push(`broker ${id} stepped down at least ${stepDowns} times`);
     const strays = readdirSync(brokers.dataDirectoryOf(id)).filter((name) => name.endsWith('-stray'));
     if (strays.length > 0) harm.push(`broker ${id} has ${strays.length} stray directories, such as ${strays[0]}`);
   }

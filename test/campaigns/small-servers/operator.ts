@@ -29,8 +29,10 @@ interface OperatorOptions {
 
 /** Does an operator's work with Kafka's protocol and with signals only, so that our brokers and Apache Kafka get the same requests. */
 export class Operator {
-  /** The partitions that were seen without their preferred leader, while no leader was meant to move. */
+  /** The partitions that were seen with another leader, while no leader was meant to move. */
   readonly unplannedMoves = new Set<string>();
+  /** The partitions that were seen without a leader at such a time. Our brokers hide their own leadership while they have no lease. */
+  readonly leaderless = new Set<string>();
   readonly #brokers: Brokers;
   readonly #client: KafkaClient;
   readonly #signal: AbortSignal;
@@ -103,7 +105,7 @@ export class Operator {
       await sleep(pollPauseMs, undefined, { signal: this.#signal });
       try {
         await this.#client.refresh();
-        if (!this.#isMovingLeaders) for (const name of this.#findPartitions(hasOtherLeader)) this.unplannedMoves.add(name);
+        if (!this.#isMovingLeaders) this.#watchLeaders();
         obstacle = await findObstacle();
       } catch (error) {
         rethrowUnexpected(error);
@@ -116,6 +118,11 @@ export class Operator {
       return obstacle === undefined;
     };
     await until(isDone, { forMs: waitTimeoutMs, details: () => obstacle! });
+  }
+
+  #watchLeaders(): void {
+    for (const name of this.#findPartitions(({ leader }, wanted) => leader >= 0 && leader !== wanted[0])) this.unplannedMoves.add(name);
+    for (const name of this.#findPartitions(({ leader }) => leader < 0)) this.leaderless.add(name);
   }
 
   async #reassign(name: string, change: (replicas: number[]) => number[]): Promise<void> {
@@ -134,7 +141,7 @@ export class Operator {
     this.#isMovingLeaders = true;
     await work();
     await this.waitFor(async () => {
-      const remaining = this.#findPartitions(hasOtherLeader);
+      const remaining = this.#findPartitions(({ leader }, wanted) => leader !== wanted[0]);
       if (remaining.length === 0) return undefined;
       await this.#client.send(electLeaders, { electionType: 0, topicPartitions: null, timeoutMs: requestTimeoutMs });
       return `${describePartitions(remaining)} lack their preferred leader`;
@@ -162,8 +169,6 @@ export class Operator {
 }
 
 type PartitionTest = (state: PartitionState, wantedReplicas: readonly number[]) => boolean;
-
-const hasOtherLeader: PartitionTest = ({ leader }, wanted) => leader !== wanted[0];
 
 /** Returns the number of partitions, and one example. */
 export function describePartitions(names: readonly string[]): string {
