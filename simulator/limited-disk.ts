@@ -26,6 +26,8 @@ export class LimitedDisk {
     const { disk } = node;
     const open = disk.open.bind(disk);
     disk.open = (path, mode) => this.#limit(open(path, mode));
+    const syncDirectory = disk.syncDirectory.bind(disk);
+    disk.syncDirectory = async (path) => void (await Promise.all([syncDirectory(path), this.#occupyThread(() => this.extraSyncMs())]));
   }
 
   /** The original operation starts at once, so that the file may be closed during the wait. */

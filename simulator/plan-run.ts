@@ -20,6 +20,7 @@ import { QueuesWorkload } from './workloads/queues-workload.ts';
 import { RecordsWorkload } from './workloads/records-workload.ts';
 import type { ClientOptions, RunningWorkload, WorkloadContext } from './workloads/running-workload.ts';
 import { SchemasWorkload } from './workloads/schemas-workload.ts';
+import { SmallServersWorkload } from './workloads/small-servers-workload.ts';
 import { TransactionsWorkload } from './workloads/transactions-workload.ts';
 
 const recoveryTimeoutMs = 60_000;
@@ -53,6 +54,7 @@ export class PlanRun {
       mayLose,
       areLogsIntact,
       hasOlderHints: hasOlderHints(faults),
+      hasManyPartitions: plan.workload.kind === 'small-servers',
       cluster: () => this.#cluster,
     });
     if (!faults.some(({ kind }) => slowingFaultKinds.includes(kind))) this.#checkers.images.add({ check: checkNoSlowDisk });
@@ -113,6 +115,8 @@ export class PlanRun {
     await this.#endWorkloads();
     await this.workload.reachGoals?.();
     await this.#verifyResults();
+    // This workload has no faults, and a recovery of all its partitions would add half to the cost of a run.
+    if (this.#plan.workload.kind === 'small-servers') return;
     this.#restartAllBrokers();
     await this.#waitUntilReady();
     await this.#verifyResults();
@@ -142,7 +146,7 @@ export class PlanRun {
       cluster: this.#cluster,
       timeline: this.#timeline,
       client: (name, options) => this.#createClient(name, options),
-      waitForPromise: (work, invariant, otherwise) => this.#waitForPromise(work, invariant, otherwise),
+      waitForPromise: (work, invariant, otherwise, timeoutMs) => this.#waitForPromise(work, invariant, otherwise, timeoutMs),
       waitForCondition: (invariant, otherwise, holds) => this.#waitForCondition(invariant, otherwise, holds),
       runForMs: (ms) => this.#run({ forMs: ms }),
       stopClients: () => this.#stopClients(),
@@ -153,6 +157,8 @@ export class PlanRun {
         return new RecordsWorkload(context, this.#checkers.committed);
       case 'operations':
         return new OperationsWorkload(context, this.#checkers);
+      case 'small-servers':
+        return new SmallServersWorkload(context, this.#checkers);
       case 'schemas':
         return new SchemasWorkload(context);
       case 'backup':
@@ -271,20 +277,25 @@ export class PlanRun {
    * Runs the simulation until the promise settles.
    * @throws Violation of `invariant` after a timeout
    */
-  async #waitForPromise<T>(work: Promise<T>, invariant: string, otherwise: string | (() => string)): Promise<T> {
+  async #waitForPromise<T>(work: Promise<T>, invariant: string, otherwise: string | (() => string), timeoutMs?: number): Promise<T> {
     let settled = false;
     const settle = () => {
       settled = true;
     };
     work.then(settle, settle);
-    await this.#waitForCondition(invariant, otherwise, () => settled);
+    await this.#waitForCondition(invariant, otherwise, () => settled, timeoutMs);
     return work;
   }
 
-  async #waitForCondition(invariant: string, otherwise: string | (() => string), holds: () => boolean): Promise<void> {
-    await this.#run({ forMs: recoveryTimeoutMs, until: holds });
+  async #waitForCondition(
+    invariant: string,
+    otherwise: string | (() => string),
+    holds: () => boolean,
+    timeoutMs = recoveryTimeoutMs,
+  ): Promise<void> {
+    await this.#run({ forMs: timeoutMs, until: holds });
     if (!holds())
-      throw new Violation(invariant, `${typeof otherwise === 'string' ? otherwise : otherwise()} (${recoveryTimeoutMs / 1000} s later)`);
+      throw new Violation(invariant, `${typeof otherwise === 'string' ? otherwise : otherwise()} (${timeoutMs / 1000} s later)`);
   }
 
   async #run(options: { forMs: number; until?: () => boolean }): Promise<void> {

@@ -31,6 +31,8 @@ export interface RunResult {
   readonly elections: number;
   /** How often each notable event of the workload has happened. */
   readonly counts: Readonly<Record<string, number>>;
+  /** The highest value of each measurement of the workload. */
+  readonly maxima: Readonly<Record<string, number>>;
 }
 
 export function runSeed(
@@ -79,5 +81,6 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
     read: run.workload.readCount,
     elections: run.elections,
     counts: run.workload.counts ?? {},
+    maxima: run instanceof PlanRun ? (run.workload.maxima ?? {}) : {},
   };
 }

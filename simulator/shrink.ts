@@ -55,6 +55,10 @@ class PlanShrinker {
         (best, redeploys) => changeWorkload(best, { redeploys }),
       );
       await this.#minimize(
+        (best) => best.workload.chores ?? [],
+        (best, chores) => changeWorkload(best, { chores }),
+      );
+      await this.#minimize(
         (best) => best.workload.clients,
         (best, clients) => changeWorkload(best, { clients }),
       );
@@ -133,7 +137,7 @@ function countParts({ faults, workload }: Plan): number {
     workload.clients.length +
     workload.acts.length +
     workload.topics.length +
-    (workload.operations ?? workload.steps ?? workload.redeploys ?? []).length
+    (workload.operations ?? workload.steps ?? workload.redeploys ?? workload.chores ?? []).length
   );
 }
 

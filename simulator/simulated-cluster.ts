@@ -33,6 +33,8 @@ export interface SimulatedHost {
 
 /** Receives events of a simulated cluster. The checkers implement this interface. */
 export interface ClusterObserver {
+  /** Called when a broker process starts, before it uses its disk. */
+  brokerStarting?(name: string): void;
   /** Called when a broker has opened its data directory, before it joins the Raft quorum. */
   brokerOpened?(name: string, broker: Broker): void;
   /** Called when a broker process has stopped or crashed. */
@@ -238,6 +240,7 @@ export class SimulatedCluster {
     const incarnation = ++member.incarnation;
     this.#options.timeline.note(`${name} starts`);
     this.onStarted?.(name);
+    for (const observer of this.#options.observers ?? []) observer.brokerStarting?.(name);
     const node = this.world.node(name);
     const log = reportSurvivedViolations(
       node.platform.log,

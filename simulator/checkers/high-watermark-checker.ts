@@ -27,6 +27,8 @@ interface WatchedBroker {
   previousImage: MetadataImage;
   partitions: readonly Partition[];
   events: number;
+  /** The position in `partitions` at which the next check starts. */
+  next: number;
   readonly lastStates: Map<Partition, LeaderState>;
 }
 
@@ -39,11 +41,19 @@ export class HighWatermarkChecker implements ClusterObserver {
   readonly #committed: CommittedOffsets;
   readonly #latestImage: () => MetadataImage | undefined;
   readonly #mayLose: boolean;
+  readonly #partitionsPerEvent: number;
   readonly #watched = new Map<Broker, WatchedBroker>();
   /** The last flushed offset of each replica whose broker is down. */
   readonly #lastFlushed = new Map<string, bigint>();
 
-  constructor(options: { committed: CommittedOffsets; latestImage: () => MetadataImage | undefined; mayLose: boolean }) {
+  /** @param options.partitionsPerEvent if a broker has more partitions, they take turns */
+  constructor(options: {
+    committed: CommittedOffsets;
+    latestImage: () => MetadataImage | undefined;
+    mayLose: boolean;
+    partitionsPerEvent: number;
+  }) {
+    this.#partitionsPerEvent = options.partitionsPerEvent;
     this.#committed = options.committed;
     this.#latestImage = options.latestImage;
     this.#mayLose = options.mayLose;
@@ -81,7 +91,9 @@ export class HighWatermarkChecker implements ClusterObserver {
   afterEvent(cluster: SimulatedCluster, member: SimulatedHost | undefined): void {
     if (member?.broker === undefined) return;
     const watched = this.#refreshPartitions(member.broker);
-    for (const partition of watched.partitions) {
+    const { partitions } = watched;
+    for (let left = Math.min(partitions.length, this.#partitionsPerEvent); left > 0; left--) {
+      const partition = partitions[watched.next++ % partitions.length]!;
       const { leaderEpoch } = partition;
       if (leaderEpoch !== undefined) this.#checkPartition(cluster, member.name, watched, partition, leaderEpoch);
     }
@@ -99,10 +111,11 @@ export class HighWatermarkChecker implements ClusterObserver {
     const image = broker.cluster.metadata;
     let watched = this.#watched.get(broker);
     if (watched === undefined) {
-      watched = { image, previousImage: image, partitions: [], events: 0, lastStates: new Map() };
+      watched = { image, previousImage: image, partitions: [], events: 0, next: 0, lastStates: new Map() };
       this.#watched.set(broker, watched);
     }
-    if (watched.image !== image || ++watched.events >= eventsBetweenListings) {
+    const eventsPerRound = Math.max(1, watched.partitions.length / this.#partitionsPerEvent);
+    if (watched.image !== image || ++watched.events >= eventsBetweenListings * eventsPerRound) {
       watched.image = image;
       watched.events = 0;
       watched.partitions = broker.partitions.all();

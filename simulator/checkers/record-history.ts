@@ -47,6 +47,7 @@ export class RecordHistory {
   readonly #committed: CommittedOffsets | undefined;
   readonly #isDeleted: IsDeleted;
   readonly #hasOlderHints: boolean;
+  readonly #hasNoFaults: boolean;
   /** Values that may have two offsets; see {@link #assertMayRepeat}. */
   readonly #repeated = new Set<string>();
   acknowledgedCount = 0;
@@ -56,8 +57,18 @@ export class RecordHistory {
    * @param options.mayLose true if power failures may lose acknowledged records; the remaining records are still checked
    * @param options.isDeleted whether an offset is below the log start offset of any replica
    * @param options.hasOlderHints true if a log may get an older log start offset. Its deleted segments then look like an offset gap
+   * @param options.hasNoFaults true if records with acks=1 must not be lost either
    */
-  constructor(options: { mayLose?: boolean; committed?: CommittedOffsets; isDeleted?: IsDeleted; hasOlderHints?: boolean } = {}) {
+  constructor(
+    options: {
+      mayLose?: boolean;
+      committed?: CommittedOffsets;
+      isDeleted?: IsDeleted;
+      hasOlderHints?: boolean;
+      hasNoFaults?: boolean;
+    } = {},
+  ) {
+    this.#hasNoFaults = options.hasNoFaults ?? false;
     this.#hasOlderHints = options.hasOlderHints ?? false;
     this.#isDeleted = options.isDeleted ?? (() => false);
     this.#mayLose = options.mayLose ?? false;
@@ -95,10 +106,14 @@ export class RecordHistory {
     if (offset > history.highestAcknowledged) history.highestAcknowledged = offset;
   }
 
-  /** Call this when a value was acknowledged with acks=1. The record may still be lost later. */
+  /** Call this when a value was acknowledged with acks=1. A fault may still lose the record. */
   recordLeaderAcknowledgement(topicId: string, partition: number, offset: bigint, value: string): void {
     this.acknowledgedCount++;
-    this.#of(topicId, partition).leaderOnly.set(value, offset);
+    const history = this.#of(topicId, partition);
+    history.leaderOnly.set(value, offset);
+    if (!this.#hasNoFaults) return;
+    this.#recordOffset(topicId, partition, offset, value, 'acknowledged');
+    history.acknowledged.set(offset, value);
   }
 
   /** Call this when a value was acknowledged with acks=all to a producer that does not report offsets. */

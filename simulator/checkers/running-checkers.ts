@@ -24,19 +24,26 @@ export class RunningCheckers {
    * @param options.mayLose true if power failures may lose committed records
    * @param options.areLogsIntact true if no fault corrupts a log
    * @param options.hasOlderHints true if a fault deletes hint files, or restores older versions
+   * @param options.hasManyPartitions true if it would be too slow to check every partition after every event
    */
   constructor(options: {
     timeline: Timeline;
     mayLose: boolean;
     areLogsIntact?: boolean;
     hasOlderHints?: boolean;
+    hasManyPartitions?: boolean;
     cluster: () => SimulatedCluster;
   }) {
     const { timeline, mayLose, cluster } = options;
     const candidates = mayLose ? [] : [new LeaderCandidateChecker(cluster, this.committed)];
     const plannedChanges = mayLose ? [] : [new PlannedChangeChecker(cluster)];
     this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates, ...plannedChanges]);
-    const partitions = new HighWatermarkChecker({ committed: this.committed, latestImage: () => this.images.latest, mayLose });
+    const partitions = new HighWatermarkChecker({
+      committed: this.committed,
+      latestImage: () => this.images.latest,
+      mayLose,
+      partitionsPerEvent: options.hasManyPartitions ? 8 : Number.POSITIVE_INFINITY,
+    });
     this.observers = [
       this.leaders,
       new OneVotePerEpochChecker(),

@@ -72,7 +72,7 @@ export class GoalOperator {
       while (this.#cluster.world.nowMs + 250 < operation.atMs && !this.#isOver) await this.#watch();
       await sleep(this.#client.clock, Math.max(0, operation.atMs - this.#cluster.world.nowMs));
       if (this.#isOver) break;
-      await this.#perform(operation);
+      await this.perform(operation);
     }
     while (!this.#client.isStopped) await this.#watch();
   }
@@ -103,7 +103,8 @@ export class GoalOperator {
     this.#cancelLatest = async () => void (await this.#alter({ cancel: true, balance: true }, ['NONE']));
   }
 
-  async #perform(operation: Operation): Promise<void> {
+  /** Takes one step now, and does not wait for its goal. */
+  async perform(operation: Operation): Promise<void> {
     switch (operation.kind) {
       case 'add':
         return this.#add(operation);
@@ -207,11 +208,11 @@ export class GoalOperator {
     }
   }
 
-  async #setReplicas({ replicationFactor, throttledRate }: OperationOf<'set-replicas'>): Promise<void> {
+  async #setReplicas({ topic: named, replicationFactor, throttledRate }: OperationOf<'set-replicas'>): Promise<void> {
     const topics = (this.#options.image()?.topics.all() ?? []).filter(({ name }) => !this.#unsettled.has(name));
     this.#cancelLatest = undefined;
     if (topics.length === 0) return;
-    const topic = this.#client.chooseOne(topics).name;
+    const topic = named ?? this.#client.chooseOne(topics).name;
     const replicationFactors = [{ topic, replicationFactor }];
     this.#options.note(`the operator asks for ${replicationFactor} replicas of ${topic}`, 'replication factors requested');
     const answered = this.#options.replicationFactors.request(topic, replicationFactor);

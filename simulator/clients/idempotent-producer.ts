@@ -1,3 +1,4 @@
+import type { Address } from '#platform';
 import { addToSequence, buildRecordBatch, isRetriable } from '#protocol';
 import { initProducerId } from '#protocol/apis/init-producer-id.ts';
 import { produce } from '#protocol/apis/produce.ts';
@@ -49,7 +50,7 @@ export class IdempotentProducer {
         await this.#client.pauseRandomly();
         continue;
       }
-      await this.#write(names[this.#client.random.below(names.length)]!);
+      await this.#writeToRandomPartition(names[this.#client.random.below(names.length)]!);
       if (this.#client.random.below(3) === 0) await this.#client.pauseRandomly();
     }
   }
@@ -60,21 +61,58 @@ export class IdempotentProducer {
       transactionTimeoutMs: 0,
     });
     if (response?.errorCode !== 'NONE') return false;
-    this.#producerId = response.producerId;
+    // A parallel request may already use another id.
+    if (this.#producerId < 0n) this.#producerId = response.producerId;
     return true;
   }
 
-  async #write(topic: string): Promise<void> {
+  async #writeToRandomPartition(topic: string): Promise<void> {
     const found = await this.#client.findTopic(topic);
     if (found === undefined) return this.#client.pauseRandomly();
     const partition = this.#client.random.below(found.partitions.length);
     const leader = found.partitions[partition]?.leader;
     if (leader === undefined) return this.#client.pauseRandomly();
-    const state = this.#stateOf(found.topicId, partition);
+    await this.write(leader, found.topicId, [partition]);
+  }
+
+  /** Sends one request with the pending or a new batch for each partition. Returns whether the leader has acknowledged all of them. */
+  async write(leader: Address, topicId: string, partitions: readonly number[], timeoutMs = 2000): Promise<boolean> {
+    if (this.#producerId < 0n && !(await this.#init())) return false;
+    // Keep the states, because a parallel request may restart the producer.
+    const states = new Map(partitions.map((index) => [index, this.#stateOf(topicId, index)]));
+    const partitionData = [...states].map(([index, state]) => ({ index, records: this.#encodePendingBatch(state) }));
+    const request = { transactionalId: null, acks: -1, timeoutMs, topicData: [{ topicId, partitionData }] };
+    const response = await this.#client.send(leader, produce, request, { timeoutMs: timeoutMs + 2000 });
+    const results = response?.responses[0]?.partitionResponses;
+    if (results === undefined) {
+      if (this.#client.random.below(4) === 0) this.#restart();
+      return false;
+    }
+    for (const { index: partition, baseOffset, errorCode, errorMessage } of results) {
+      const state = states.get(partition)!;
+      const { values, acknowledgedBefore } = state.pending!;
+      if (errorCode === 'NONE') {
+        for (const [index, value] of values.entries())
+          this.#history.recordAcknowledgement(topicId, partition, baseOffset + BigInt(index), value, acknowledgedBefore);
+        state.sequence = addToSequence(state.sequence, values.length);
+        state.pending = undefined;
+      } else if (!isRetriable(errorCode)) {
+        if (!this.#mayLose)
+          throw new Violation(
+            'I6',
+            `${this.#client.name}: ${topicId}-${partition} rejects sequence ${state.sequence} with ${errorCode}: ${errorMessage}`,
+          );
+        this.#restart();
+        return false;
+      }
+    }
+    return results.every(({ errorCode }) => errorCode === 'NONE');
+  }
+
+  #encodePendingBatch(state: PartitionSequence): Buffer {
     state.pending ??= this.#newBatch(state);
-    const { values, acknowledgedBefore } = state.pending;
-    const records = buildRecordBatch({
-      records: values.map((value) => ({
+    return buildRecordBatch({
+      records: state.pending.values.map((value) => ({
         key: Buffer.from(keyOf(value)),
         value: Buffer.from(value),
         timestamp: BigInt(this.#client.clock.now()),
@@ -83,29 +121,6 @@ export class IdempotentProducer {
       producerEpoch: 0,
       baseSequence: state.sequence,
     });
-    const response = await this.#client.send(leader, produce, {
-      transactionalId: null,
-      acks: -1,
-      timeoutMs: 2000,
-      topicData: [{ topicId: state.topicId, partitionData: [{ index: partition, records }] }],
-    });
-    const result = response?.responses[0]?.partitionResponses[0];
-    if (result === undefined) {
-      if (this.#client.random.below(4) === 0) this.#restart();
-      return;
-    }
-    if (result.errorCode === 'NONE') {
-      for (const [index, value] of values.entries())
-        this.#history.recordAcknowledgement(state.topicId, partition, result.baseOffset + BigInt(index), value, acknowledgedBefore);
-      state.sequence = addToSequence(state.sequence, values.length);
-      state.pending = undefined;
-    } else if (!isRetriable(result.errorCode)) {
-      if (this.#mayLose) return this.#restart();
-      throw new Violation(
-        'I6',
-        `${this.#client.name}: ${topic}-${partition} rejects sequence ${state.sequence} with ${result.errorCode}: ${result.errorMessage}`,
-      );
-    }
   }
 
   /** Simulates a restart of the producer: it gets a new producer id, and does not resend the batches in flight. */

@@ -1,3 +1,4 @@
+import type { Address } from '#platform';
 import { buildRecordBatch, type ErrorName } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import type { RecordHistory } from '../checkers/record-history.ts';
@@ -32,18 +33,43 @@ export class NonIdempotentProducer {
   async run(topics: () => readonly string[]): Promise<void> {
     while (!this.#client.isStopped) {
       const names = topics();
-      if (names.length > 0) await this.#write(this.#client.chooseOne(names));
+      if (names.length > 0) await this.#writeToRandomPartition(this.#client.chooseOne(names));
       if (names.length === 0 || this.#client.random.below(2) === 0) await this.#client.pauseRandomly();
     }
   }
 
-  async #write(topic: string): Promise<void> {
+  async #writeToRandomPartition(topic: string): Promise<void> {
     const found = await this.#client.findTopic(topic);
     const partition = this.#client.random.below(found?.partitions.length ?? 1);
     const leader = found?.partitions[partition]?.leader;
     if (found === undefined || leader === undefined) return this.#client.pauseRandomly();
+    await this.write(leader, found.topicId, [partition]);
+  }
+
+  /** Sends one request with a batch for each partition. Returns whether the leader has acknowledged all of them. */
+  async write(leader: Address, topicId: string, partitions: readonly number[], timeoutMs = 2000): Promise<boolean> {
+    const batches = new Map(partitions.map((partition) => [partition, this.#newBatch(topicId, partition)]));
+    const partitionData = [...batches].map(([index, { records }]) => ({ index, records }));
+    const request = { transactionalId: null, acks: this.#acks, timeoutMs, topicData: [{ topicId, partitionData }] };
+    const sent = this.#client.send(leader, produce, request, { timeoutMs: timeoutMs + 2000 });
+    const responses = this.#acks === 0 ? void sent : (await sent)?.responses[0]?.partitionResponses;
+    if (responses === undefined) return false;
+    for (const { index: partition, baseOffset, errorCode } of responses) {
+      const { values, acknowledgedBefore } = batches.get(partition)!;
+      for (const [index, value] of values.entries()) {
+        const offset = baseOffset + BigInt(index);
+        if (notAppendedErrors.has(errorCode)) this.#history.recordRejection(topicId, partition, value, errorCode);
+        else if (errorCode !== 'NONE') continue;
+        else if (this.#acks === 1) this.#history.recordLeaderAcknowledgement(topicId, partition, offset, value);
+        else this.#history.recordAcknowledgement(topicId, partition, offset, value, acknowledgedBefore);
+      }
+    }
+    return responses.every(({ errorCode }) => errorCode === 'NONE');
+  }
+
+  #newBatch(topicId: string, partition: number) {
     const values = Array.from({ length: 1 + this.#client.random.below(3) }, () => `${this.#client.name}:${this.#counter++}:`);
-    const acknowledgedBefore = values.map((value) => this.#history.recordSend(found.topicId, partition, value))[0]!;
+    const acknowledgedBefore = values.map((value) => this.#history.recordSend(topicId, partition, value))[0]!;
     const records = buildRecordBatch({
       records: values.map((value) => ({
         key: Buffer.from(keyOf(value)),
@@ -51,20 +77,6 @@ export class NonIdempotentProducer {
         timestamp: BigInt(this.#client.clock.now()),
       })),
     });
-    const sent = this.#client.send(leader, produce, {
-      transactionalId: null,
-      acks: this.#acks,
-      timeoutMs: 2000,
-      topicData: [{ topicId: found.topicId, partitionData: [{ index: partition, records }] }],
-    });
-    const response = this.#acks === 0 ? void sent : (await sent)?.responses[0]?.partitionResponses[0];
-    if (response === undefined) return;
-    for (const [index, value] of values.entries()) {
-      const offset = response.baseOffset + BigInt(index);
-      if (notAppendedErrors.has(response.errorCode)) this.#history.recordRejection(found.topicId, partition, value, response.errorCode);
-      else if (response.errorCode !== 'NONE') continue;
-      else if (this.#acks === 1) this.#history.recordLeaderAcknowledgement(found.topicId, partition, offset, value);
-      else this.#history.recordAcknowledgement(found.topicId, partition, offset, value, acknowledgedBefore);
-    }
+    return { values, acknowledgedBefore, records };
   }
 }

@@ -103,7 +103,8 @@ async function alterConfig(client: SimulatedClient, topic: string, name: string,
   });
 }
 
-async function electPartitionLeaders(client: SimulatedClient, topic: string, electionType: number): Promise<void> {
+/** @param electionType 0 for the preferred replicas, 1 for an unclean election */
+export async function electPartitionLeaders(client: SimulatedClient, topic: string, electionType: number): Promise<void> {
   const found = await client.findTopic(topic);
   if (found === undefined) return;
   const partitions = found.partitions.map((_, index) => index);

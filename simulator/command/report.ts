@@ -13,6 +13,7 @@ export function printRunResult(result: SerializedRunResult, again: string, timel
   console.log(
     `seed ${seed}: ${failure === undefined ? 'passed' : 'FAILED'}; ${(virtualMs / 1000).toFixed(1)} simulated s, ${events} events, ${acknowledged} acknowledged, ${read} read, ${elections} elections, digest ${digest.toString(16)}`,
   );
+  for (const [what, value] of Object.entries(result.maxima)) console.log(`${String(value).padStart(8)} ${what}`);
   if (failure === undefined) return;
   const head = timeline.slice(0, 5);
   for (const line of head) console.log(line);

@@ -1,4 +1,5 @@
 import type { DiskPersonalityName } from '#platform';
+import { getOrInsert } from '#util';
 import type { WorkloadKind } from '../plan/plan.ts';
 import { printRunResult, type SerializedRunResult } from './report.ts';
 import { runSeedsInWorkers } from './seed-workers.ts';
@@ -21,6 +22,7 @@ export async function runManySeeds(options: RunManyOptions): Promise<number> {
   const failed: number[] = [];
   const totals = { done: 0, virtualMs: 0, acknowledged: 0, events: 0 };
   const counts = new Map<string, number>();
+  const maxima = new Map<string, { value: number; seed: number }[]>();
   const startedMs = Date.now();
   const first = new Map<number, SerializedRunResult>();
   let begun = 0;
@@ -40,6 +42,7 @@ export async function runManySeeds(options: RunManyOptions): Promise<number> {
       totals.acknowledged += result.acknowledged;
       totals.events += result.events;
       for (const [what, count] of Object.entries(result.counts)) counts.set(what, (counts.get(what) ?? 0) + count);
+      for (const [what, value] of Object.entries(result.maxima)) getOrInsert(maxima, what, () => []).push({ value, seed: result.seed });
       const other = first.get(result.seed);
       const differs = other !== undefined && (other.digest !== result.digest || other.acknowledged !== result.acknowledged);
       if (options.twice) first.set(result.seed, result);
@@ -63,6 +66,10 @@ export async function runManySeeds(options: RunManyOptions): Promise<number> {
     `${totals.done} runs in ${seconds.toFixed(0)} s: ${(totals.virtualMs / 3_600_000).toFixed(2)} simulated hours, ${totals.events} events, ${totals.acknowledged} records acknowledged`,
   );
   for (const what of [...counts.keys()].sort()) console.log(`${String(counts.get(what)).padStart(8)} ${what}`);
+  for (const [what, results] of maxima) {
+    const { value, seed } = results.sort((a, b) => b.value - a.value || a.seed - b.seed)[0]!;
+    console.log(`${String(value).padStart(8)} ${what} (seed ${seed}; median of all seeds ${results[results.length >> 1]!.value})`);
+  }
   console.log(failed.length === 0 ? 'all passed' : `FAILED seeds: ${failed.sort((a, b) => a - b).join(' ')}`);
   console.log(`${totals.done - failed.length} passed, ${failed.length} failed`);
   return failed.length === 0 ? 0 : 1;

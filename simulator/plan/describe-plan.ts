@@ -9,9 +9,11 @@ export function describePlan(plan: Plan): string[] {
   const properties = Object.entries(configuration.properties).map(([name, value]) => `${name}=${value}`);
   const kinds = [...new Set(faults.map(({ kind }) => kind))];
   const spares = topology.brokers.filter(({ startMs }) => startMs === null).length;
-  const operations = (workload.operations ?? workload.steps ?? workload.redeploys)?.map(({ kind }) => kind) ?? [];
+  const operations = (workload.operations ?? workload.steps ?? workload.redeploys ?? workload.chores)?.map(({ kind }) => kind) ?? [];
+  const { smallServer } = configuration;
+  const pauses = smallServer === undefined ? '' : `, pauses of up to ${smallServer.maxPauseMs} ms`;
   return [
-    `seed ${plan.seed}: ${topology.brokers.length - spares} brokers${spares === 0 ? '' : ` and ${spares} spare hosts`} (racks ${racks}), ${plan.disk ?? 'linux'} disks, fsync takes ${configuration.syncMs} ms${plan.mayLose ? ', power failures may lose records' : ''}`,
+    `seed ${plan.seed}: ${topology.brokers.length - spares} brokers${spares === 0 ? '' : ` and ${spares} spare hosts`} (racks ${racks}), ${plan.disk ?? 'linux'} disks, fsync takes ${(smallServer ?? configuration).syncMs} ms${pauses}${plan.mayLose ? ', power failures may lose records' : ''}`,
     `  ${properties.join(' ')}`,
     `  topics ${workload.topics.map(({ name, partitions, replicationFactor, configs }) => `${name} ${partitions}x${replicationFactor}${Object.entries(configs).map(([key, value]) => ` ${key}=${value}`)}`).join(', ')}`,
     `  clients ${workload.clients.map(({ name }) => name).join(' ')}; admin actions ${[...workload.acts, ...operations].join(' ') || 'none'}`,

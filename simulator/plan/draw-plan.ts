@@ -8,6 +8,7 @@ import { drawCoordinatorPlan } from './draw-coordinator-plan.ts';
 import { drawOperationsPlan } from './draw-operations-plan.ts';
 import { drawRedeployPlan } from './draw-redeploy-plan.ts';
 import { drawSchemasPlan } from './draw-schemas-plan.ts';
+import { drawSmallServersPlan } from './draw-small-servers-plan.ts';
 import { drawStoragePlan } from './draw-storage-plan.ts';
 import {
   type AdminAction,
@@ -41,10 +42,11 @@ const commonProperties = { 'log.message.timestamp.after.max.ms': String(Number.M
 /**
  * Generates the random plan of a seed. Each part of the plan has its own random sequence, so that a change to one part does not change the
  * others.
- * @param disk default: consecutive seeds take turns
+ * @param disk default: consecutive seeds take turns, unless the workload has a system of its own
  */
 export function drawPlan(seed: number, kind: WorkloadKind = 'records', disk?: DiskPersonalityName): Plan {
-  return { ...drawPlanOfKind(seed, kind), disk: disk ?? diskPersonalityNames[seed % diskPersonalityNames.length]! };
+  const plan = drawPlanOfKind(seed, kind);
+  return { ...plan, disk: disk ?? plan.disk ?? diskPersonalityNames[seed % diskPersonalityNames.length]! };
 }
 
 function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
@@ -54,6 +56,7 @@ function drawPlanOfKind(seed: number, kind: WorkloadKind): Plan {
   if (kind === 'backup') return drawBackupPlan(seed);
   if (kind === 'redeploy') return drawRedeployPlan(seed);
   if (kind === 'careless') return drawCarelessPlan(seed);
+  if (kind === 'small-servers') return drawSmallServersPlan(seed);
   if (kind !== 'records') return drawCoordinatorPlan(seed, kind);
   const randomFor = (name: string) => new SeededRandom(seed).fork(`plan ${name}`);
   const topology = drawTopology(randomFor('topology'));

@@ -43,6 +43,8 @@ export interface Configuration {
   readonly readMs?: number;
   /** The memory of each host. Brokers derive the size of their caches from it. Default: 1 GiB */
   readonly memoryBytes?: number;
+  /** Gives every host a slow disk and little CPU. */
+  readonly smallServer?: SmallServer;
   /** Gives the brokers a bucket. */
   readonly bucket?: {
     readonly limits: BucketLimits;
@@ -52,6 +54,14 @@ export interface Configuration {
   };
 }
 
+/** The limits of a healthy, but cheap host. */
+export interface SmallServer {
+  /** The average time for which an fsync occupies one of four threads. */
+  readonly syncMs: number;
+  /** The process stands still for up to this long, several times per second. */
+  readonly maxPauseMs: number;
+}
+
 /**
  * The kinds of workload, which determine what the clients do. `records`: clients write and read records, and an administrator changes
  * topics. `transactions`: clients use transactions. `groups`: clients are members of consumer groups. `queues`: clients are members of
@@ -59,6 +69,7 @@ export interface Configuration {
  * `operations`: like `records`, but with an operator who adds, retires and balances brokers. `schemas`: clients use the schema registry.
  * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket. `careless`: clients write, while an
  * operator grows, restores and damages the cluster without looking. `redeploy`: that operator with a bucket.
+ * `small-servers`: an operator does ordinary work on many partitions and slow hosts, without any fault.
  */
 export const workloadKinds = [
   'records',
@@ -71,6 +82,7 @@ export const workloadKinds = [
   'backup',
   'careless',
   'redeploy',
+  'small-servers',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -86,6 +98,8 @@ export interface Workload {
   readonly steps?: readonly Step[];
   /** The steps of the operator in the redeploy workload. */
   readonly redeploys?: readonly RedeployStep[];
+  /** The steps of the operator in the small-servers workload. Each starts when the previous one has ended. */
+  readonly chores?: readonly Chore[];
   /** Whether the backup workload also starts a new cluster from the bucket. */
   readonly endsWithRestore?: boolean;
 }
@@ -110,7 +124,8 @@ export type Operation = {
       readonly throttledRate: number;
     }
   | { readonly kind: 'balance'; readonly throttledRate: number }
-  | { readonly kind: 'set-replicas'; readonly replicationFactor: number; readonly throttledRate: number }
+  /** Without `topic`, the operator chooses one. */
+  | { readonly kind: 'set-replicas'; readonly topic?: string; readonly replicationFactor: number; readonly throttledRate: number }
   /** Cancels the latest goal. */
   | { readonly kind: 'cancel' }
   | { readonly kind: 'set-voters'; readonly voters: number }
@@ -120,6 +135,19 @@ export type Operation = {
   /** Asks for a group coordinator, so that the cluster creates __consumer_offsets. */
   | { readonly kind: 'create-internal-topic' }
 );
+
+/** Ordinary work of an operator. A step is skipped if its topic does not exist. */
+export type Chore =
+  | { readonly kind: 'create-topic'; readonly topic: TopicPlan }
+  | { readonly kind: 'add-partitions'; readonly topic: string; readonly total: number }
+  | { readonly kind: 'set-replicas'; readonly topic: string; readonly replicationFactor: number }
+  /** Starts a broker on a spare host, and then balances. */
+  | { readonly kind: 'add-broker' }
+  | { readonly kind: 'balance' }
+  | { readonly kind: 'elect-preferred'; readonly topic: string }
+  | { readonly kind: 'rolling-restart' }
+  /** Starts a consumer that reads all partitions from their start, during the next steps. */
+  | { readonly kind: 'replay'; readonly topic: string };
 
 export interface TopicPlan {
   readonly name: string;

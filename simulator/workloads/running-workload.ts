@@ -11,6 +11,8 @@ export interface RunningWorkload {
   readonly readCount: number;
   /** How often each notable event has happened. The sums over all seeds show what the seeds have really tested. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** The highest value of each measurement in this run. */
+  readonly maxima?: Readonly<Record<string, number>>;
   /** Starts the clients. Returns one promise per client, which resolves when the client has stopped. */
   start(): readonly Promise<void>[];
   /** Called when all faults have ended. The clients are still running. */
@@ -55,9 +57,10 @@ export interface WorkloadContext {
   client(name: string, options?: ClientOptions): SimulatedClient;
   /**
    * Runs the simulation until the promise settles.
+   * @param timeoutMs default: one minute
    * @throws Violation of `invariant` after a timeout
    */
-  waitForPromise<T>(work: Promise<T>, invariant: string, otherwise: string | (() => string)): Promise<T>;
+  waitForPromise<T>(work: Promise<T>, invariant: string, otherwise: string | (() => string), timeoutMs?: number): Promise<T>;
   /**
    * Runs the simulation until `holds` returns true.
    * @throws Violation of `invariant` after a timeout
