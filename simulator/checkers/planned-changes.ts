@@ -1,5 +1,6 @@
 import type { Broker } from '#broker';
-import type { MetadataImage } from '#metadata';
+import { areAllDirectoriesCordoned, lostDirectory, type MetadataImage } from '#metadata';
+import { maxOffset, minOffset } from '#protocol';
 import type { Partition } from '#replication';
 import type { ClusterObserver, SimulatedCluster } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
@@ -9,12 +10,15 @@ interface LeaderEpoch {
   readonly brokerEpoch: bigint;
   readonly replica: Partition;
   readonly leader: NonNullable<Partition['leader']>;
-  /** Where the log of the next leader ended at its election. Set only after a planned change. */
+  /** The end of the records that this replica has acknowledged in the epochs right before this one. */
+  readonly acknowledgedBefore: bigint;
+  /** The next leader had the records below this offset at its election. Not set if this leader has failed or stopped. */
   handedOverAt?: bigint;
 }
 
 /**
  * Checks that the next leader has every record that a working leader has acknowledged with acks=1, before or after the election (P17).
+ * This includes a leader that steps down because its followers cannot reach it, or because one of them has a longer log.
  * A stop cannot wait for followers that a fault has cut off, so `scenarios/handovers.test.ts` checks stops.
  */
 export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
@@ -29,10 +33,13 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
   brokerOpened(_name: string, broker: Broker): void {
     const led = new Map<Partition, LeaderEpoch>();
     broker.replicaManager.onLeadershipChange((replica, leaderEpoch) => {
-      checkRecords(led.get(replica));
+      const previous = led.get(replica);
+      checkRecords(previous);
       led.delete(replica);
       if (leaderEpoch === undefined) return;
-      const epoch = { brokerEpoch: broker.cluster.metadata.brokers.get(broker.raft.nodeId)!.epoch, replica, leader: replica.leader! };
+      const brokerEpoch = broker.cluster.metadata.brokers.get(broker.raft.nodeId)!.epoch;
+      const acknowledgedBefore = previous?.leader.epoch === leaderEpoch - 1 ? acknowledgedOffsetOf(previous) : 0n;
+      const epoch = { brokerEpoch, replica, leader: replica.leader!, acknowledgedBefore };
       led.set(replica, epoch);
       this.#epochs.set(`${replica.topicId} ${replica.index} ${leaderEpoch}`, epoch);
     });
@@ -49,23 +56,32 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
       const epoch = this.#epochs.get(`${topic.id} ${partition.partition} ${before.leaderEpoch}`);
       const broker = image.brokers.get(before.leader);
       if (epoch === undefined || broker?.epoch !== epoch.brokerEpoch) continue;
-      const hasFailed = broker.fenced || epoch.replica.log.failure !== undefined;
-      const stepsDown = epoch.leader.proposal?.isr.every(({ brokerId }) => brokerId !== broker.id);
-      const hasLeftIsr = partition.replicas.includes(broker.id) && !partition.isr.includes(broker.id);
-      if (hasFailed || stepsDown || hasLeftIsr || broker.inControlledShutdown) continue;
+      const isLogLost = partition.directories[partition.replicas.indexOf(broker.id)] === lostDirectory;
+      const hasDiskFailed = isLogLost || epoch.replica.log.failure !== undefined || areAllDirectoriesCordoned(broker);
+      if (broker.fenced || hasDiskFailed || broker.inControlledShutdown) continue;
       const cluster = this.#cluster();
       const next = cluster.broker(cluster.hostNameOf(partition.leader) ?? '')?.partitions.replica(topic.name, partition.partition);
-      if (next?.topicId === topic.id) epoch.handedOverAt = next.log.logEndOffset;
+      if (next?.topicId === topic.id) epoch.handedOverAt = findEndOfCopy(next, epoch);
       checkRecords(epoch);
     }
   }
 }
 
+/** A log without records of the leader's epoch lacks all that the leader has appended, however long it is. */
+function findEndOfCopy({ log }: Partition, { leader }: LeaderEpoch): bigint {
+  const lacksEpoch = log.logEndOffset > log.logStartOffset && (log.lastEpoch ?? leader.epoch) < leader.epoch;
+  return lacksEpoch ? minOffset(log.logEndOffset, leader.startOffset) : log.logEndOffset;
+}
+
+function acknowledgedOffsetOf({ leader, acknowledgedBefore }: LeaderEpoch): bigint {
+  return maxOffset(leader.acknowledgedOffset, acknowledgedBefore);
+}
+
 function checkRecords(epoch: LeaderEpoch | undefined): void {
-  if (epoch?.handedOverAt === undefined || epoch.leader.acknowledgedOffset <= epoch.handedOverAt) return;
+  if (epoch?.handedOverAt === undefined || acknowledgedOffsetOf(epoch) <= epoch.handedOverAt) return;
   const { replica, leader, handedOverAt } = epoch;
   throw new Violation(
     'P17',
-    `${replica.name}: the leader of epoch ${leader.epoch} has acknowledged records below ${leader.acknowledgedOffset}, but the log of its successor ends at ${handedOverAt}`,
+    `${replica.name}: the leader of epoch ${leader.epoch} has acknowledged records below ${acknowledgedOffsetOf(epoch)}, but its successor has only those below ${handedOverAt}`,
   );
 }
