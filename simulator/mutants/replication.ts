@@ -4,12 +4,14 @@ import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
 import type { Waiter } from '#util';
 import { CachedPartition, CachedPartitions } from '../../src/engine/broker/fetch/cached-partitions.ts';
+import { FetchSession } from '../../src/engine/replication/fetch-session.ts';
 import { Follower } from '../../src/engine/replication/follower.ts';
 import { Handover, type HandoverFacts } from '../../src/engine/replication/handover.ts';
 import { IsrState } from '../../src/engine/replication/isr-state.ts';
 import { type FollowerFetch, Leader, type LogOffsets } from '../../src/engine/replication/leader.ts';
 import type { AppendResult } from '../../src/engine/replication/partition.ts';
 import type { EpochEnd } from '../../src/engine/replication/truncation.ts';
+import { Durability } from '../../src/engine/storage/durability/durability.ts';
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.ts';
 
 const followerLogs = new WeakSet<object>();
@@ -38,6 +40,53 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
         (append) =>
           function (this: Partition, records: unknown, acks: number): AppendResult {
             return { ...append.call(this, records, acks), mustWait: false };
+          },
+      );
+    },
+  },
+  'fetch-waits-for-all-flushes': {
+    breaks: 'a follower fetches nothing until all its partitions are flushed, and the first append of a partition bypasses the journal',
+    plant() {
+      const fetched = new WeakMap<object, Map<Partition, Follower>>();
+      replaceMethod(
+        FetchSession.prototype,
+        'set',
+        (set) =>
+          function (this: object, position: { replica: Partition; follower: Follower }) {
+            fetched.set(this, (fetched.get(this) ?? new Map()).set(position.replica, position.follower));
+            return set.call(this, position);
+          },
+      );
+      const isFlushing = ([{ log, following }, follower]: [Partition, Follower]) =>
+        following === follower && log.flushedOffset < log.logEndOffset;
+      // The fetcher sends no request while its session is empty.
+      replaceGetter(
+        FetchSession.prototype,
+        'size',
+        (size) =>
+          function (this: object) {
+            return fetched.get(this)?.entries().some(isFlushing) ? 0 : size.call(this);
+          },
+      );
+      replaceGetter(
+        Durability.prototype,
+        'mayDeferWrites',
+        (mayDeferWrites) =>
+          function (this: Durability) {
+            return this.syncedOffset > 0n && mayDeferWrites.call(this);
+          },
+      );
+    },
+  },
+  'step-down-ignores-acks-1': {
+    breaks: 'an unreachable leader steps down for followers that lack records which it has acknowledged with acks=1',
+    plant() {
+      replaceMethod(
+        Leader.prototype,
+        'proposeShrinkage',
+        (proposeShrinkage) =>
+          function (this: Leader, log: LogOffsets, now: number) {
+            return proposeShrinkage.call(this, log, now, 0n);
           },
       );
     },
