@@ -1,7 +1,9 @@
-import { expect, vi } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { Bucket, defaultBucketLimits, type PointChoice, RestoreSource } from '#bucket';
 import { ObjectStoreError } from '#platform';
 import { batchesIn } from '#protocol';
+import { cutSteps } from '#protocol/extensions/backup.ts';
+import { CutParticipant } from '../../src/engine/broker/bucket/cut-participant.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 
@@ -47,6 +49,37 @@ scenario(
     expect(await readBackup(cluster, 'orders', { atMs })).toEqual([...'abcd']);
     await cluster.runForMs(2000);
     expect([...cluster.store.objects.keys()].filter((name) => name.startsWith('packs/')).length).toBeLessThan(7);
+  },
+);
+
+scenario(
+  'a broker that responds late to a cut delays writes by at most 0.5 s, and a later cut succeeds',
+  { brokers: 3, properties, bucket: { key, limits }, seeds: 1 },
+  async (cluster) => {
+    await cluster.createTopic('orders');
+    const values = Array.from({ length: 30 }, (_, index) => `${index}`);
+    await cluster.produce('orders', values[0]!);
+    const { handle } = CutParticipant.prototype;
+    let holds = 0;
+    const spy = vi.spyOn(CutParticipant.prototype, 'handle').mockImplementation(async function (this: CutParticipant, request) {
+      const response = await handle.call(this, request);
+      if (request.step === cutSteps.hold && ++holds === 3) await new Promise<void>((resolve) => cluster.world.after(1500, resolve));
+      return response;
+    });
+    onTestFinished(() => spy.mockRestore());
+
+    let longestMs = 0;
+    for (const value of values.slice(1)) {
+      const startedAt = cluster.world.nowMs;
+      await cluster.produce('orders', value);
+      longestMs = Math.max(longestMs, cluster.world.nowMs - startedAt);
+      await cluster.runForMs(30);
+    }
+    await cluster.runForMs(3000);
+
+    expect(longestMs).toBeGreaterThan(400);
+    expect(longestMs).toBeLessThan(550);
+    expect(await readBackup(cluster, 'orders')).toEqual(values);
   },
 );
 

@@ -318,6 +318,22 @@ describe('truncation of a diverging follower log', () => {
     expect(partition.log.purgedTombstones.endOffset).toBe(5n);
   });
 
+  test('a new follower copies a compacted log once, although the leader keeps purging tombstones that were copied', async () => {
+    const { leader, host, partition } = await startFetcher();
+    const leaderLog = await host.finish(host.directory.createPartition('bills', 0, 'YmlsbHMtYmlsbHMtYmlsbA'));
+    await host.finish(leaderLog.compaction.saveTombstonePurge(3n));
+
+    for (let offset = 0n; offset < 5n; offset++) {
+      if (offset > 0n) await host.finish(leaderLog.compaction.saveTombstonePurge(offset));
+      const { purgedTombstones: purged } = leaderLog;
+      const purgedTombstones = { endOffset: purged.endOffset, sequence: purged.latestPurgeAbove(offset) };
+      leader.send({ records: buildLogBatch(['a'], offset), highWatermark: 5n, purgedTombstones });
+      await host.advance(100);
+
+      expect([partition.log.logStartOffset, partition.log.logEndOffset]).toEqual([0n, offset + 1n]);
+    }
+  });
+
   test('an empty follower copies the whole first batch even if the leader’s log start offset is within that batch', async () => {
     const { leader, host, partition } = await startFetcher();
     leader.send({ errorCode: 'OFFSET_OUT_OF_RANGE', logStartOffset: 41n, highWatermark: 43n });

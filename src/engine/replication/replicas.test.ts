@@ -188,6 +188,27 @@ describe('corrupt replica logs (S3)', () => {
     expect(host.directory.failedPartitions()).toHaveLength(1);
   });
 
+  test('a log is not reported or replaced because too many files were open at startup', async () => {
+    const host = await Host.start();
+    const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
+    log.append(batchOf(['intact']), { leaderEpoch: 0, origin: 'client' });
+    await host.finish(log.flush());
+    await host.finish(host.directory.checkpoint());
+    host.world.node('broker').kill();
+    host.disk.failNext('open', 'EMFILE', { path: 'orders-0/00000000000000000000.log' });
+    await host.openDirectory();
+    const { metadata, manager, peers } = startReplicaManager(host);
+
+    metadata.commit(...replicatedTopicRecords('orders', ordersId, [2, nodeId], { directories: [otherDirectories[0]!, own] }));
+    await waitUntilApplied(host, manager, metadata);
+    await host.advance(1000);
+
+    expect(host.directory.failedPartitions()).toHaveLength(1);
+    expect([peers.assigned, host.directory.quarantine.items]).toEqual([[], []]);
+    host.world.node('broker').kill();
+    expect((await host.openDirectory()).partition('orders', 0)!.logEndOffset).toBe(1n);
+  });
+
   test('a corrupt log outside the ISR and ELR is replaced once the metadata marks the replica as LOST', async () => {
     const { host, metadata, manager, peers } = await startWithCorruptLog();
     metadata.commit(

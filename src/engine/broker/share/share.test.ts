@@ -91,6 +91,22 @@ describe('share groups', () => {
     expect(await fetch('a', 1)).toMatchObject({ errorCode: 'NONE' });
   });
 
+  test('a fetch waits while the broker has no session, and gets its records as soon as the session is back', async () => {
+    broker.commitMetadata(configRecord(32, 'workers', 'share.auto.offset.reset', 'earliest'));
+    await join('a');
+    await broker.appendCommitted(buildBatch(['one', 'two']));
+    const startedAt = broker.world.nowMs;
+    broker.hasBrokerSession = false;
+    broker.clock.after(2000, () => {
+      broker.hasBrokerSession = true;
+    });
+
+    const response = await fetch('a', 0, { maxWaitMs: 20_000 });
+
+    expect(offsetsIn(response)).toEqual(['0-1 x1']);
+    expect(broker.world.nowMs - startedAt).toBeCloseTo(2000, -3);
+  });
+
   describe('with share.retry.backoff.ms', () => {
     /** Releases offsets 0 and 1, and ends the session, as a worker does over HTTP. The leader then closes the partition. */
     beforeEach(async () => {

@@ -113,3 +113,16 @@ test('if only one broker stops, the controller waits 150 ms for others to stop t
   expect(cluster.partition('many')).toMatchObject({ leader: 2, isr: [2, 3] });
   expect(cluster.heartbeat(1, { wantShutDown: true })).toMatchObject({ shouldShutDown: true });
 });
+
+test('in a rolling restart, a new controller unfences the restarted broker at once', () => {
+  const cluster = createLargeCluster();
+  cluster.heartbeat(1, { wantShutDown: true });
+  cluster.now += 150;
+  for (let i = 0; i < 2; i++) cluster.heartbeat(1, { wantShutDown: true });
+  cluster.replaceController();
+  for (const id of [2, 3]) cluster.heartbeat(id);
+
+  registerAgain(cluster, 1);
+
+  expect(cluster.heartbeat(1)).toMatchObject({ isFenced: false });
+});

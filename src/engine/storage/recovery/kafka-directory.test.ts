@@ -114,6 +114,18 @@ describe('a data directory that Apache Kafka wrote', () => {
     }
   });
 
+  test.each([
+    { firstEpochStart: 213, isStartGuessed: false },
+    { firstEpochStart: 0, isStartGuessed: true },
+  ])("after Kafka's retention, the log start offset is a guess only if the leader epochs start earlier ($firstEpochStart)", async (row) => {
+    const world = await copyKafkaDirectory((name) => name.startsWith('00000000000000000000.'));
+    await world.disk.replace('/data/golden-0/leader-epoch-checkpoint', Buffer.from(`0\n1\n0 ${row.firstEpochStart}\n`));
+
+    const log = (await open(world)).partition('golden', 0)!;
+
+    expect([log.logStartOffset, log.logEndOffset, log.isStartGuessed]).toEqual([213n, 804n, row.isStartGuessed]);
+  });
+
   test("ListOffsets by timestamp finds records in Kafka's data directory", async () => {
     const log = (await open(await copyKafkaDirectory())).partition('golden', 0)!;
 
