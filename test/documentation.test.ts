@@ -107,6 +107,22 @@ test('every source file, class and class member that is mentioned in docs/intern
   expect(missing).toEqual([]);
 });
 
+test('every rule in docs/internals/own-rules.md names an existing test or workload', () => {
+  const folders: Readonly<Record<string, string>> = { scenarios: 'simulator', transport: 'src/base' };
+  const exists = (cell: string) => {
+    const [, workload] = /^workload `([\w-]+)`$/.exec(cell) ?? [];
+    if (workload !== undefined) return existsSync(join(root, `simulator/workloads/${workload}-workload.ts`));
+    const [, file, titles] = /^`([\w./-]+)`: "(.+)"$/.exec(cell) ?? [];
+    if (file === undefined) return cell === 'no test stages it yet';
+    const path = `${folders[file.split('/')[0]!] ?? 'src/engine'}/${file}.test.ts`;
+    return existsSync(join(root, path)) && titles!.split('", "').every((title) => read(path).includes(title));
+  };
+  const lastCells = Array.from(read('docs/internals/own-rules.md').matchAll(/\| ([^|\n]*) \|$/gm), ([, cell]) => cell!);
+
+  expect(lastCells.length).toBeGreaterThan(60);
+  expect(lastCells.filter((cell) => cell !== 'test' && !exists(cell))).toEqual([]);
+});
+
 test('every npm run command in the documentation uses an existing script with existing flags', () => {
   const wrong = [...documentationPages, 'CHANGELOG.md', ...listMarkdownFiles('test')].flatMap((page) =>
     invalidNpmCommands(read(page)).map((each) => `${page}: ${each}`),
