@@ -5,6 +5,11 @@ type Row = readonly [when: string, here: string, kafka: string];
 const writes: readonly Row[] = [
   ['You write with `acks=all`', 'The response waits for an fsync on all in-sync replicas.', 'It waits for their page caches.'],
   ['You write with `acks=1`', 'Consumers see the record after the fsyncs. ListOffsets waits up to 0.5 s for that.', 'No fsync is needed.'],
+  [
+    "A partition's first batch has a sequence number above 0",
+    'It gets the retriable error NOT_ENOUGH_REPLICAS once, [except from kafkajs](../internals/storage.md#producers).',
+    'Kafka 4.4 accepts it, and the batch that it has overtaken fails.',
+  ],
   ['The ISR becomes too small', 'Waiting writes fail at once.', 'They wait for their timeout.'],
   [
     'A leader has just started, or is about to step down',
@@ -43,11 +48,12 @@ const disks: readonly Row[] = [
   ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
   ['No fsync succeeds for 2.5 s, or one takes 30 s', 'The broker refuses records, and others lead, until the disk responds.', 'Nothing.'],
   [
-    'A disk is five times as slow as the others for 12 s',
+    'A disk is [five times as slow](../operating/lost-disks.md#a-slow-disk) as the others for 12 s',
     'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',
     'Nothing.',
   ],
   ['Records are damaged', 'Reads of these offsets fail until the broker has repaired them from a copy.', 'Consumers get errors.'],
+  ['All replicas that a reassignment keeps are damaged', 'The reassignment waits for a repair.', 'It completes.'],
   [
     'A follower has records that its leader lacks',
     'It moves them to a `-stray` directory. If they were committed, it goes offline instead.',
