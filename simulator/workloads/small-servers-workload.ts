@@ -63,7 +63,10 @@ export class SmallServersWorkload implements RunningWorkload {
   }
 
   get maxima(): Record<string, number> {
-    return { 'ms was the longest wait of the quiet topic': this.#checker.longestQuietWaitMs, 'ms was the longest clean stop': this.#operator.longestStopMs };
+    return {
+      'ms was the longest wait of the quiet topic': this.#checker.longestQuietWaitMs,
+      'ms was the longest clean stop': this.#operator.longestStopMs,
+    };
   }
 
   start(): readonly Promise<void>[] {
