@@ -184,15 +184,21 @@ export class ControllerService {
   }
 
   /**
-   * Prepares the shutdown of this node. Rejects new changes, so that clients retry them with the next controller. Resolves when all pending
-   * requests have a response, or after `timeoutMs`. Must be called while the other brokers can still replicate pending changes.
+   * Prepares the shutdown of this node, in two steps of at most `timeoutMs` each. First waits until the other brokers have applied the
+   * metadata. Otherwise, the successors of this broker would start to lead only after the next election. Then rejects new changes, so that
+   * clients retry them with the next controller, and waits until all pending requests have a response.
    */
   async retire(timeoutMs: number): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, nodeId } = this.#options;
+    const waitWhile = async (holds: (active: ActiveController) => boolean) => {
+      const deadline = clock.monotonic() + timeoutMs;
+      while (this.#active !== undefined && holds(this.#active) && clock.monotonic() < deadline) await sleep(clock, pollIntervalMs);
+    };
+    const { offset } = this.#options.loader.image;
+    const isLagging = (active: ActiveController) => this.#laggingBrokers(active, offset).some((id) => id !== nodeId);
+    await waitWhile(isLagging);
     this.#retiring = true;
-    const deadline = clock.monotonic() + timeoutMs;
-    const isBusy = () => this.#active !== undefined && this.#active.commitWaiters.size + this.#active.appliedWaiters.size > 0;
-    while (isBusy() && clock.monotonic() < deadline) await sleep(clock, pollIntervalMs);
+    await waitWhile(({ commitWaiters, appliedWaiters }) => commitWaiters.size + appliedWaiters.size > 0);
   }
 
   /** Stops the controller and fails pending requests. */
