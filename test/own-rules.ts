@@ -21,7 +21,7 @@ const writes: readonly Row[] = [
 const leaders: readonly Row[] = [
   [
     'A leader moves as planned, or its broker stops',
-    'Writes pause for up to 0.5 s, until the next leader has all records. A stop waits up to 5 s. ElectLeaders fails if the preferred replica lags.',
+    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stop waits up to 5 s. ElectLeaders fails if the preferred replica lags.',
     'The last records with `acks=1` can be lost.',
   ],
   ['A broker dies or freezes', 'It is fenced at once if its port is closed, and otherwise after 3 s.', 'It is fenced after 9 s.'],

@@ -346,6 +346,7 @@ scenario('P17: a leader without a response to its proposal acknowledges only com
   onTestFinished(() => spy.mockRestore());
   await cluster.startReassignment('orders', cluster.partitionImage('orders').replicas.slice(0, 2));
   await cluster.waitUntil(() => replica.leader!.proposal !== undefined);
+  await cluster.runForMs(3000);
   const before = writer.acknowledged.length;
 
   await cluster.runForMs(2000);

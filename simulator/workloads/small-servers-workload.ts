@@ -18,8 +18,8 @@ import { SmallServers } from '../small-server.ts';
 import type { RunningWorkload, WorkloadContext } from './running-workload.ts';
 
 const quietIntervalMs = 100;
-/** Generous, because a step may need several fsyncs for each of 1,000 partitions. */
-const choreTimeoutMs = 300_000;
+/** Ends a hang. A rolling restart needs about ten fsyncs per partition and broker, which takes minutes with 1,000 partitions. */
+const choreTimeoutMs = 1_800_000;
 const pauseAfterChoreMs = 1000;
 
 /** The small-servers workload: an operator does ordinary work on slow hosts, while clients write. Nothing fails (L9). */

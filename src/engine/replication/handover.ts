@@ -9,6 +9,11 @@
  * followers other than the successor.
  */
 const maxPauseMs = 500;
+/**
+ * How long a leader rejects writes after its proposal. Records that it accepts later are truncated if the successor lacks them, so the
+ * pause outlasts a slow controller. It ends in case the controller is down.
+ */
+const maxProposalPauseMs = 3000;
 /** How long the leader waits for its successor to nearly catch up, if the handover has the urgency `optional`. */
 const maxWaitMs = 3000;
 /**
@@ -89,7 +94,9 @@ export class Handover {
     // After writes have been paused for the maximum time, the handover may proceed even if an in-sync replica lacks records. The cause may
     // be a slow replica or a slow disk on the leader. The next leader has the records, but waiting producers must retry.
     const isDue = isDrained ? urgency !== 'stop' : isLate && !(urgency === 'optional' && hasWaitingProducers);
-    if (canPropose && isDue) this.#state = 'proposed';
-    else if (isLate && urgency !== 'stop') this.#state = urgency === 'optional' ? 'cancelled' : 'waiting';
+    if (canPropose && isDue) {
+      this.#state = 'proposed';
+      this.#pauseEndsAt = now + maxProposalPauseMs;
+    } else if (isLate && urgency !== 'stop') this.#state = urgency === 'optional' ? 'cancelled' : 'waiting';
   }
 }
