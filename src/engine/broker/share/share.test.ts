@@ -97,14 +97,15 @@ describe('share groups', () => {
     await broker.appendCommitted(buildBatch(['one', 'two']));
     const startedAt = broker.world.nowMs;
     broker.hasBrokerSession = false;
-    broker.clock.after(2000, () => {
+    broker.clock.after(2100, () => {
       broker.hasBrokerSession = true;
     });
 
     const response = await fetch('a', 0, { maxWaitMs: 20_000 });
 
     expect(offsetsIn(response)).toEqual(['0-1 x1']);
-    expect(broker.world.nowMs - startedAt).toBeCloseTo(2000, -3);
+    expect(broker.world.nowMs - startedAt).toBeGreaterThanOrEqual(2100);
+    expect(broker.world.nowMs - startedAt).toBeLessThan(2400);
   });
 
   describe('with share.retry.backoff.ms', () => {
