@@ -82,11 +82,12 @@ export class PartitionLoader {
     const { ending, checkpoints, host } = this.#options;
     const { disk } = host;
     const directory = `${host.path}/${partitionDirectoryName(topic, partition)}`;
+    // Skip a log with a recovery point, because its directory was durable. It was deleted or damaged, and the journal may lack records.
+    if ((checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n) return;
     try {
       if (disk.stat(directory)) {
         if (readPartitionMetadata(disk, directory) !== undefined) return;
-        const wasFlushed = (checkpoints.recoveryPoints.find(topic, partition) ?? 0n) > 0n;
-        const { kind } = inspectMissingTopicId({ disk, directory, names: disk.list(directory) }, ending, wasFlushed);
+        const { kind } = inspectMissingTopicId({ disk, directory, names: disk.list(directory) }, ending, false);
         if (kind !== 'interruptedCreation' && kind !== 'unflushedPartition') return;
       }
     } catch (error) {

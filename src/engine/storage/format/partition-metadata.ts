@@ -3,7 +3,7 @@ import { parseProperties } from '#text';
 
 export const partitionMetadataFileName = 'partition.metadata';
 /**
- * A new partition has this extra line at the end of `partition.metadata`, until its first flush. Apache Kafka reads only the first two
+ * A new partition has this extra line at the end of `partition.metadata`, until its first sync. Apache Kafka reads only the first two
  * lines of the file.
  */
 export const unflushedLine = '\nflushed: no';
@@ -16,7 +16,7 @@ export function readPartitionMetadata(disk: Disk, directory: string): string | u
   return properties.get('version') === '0' && topicId !== undefined && /^[A-Za-z0-9_-]{22}$/.test(topicId) ? topicId : undefined;
 }
 
-/** Whether the partition was never flushed, so that a power failure may have removed any of its files. */
+/** Whether the partition was never synced, so that a power failure may have removed any of its files. */
 export function isUnflushedPartition(disk: Disk, directory: string): boolean {
   return disk.readFile(`${directory}/${partitionMetadataFileName}`).toString('utf8').endsWith(unflushedLine);
 }

@@ -16,7 +16,7 @@ import { isPlaceholder } from '../segment/damaged-ranges.ts';
 import type { Finding } from './findings.ts';
 import type { Ending } from './last-run.ts';
 
-/** Matches the prefixes of all file names that a partition directory can contain before its first flush. */
+/** Matches the prefixes of all file names that a partition directory can contain before its first sync. */
 const fileOfNewPartition = /^(\d{20}\.|partition\.metadata|leader-epoch-checkpoint)/;
 
 /** A partition directory, with the names of its files. */

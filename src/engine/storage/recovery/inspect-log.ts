@@ -197,7 +197,7 @@ class Inspection {
 
   /** Finds the log start offset, and removes the segments below it from the list. */
   #findLogStart(): bigint {
-    const { disk, directory, names, topicId, logStart, isStrict, recoveryPoint = 0n, journalEpochBefore } = this.#evidence;
+    const { disk, directory, names, topicId, logStart, isStrict, recoveryPoint = 0n, journalEpochBefore, isInJournal } = this.#evidence;
     const segments = this.#segments;
     const firstEpochStart = this.#savedEpochs[0]?.startOffset;
     const journalEpoch = logStart && journalEpochBefore(logStart.offset);
@@ -219,7 +219,9 @@ class Inspection {
       this.#removeFrom(0, 'interruptedTruncation', `${directory} has segments after the truncated offset ${truncated}`);
       return saved ?? truncated;
     }
-    if (first > 0n && isUnflushedPartition(disk, directory)) {
+    // Ask the journal too, because a torn write may have kept the topic id of a new partition, but not the line after it.
+    const hasNoStart = saved === undefined && firstEpochStart === undefined && offsetsOfFiles(names, logStartSuffix).length === 0;
+    if (first > 0n && (isUnflushedPartition(disk, directory) || (recoveryPoint === 0n && hasNoStart && isInJournal(0n, first)))) {
       this.#removeFrom(0, 'lostWrite', `offsets 0 to ${first - 1n} are missing in ${directory}, which was never flushed`);
       return 0n;
     }
