@@ -260,6 +260,7 @@ describe('topic deletion', () => {
   test('a deleted topic is removed from disk even if its log is corrupt', async () => {
     const { host, manager } = await startBrokerWithOrdersTopic();
     await host.finish(appendTo(manager.partitions.leader('orders', 0), batchOf(['truncated later']), -1, minuteMs).committed!);
+    await host.finish(host.directory.partition('orders', 0)!.syncFiles());
     await host.finish(host.directory.checkpoint());
 
     const restarted = await restart(host, () => corruptFile(host, '/data/orders-0/00000000000000000000.log'));

@@ -409,7 +409,7 @@ async function startWithCorruptLog() {
   const host = await Host.start();
   const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));
   for (let i = 0; i < 3; i++) log.append(batchOf(['some text to damage']), { leaderEpoch: 0, origin: 'client' });
-  await host.finish(log.flush());
+  await host.finish(log.syncFiles());
   await host.finish(host.directory.checkpoint());
   host.world.node('broker').kill();
   const file = host.disk.open('/data/orders-0/00000000000000000000.log', 'write');

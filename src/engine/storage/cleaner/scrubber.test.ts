@@ -8,7 +8,7 @@ async function checkCorruptLog(at: number) {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
-  await log.flush();
+  await log.syncFiles();
   world.disk.flipBit(file, at);
   directory.startHousekeeping({ scrubber: { intervalMs: 1000 } });
   for (let i = 0; i < 10; i++) await world.clock.advance(100);
@@ -31,7 +31,7 @@ test('the scrubber reads each intact segment once per interval', async () => {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200 });
   for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(100)]), { leaderEpoch: 0, origin: 'client' });
-  await log.flush();
+  await log.syncFiles();
   const closedBytes = (log.segments.size / 3) * 2;
   directory.startHousekeeping({ scrubber: { intervalMs: 1000 } });
 

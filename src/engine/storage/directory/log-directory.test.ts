@@ -9,7 +9,7 @@ import {
   readMetaProperties,
   writeMetaProperties,
 } from '../index.ts';
-import { delaySyncs, journaledLog } from '../journal/testing.ts';
+import { delaySyncs, journaledLog, produceAndSync } from '../journal/testing.ts';
 import {
   batchOf,
   contentOf,
@@ -75,7 +75,7 @@ describe('opening and closing a data directory', () => {
     file.write([Buffer.from(`version: 0\ntopic_id: ${topicId}`)], 0);
     world.disk = world.disk.restart();
 
-    const log = (await openDirectory(world)).partition('orders', 0)!;
+    const log = (await openDirectory(world, { journalFileBytes: 0 })).partition('orders', 0)!;
     log.append(batchOf(['a']), producerAppend);
     await log.flush();
     world.disk = world.disk.crash('strict');
@@ -100,7 +100,7 @@ describe('opening and closing a data directory', () => {
 
   test('deleting a partition that waits for a flush does not take the data directory offline', async () => {
     const world = startWorld();
-    const directory = await openDirectory(world, { parallelSyncs: 1 });
+    const directory = await openDirectory(world, { parallelSyncs: 1, maxJournalAppendBytes: 0 });
     const busy = await directory.createPartition('busy', 0, topicId);
     const deletedLog = await directory.createPartition('orders', 0, topicId);
     busy.append(batchOf(['a']), producerAppend);
@@ -118,7 +118,7 @@ describe('opening and closing a data directory', () => {
     const world = startWorld();
     const { directory, log } = await createLog(world);
     log.append(batchOf(['a']), producerAppend);
-    await log.flush();
+    await log.syncFiles();
     await directory.checkpoint();
 
     await directory.deletePartition('orders', 0);
@@ -149,6 +149,8 @@ describe('opening and closing a data directory', () => {
     log.highWatermark = 10n;
     const disk = Promise.withResolvers<void>();
     delaySyncs(world, file, () => disk.promise);
+    log.append(batchOf(['old']), { leaderEpoch: 1, origin: 'client' });
+    log.syncFiles().catch(() => {});
     directory.checkpoint().catch(() => {});
     log.incrementLogStartOffset(8n).catch(() => {});
     await waitForDisk();
@@ -242,7 +244,7 @@ describe('opening and closing a data directory', () => {
   test("a new partition's directory is renamed to -stray if a power failure has removed its topic id but left some records", async () => {
     const world = startWorld();
     const { log } = await createLog(world);
-    log.append(batchOf(['a']), producerAppend);
+    log.append(batchOf(['a']), { ...producerAppend, mustSurviveKill: true });
     world.disk.open('/data/orders-0/partition.metadata', 'create').close();
     world.disk = world.disk.restart();
 
@@ -257,7 +259,7 @@ describe('opening and closing a data directory', () => {
     const world = startWorld();
     const directory = await openDirectory(world);
     const logs = await Promise.all([0, 1, 2, 3, 4, 5].map((partition) => directory.createPartition('orders', partition, topicId)));
-    for (const log of logs) await log.createFiles();
+    for (const log of logs) await produceAndSync(log, 'first');
     let openedFiles = 0;
     const { open } = world.disk;
     for (const log of logs) log.append(batchOf(['a']), producerAppend);
@@ -268,7 +270,7 @@ describe('opening and closing a data directory', () => {
 
     await Promise.all(logs.flatMap((log) => [log.syncFiles(), log.syncFiles(), log.syncFiles()]));
 
-    expect(logs.map((log) => log.flushedOffset)).toEqual([1n, 1n, 1n, 1n, 1n, 1n]);
+    expect(logs.map((log) => log.flushedOffset)).toEqual([2n, 2n, 2n, 2n, 2n, 2n]);
     expect(openedFiles).toBe(0);
   });
 
@@ -328,7 +330,7 @@ describe('retention of a log', () => {
     const { log } = await createLog(world, { segmentBytes: 200, retentionMs: 1000, fileDeleteDelayMs: 5000 });
     for (const text of ['a', 'b', 'c', 'd', 'e'])
       log.append(batchOf([text.repeat(60)]), { leaderEpoch: text === 'e' ? 1 : 0, origin: 'client' });
-    await log.flush();
+    await log.syncFiles();
     await world.clock.advance(2000);
     expect(await log.applyRetention(world.clock.now())).toBe(0);
 

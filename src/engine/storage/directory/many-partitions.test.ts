@@ -59,13 +59,13 @@ test('after a clean shutdown, opening a log lists its directory once, and opens 
   expect(reads.mock.results.filter(({ type }, index) => type === 'throw' && count([reads.mock.calls[index]!]) > 0)).toEqual([]);
 });
 
-test('after the broker was killed, opening a log with flushed records needs only one fsync', async () => {
+test('after the broker was killed, opening a log with a recovery point needs only one fsync', async () => {
   const world = startWorld();
   const directory = await openDirectory(world);
   for (let partition = 0; partition < 100; partition++) {
     const log = await directory.createPartition('many', partition, topicId);
     log.append(batchOf(['a']), { leaderEpoch: 1, origin: 'client' });
-    await log.flush();
+    await log.syncFiles();
   }
   await directory.checkpoint();
   const disk = world.disk.restart();

@@ -15,7 +15,7 @@ async function createCorruptPartition({ isOverwritten = true } = {}): Promise<Wo
     const log = await directory.createPartition(topic, 0, topicId);
     for (const text of ['a', 'b', 'c']) log.append(batchOf([text]), producerAppend);
     log.highWatermark = 3n;
-    await log.flush();
+    await log.syncFiles();
   }
   await directory.checkpoint();
   world.disk = world.disk.restart();

@@ -23,15 +23,15 @@ test.each([
   expect(durabilityOf().belongsInJournal(bytes, busyLogs)).toBe(expected);
 });
 
-test('a new log uses the journal only after its first sync', () => {
+test('the journal accepts larger appends of a new log until its first sync', () => {
   const durability = durabilityOf({ syncedOffset: 0n, logEndOffset: 0n });
-  expect(durability.belongsInJournal(small, 1)).toBe(false);
+  expect([32_000, 32_001].map((bytes) => durability.belongsInJournal(bytes, 1))).toEqual([true, false]);
 
   durability.appended(1n, 0);
   durability.syncStarted();
   durability.synced(false);
 
-  expect(durability.belongsInJournal(small, 1)).toBe(true);
+  expect([small, large].map((bytes) => durability.belongsInJournal(bytes, 1))).toEqual([true, false]);
 });
 
 test('with isStrict, records count as durable only when the recovery point is saved', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { maxWriteDelayMs } from '../disk/background-writes.ts';
 import type { LogDirectoryOptions, PartitionLog } from '../index.ts';
-import { produce, producer } from '../journal/testing.ts';
+import { produce, produceAndSync, producer } from '../journal/testing.ts';
 import {
   batchOf,
   contentOf,
@@ -161,7 +161,7 @@ test.each([
 test('a failed fsync during recovery takes the data directory offline, and the next start succeeds (S5)', async () => {
   const world = startWorld();
   const { log } = await createLog(world);
-  await produce(log, 'a');
+  await produceAndSync(log, 'a');
   world.disk = world.disk.restart();
   const file = world.disk.open('/data/orders-0/00000000000000000000.log', 'write');
   file.write([Buffer.alloc(10, 1)], file.size);

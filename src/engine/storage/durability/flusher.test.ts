@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest';
 import type { KafkaError } from '#protocol';
-import { contentAfterPowerFailure, produce, producer } from '../journal/testing.ts';
-import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
+import type { LogDirectoryOptions } from '../index.ts';
+import { contentAfterPowerFailure, delaySyncs, produce, produceAndSync, producer } from '../journal/testing.ts';
+import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 
 const largeText = 'x'.repeat(2000);
 
-async function startLog() {
+async function startLog(options: Partial<LogDirectoryOptions> = {}) {
   const world = startWorld();
-  const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 1000 });
-  await produce(log, 'first');
+  const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 1000, ...options });
+  await produceAndSync(log, 'first');
   const reports: (bigint | KafkaError)[] = [];
   const listener = {
     handleFlush: () => void reports.push(log.flushedOffset),
@@ -83,4 +84,51 @@ test('the metadata log does not wait behind the syncs of other logs', async () =
 
   // Its sync runs at the same time as that of the first other log.
   expect(flushed.indexOf('__cluster_metadata')).toBeLessThanOrEqual(1);
+});
+
+test('a flush of the metadata log does not wait for the leader epoch checkpoints of other logs', async () => {
+  const world = startWorld();
+  const { directory, log } = await createLog(world);
+  const metadata = await directory.createPartition('__cluster_metadata', 0, 'AAAAAAAAAAAAAAAAAAAAAQ');
+  let hangingSaves = 0;
+  delaySyncs(world, 'orders-0/leader-epoch-checkpoint', () => new Promise(() => hangingSaves++));
+  await produce(log, 'a');
+  void log.syncFiles();
+  await waitForDisk();
+
+  void produce(metadata, 'a');
+  await waitForDisk();
+
+  expect([hangingSaves, metadata.flushedOffset]).toEqual([1, 1n]);
+  expect([log.flushedOffset, log.recoveryPoint], 'the recovery point waits for the leader epochs').toEqual([1n, 0n]);
+});
+
+test('a short sync does not wait behind the first syncs of 100 new logs', async () => {
+  const { directory, log } = await startLog({ parallelSyncs: 2 });
+  const logs = await Promise.all(Array.from({ length: 100 }, (_, index) => directory.createPartition('new', index, topicId)));
+  let longSyncs = 0;
+  const synced = logs.map((each) => produceAndSync(each, 'first').then(() => longSyncs++));
+
+  await produce(log, largeText);
+
+  expect(longSyncs).toBeLessThanOrEqual(4);
+  await Promise.all(synced);
+});
+
+test.each([
+  { earlier: 'no records', texts: [], rolls: false },
+  { earlier: 'buffered records', texts: ['a', 'b'], rolls: false },
+  { earlier: 'buffered records and a segment roll', texts: ['a', 'b'], rolls: true },
+])('a record with mustSurviveKill survives a kill without any flush, after $earlier', async ({ texts, rolls }) => {
+  const world = startWorld();
+  const { log } = await createLog(world);
+  for (const text of texts) log.append(batchOf([text]), producer);
+  if (rolls) log.roll();
+  expect(world.disk.stat('/data/orders-0/00000000000000000000.log')?.size ?? 0).toBe(0);
+
+  log.append(batchOf(['acks=1']), { ...producer, mustSurviveKill: true });
+  world.disk = world.disk.restart();
+
+  const restarted = (await openDirectory(world)).partition('orders', 0)!;
+  expect(await contentOf(restarted)).toEqual([...texts, 'acks=1'].map((text, offset) => `${offset}:${text}`));
 });

@@ -34,7 +34,7 @@ test('recovery detects an incomplete time index even if the recovery point is ex
   const world = startWorld();
   const { directory, log } = await createLog(world);
   appendRecords(log, 5);
-  await log.flush();
+  await log.syncFiles();
   await directory.checkpoint();
   log.roll();
   await log.syncFiles();
@@ -69,7 +69,7 @@ test('after a crash during two concurrent DeleteRecords calls, the log starts at
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 20);
-    await log.flush();
+    await log.syncFiles();
     log.highWatermark = 20n;
 
     await runPartly(world.disk, Promise.allSettled([log.incrementLogStartOffset(4n), log.incrementLogStartOffset(16n)]));
@@ -85,7 +85,7 @@ test('after a full truncation, a log ignores old producer snapshots that still e
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200, retentionBytes: 200 });
   for (let i = 0; i < 8; i++) log.append(batchOf([`record ${i}`], { producerId: 7n, producerEpoch: 0, baseSequence: i }), producerAppend);
-  await log.flush();
+  await log.syncFiles();
   log.highWatermark = 8n;
   await directory.applyRetention();
   await log.truncateFullyAndStartAt(50n);
@@ -101,7 +101,7 @@ test('the delayed removal of an old producer snapshot does not delete a new snap
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes: 200, retentionBytes: 200, fileDeleteDelayMs: 1000 });
   appendRecords(log, 8);
-  await log.flush();
+  await log.syncFiles();
   log.highWatermark = 8n;
   const second = segmentOffsetsOf(log)[1]!;
   await directory.applyRetention();
@@ -170,7 +170,7 @@ test('after a crash during a truncation, truncated records do not reappear befor
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 12);
-    await log.flush();
+    await log.syncFiles();
     log.truncateTo(3n).catch(() => {});
     for (let offset = 3n; offset < 12n; offset++) log.appendAsFollower(batchOf([`new ${offset}`], { baseOffset: offset, leaderEpoch: 1 }));
     log.flush().catch(() => {});
@@ -204,7 +204,7 @@ test('recovery deletes no segment while the checkpoint with the log start offset
     const world = startWorld(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 20);
-    await log.flush();
+    await log.syncFiles();
     log.highWatermark = 20n;
     // Kill the broker during the directory fsync, before the new checkpoint is durable.
     world.disk.loseSyncs({ path: /^\/data$/ });
@@ -245,7 +245,7 @@ test('a log that was truncated to offset 0 starts at offset 0 after a power fail
     const world = worldWithSlowFsyncs(seed);
     const { log } = await createLog(world, { segmentBytes: 200 });
     appendRecords(log, 5);
-    await log.flush();
+    await log.syncFiles();
     await runPartly(world.disk, log.truncateTo(0n));
     world.disk = world.disk.crash('hostile');
 
@@ -262,7 +262,7 @@ test('after a crash during a truncation, the producer states match the recovered
       log.roll();
     }
     appendRecords(log, 1);
-    await log.flush();
+    await log.syncFiles();
     await directory.checkpoint();
 
     appendRecords(log, 1);
@@ -300,8 +300,8 @@ test('after a truncation, the new segments get their final names one at a time, 
     if (path === directoryPath) operations.push('sync');
   };
 
-  // The truncation must wait until this flush has finished. In the meantime, the test creates more segments.
-  void log.flush();
+  // The truncation must wait until this sync has finished. In the meantime, the test creates more segments.
+  void log.syncFiles();
   const truncated = log.truncateTo(1n);
   appendRecords(log, 1);
   log.roll();
@@ -319,7 +319,7 @@ test('in a compacted log, recovery truncates an incomplete last batch even if it
   const put = (key: string) => log.append(buildRecordBatch({ records: [{ key, value: key }], timestamp: 1000 }), producerAppend);
   put('a');
   put('b');
-  await log.flush();
+  await log.syncFiles();
   const [path, size] = [`${directoryPath}/00000000000000000000.log`, log.segments.size];
   put('c');
   world.disk = world.disk.restart();

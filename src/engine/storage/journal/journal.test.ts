@@ -7,7 +7,7 @@ import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } f
 import { blockBytes } from './frame.ts';
 import { Journal } from './journal.ts';
 import { readJournal } from './read-journal.ts';
-import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
+import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, produceAndSync, producer } from './testing.ts';
 
 const journalFiles = ['/data/journal.0', '/data/journal.1'];
 
@@ -15,7 +15,7 @@ test('one fsync makes the new records of all partitions durable', async () => {
   const world = startWorld();
   const directory = await openDirectory(world);
   const logs = await Promise.all([0, 1, 2, 3, 4].map((partition) => directory.createPartition('orders', partition, topicId)));
-  await Promise.all(logs.map((log) => produce(log, 'first')));
+  await Promise.all(logs.map((log) => produceAndSync(log, 'first')));
   let syncs = 0;
   const observe = (event: { kind: string }) => void (event.kind === 'sync' && syncs++);
   await produce(logs[0]!, 'creates the journal');
@@ -57,7 +57,7 @@ test('records in the journal count as flushed as soon as earlier records that by
   delaySyncs(world, 'orders-0/00000000000000000000.log', waitForDisk);
   const { directory, log } = await journaledLog(world);
   const other = await directory.createPartition('orders', 1, topicId);
-  await produce(other, 'first');
+  await produceAndSync(other, 'first');
   const tooLargeForJournal = 'x'.repeat(40_000);
   log.append(batchOf([tooLargeForJournal]), producer);
   const flushed = log.flush();
@@ -123,8 +123,8 @@ test('if the journal fails to write a truncation entry, it writes the entry agai
   await failed;
   await journal.commit();
 
-  const entries = await Array.fromAsync(readJournal(disk, '/data'), ({ from, to }) => `${from} to ${to}`);
-  expect(entries).toEqual(['0 to 1', '1 to 0', '0 to 1']);
+  const entries = await Array.fromAsync(readJournal(disk, '/data'), ({ from, to, topic }) => topic ?? `${from} to ${to}`);
+  expect(entries).toEqual(['orders', '0 to 1', '1 to 0', 'orders', '0 to 1']);
 });
 
 test.each([
@@ -133,13 +133,13 @@ test.each([
 ])('producers get an error immediately when the directory goes offline while an fsync of %s hangs', async (file) => {
   const world = startWorld();
   delaySyncs(world, file === 'the journal' ? 'journal' : 'orders-0/00000000000000000000.log', () => new Promise(() => {}));
-  const { directory, log } = file === 'the journal' ? await journaledLog(world) : await createLog(world);
+  const { directory, log } = file === 'the journal' ? await journaledLog(world) : await createLog(world, {}, { maxJournalAppendBytes: 0 });
   const other = await directory.createPartition('orders', 1, topicId);
   const produced = produce(log, 'b');
   await waitForDisk();
 
   world.disk.failNext('sync', 'EIO', { path: 'orders-1' });
-  await expect(produce(other, 'first')).rejects.toThrow('EIO');
+  await expect(produceAndSync(other, 'first')).rejects.toThrow('EIO');
 
   await expect(produced).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
 });
@@ -269,7 +269,7 @@ test('the journal is kept at shutdown if a corrupt partition could not be flushe
 test('a large frame stays intact if the journal frees its idle buffers before that frame is on disk', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 64 * 1024 * 1024 });
-  await produce(log, 'first');
+  await produceAndSync(log, 'first');
   const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(400_000));
   await produce(log, texts[0]!);
   await waitForDisk();
@@ -284,7 +284,7 @@ test('a large frame stays intact if the journal frees its idle buffers before th
 test('a log with many new records is fsynced early, before the journal switches to its other file', async () => {
   const world = startWorld();
   const { log } = await createLog(world, {}, { journalFileBytes: 64 * 1024 * 1024 });
-  await produce(log, 'first');
+  await produceAndSync(log, 'first');
   for (let megabytes = 0; megabytes < 5; megabytes += 0.5) await produce(log, 'x'.repeat(500_000));
   await waitForDisk();
 
@@ -300,9 +300,10 @@ test.each([
   expectedBytes,
 }) => {
   const world = startWorld();
-  const directory = await openDirectory(world, { journalFileBytes: 4096 * 1024 });
+  const directory = await openDirectory(world, { journalFileBytes: 4096 * 1024, maxJournalAppendBytes: 100 });
   const logs = await Promise.all(Array.from({ length: partitions }, (_, index) => directory.createPartition('orders', index, topicId)));
-  await Promise.all(logs.map((log) => produce(log, 'first')));
+  // These records bypass the journal, so that each later frame takes one block.
+  await Promise.all(logs.map((log) => produce(log, 'x'.repeat(4000))));
 
   let frames = 0;
   while (world.disk.stat('/data/journal.1') === undefined) await produce(logs[frames++ % partitions]!, 'record');
@@ -315,7 +316,7 @@ test('the active journal file can grow to its maximum size while the logs in the
   let hangs = false;
   delaySyncs(world, '.log', async () => (hangs ? new Promise(() => {}) : undefined));
   const { log } = await createLog(world, {}, { journalFileBytes: 64 * blockBytes });
-  await produce(log, 'first');
+  await produceAndSync(log, 'first');
   hangs = true;
 
   // The first file takes 16 frames. A record that does not fit into the journal would wait for the log file forever.
@@ -328,7 +329,7 @@ test('on a small volume, the journal switches files when the active file reaches
   const world = startWorld();
   world.disk.setCapacity(64 * 100 * blockBytes);
   const { log } = await createLog(world, {}, { journalFileBytes: 256 * 1024 * 1024 });
-  await produce(log, 'first');
+  await produceAndSync(log, 'first');
 
   let frames = 0;
   for (; world.disk.stat('/data/journal.1') === undefined; frames++) await produce(log, 'record');

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { BackgroundWrites } from '../disk/background-writes.ts';
 import type { LogDirectory } from '../index.ts';
 import { batchOf, contentOf, openDirectory, startWorld, sweepDiskSteps, topicId, waitForDisk } from '../testing.ts';
-import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, producer } from './testing.ts';
+import { contentAfterPowerFailure, delaySyncs, journaledLog, produce, produceAndSync, producer } from './testing.ts';
 
 /** Number of records of one log that fill a journal file, because each takes a frame of 4 KiB. */
 const framesPerFile = 8;
@@ -12,7 +12,8 @@ const never = () => new Promise<void>(() => {});
 /** Creates another log, and appends to it until the journal switches to its other file. */
 async function fillJournalFile(directory: LogDirectory): Promise<void> {
   const other = await directory.createPartition('orders', 1, topicId);
-  for (let offset = 0; offset <= framesPerFile; offset++) await produce(other, `other ${offset}`);
+  await produceAndSync(other, 'other 0');
+  for (let offset = 1; offset <= framesPerFile; offset++) await produce(other, `other ${offset}`);
   await waitForDisk();
 }
 
@@ -43,7 +44,7 @@ test('the journal keeps no records of readable partitions if the topic id of ano
   const { directory, log } = await journaledLog(world);
   for (const text of ['b', 'c', 'd']) await produce(log, text);
   const corrupt = await directory.createPartition('corrupt', 0, 'YW5vdGhlci10b3BpYy1pZA');
-  await produce(corrupt, 'a');
+  await produceAndSync(corrupt, 'a');
   await directory.checkpoint();
   world.disk = world.disk.restart();
   world.disk.remove('/data/corrupt-0/partition.metadata');

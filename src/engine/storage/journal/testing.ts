@@ -10,10 +10,16 @@ export async function produce(log: PartitionLog, text: string): Promise<void> {
   await log.flush();
 }
 
-/** Creates a log whose first record is in its own file, as after its first flush. All later records go into the journal. */
+/** Appends a record and fsyncs the log's own files. Does not commit the journal. */
+export async function produceAndSync(log: PartitionLog, text: string): Promise<void> {
+  log.append(batchOf([text]), producer);
+  await log.syncFiles();
+}
+
+/** Creates a log whose directory and first record are fsynced. All later records are durable only in the journal. */
 export async function journaledLog(world: World) {
   const created = await createLog(world);
-  await produce(created.log, 'first');
+  await produceAndSync(created.log, 'first');
   return created;
 }
 

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { type CrashMode, silentLogger } from '#platform';
 import { buildEndTransactionMarker } from '#protocol';
+import { maxWriteDelayMs } from '../disk/background-writes.ts';
 import { decodeProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { LogDirectory, PartitionLog } from '../index.ts';
 import { batchOf, contentOf, createLog, openDirectory, startWorld, type World } from '../testing.ts';
@@ -168,7 +169,7 @@ describe('clean shutdown marker after an error (clean-marker-by-mistake, KAFKA-1
     const { directory, log } = await createLog(world);
     appendRecord(log, 'a');
     world.disk.failNext('write', 'EIO');
-    expect(() => appendRecord(log, 'b')).toThrow('offline');
+    await expect(log.syncFiles()).rejects.toThrow('offline');
     await directory.close();
     expect(world.disk.stat(marker)).toBeUndefined();
   });
@@ -184,7 +185,7 @@ test.each([
     const world = startWorld();
     const { directory, log } = await createLog(world, { segmentBytes: 300 });
     for (let i = 0; i < 12; i++) appendRecord(log, `record ${i}`, i >> 2);
-    await log.flush();
+    await log.syncFiles();
     const epochEntries = log.epochs.entries;
     await directory.checkpoint();
     if (how === 'clean') await directory.close();
@@ -205,7 +206,7 @@ test('recovery fsyncs a producer snapshot that is only in the page cache (produc
   for (let sequence = 0; sequence < 3; sequence++) send(log, sequence);
   world.disk.loseSyncs({ path: '.snapshot' });
   log.roll();
-  await log.flush();
+  await log.syncFiles();
   world.disk = world.disk.restart();
 
   await openDirectory(world);
@@ -220,7 +221,7 @@ test('after a truncation, producer snapshots with higher offsets are never used 
     const world = startWorld(mode);
     const { log } = await createLog(world, { segmentBytes: 300 });
     for (let sequence = 0; sequence < 12; sequence++) send(log, sequence);
-    await log.flush();
+    await log.syncFiles();
     await log.truncateTo(4n);
     // Append records of another leader, without batches of this producer.
     for (let i = 0; i < 8; i++) appendRecord(log, 'another record of some length', 1);
@@ -242,6 +243,7 @@ describe('a write of the transaction index fails (dup-offsets-after-txnindex-fai
     const created = await createLog(world);
     send(created.log, 0, { isTransactional: true });
     abortTransaction(created.log);
+    await world.clock.advance(maxWriteDelayMs);
     return { world, ...created };
   }
 
@@ -259,7 +261,7 @@ describe('a write of the transaction index fails (dup-offsets-after-txnindex-fai
     world.disk.failNext('write', 'EIO', { path: '.txnindex' });
     log.roll();
 
-    await expect(log.flush()).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
+    await expect(log.syncFiles()).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' });
 
     expect(directory.state).toBe('offline');
     expect(log.logEndOffset).toBe(2n);

@@ -25,7 +25,7 @@ async function createFollowerLog(batches = 10, segmentBytes = 300) {
   const world = startWorld();
   const { directory, log } = await createLog(world, { segmentBytes, indexIntervalBytes: 100 });
   for (let i = 0; i < batches; i++) log.append(batchOf([`r${i * 2}`, `r${i * 2 + 1}`]), producerAppend);
-  await log.flush();
+  await log.syncFiles();
   log.highWatermark = log.logEndOffset;
   return { world, directory, log };
 }

@@ -60,7 +60,7 @@ describe('producer states of idempotent producers', () => {
     const world = startWorld();
     const { directory, log: written } = await createLog(world, { segmentBytes: 1000 });
     for (let sequence = 0; sequence < 60; sequence++) send(written, { sequence, leaderEpoch: Math.floor(sequence / 20) });
-    await written.flush();
+    await written.syncFiles();
 
     const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
 
@@ -89,7 +89,7 @@ describe('producer states of idempotent producers', () => {
     const world = startWorld();
     const { directory, log } = await createLog(world, { segmentBytes: 400 });
     for (let sequence = 0; sequence < 10; sequence++) send(log, { sequence });
-    await log.flush();
+    await log.syncFiles();
 
     const restarted = await reopenLog(world, how, () => directory.close());
 
@@ -161,7 +161,7 @@ describe('producer states of transactional producers', () => {
     send(written, { sequence: 1, isTransactional: true });
     endTransaction(written, 'ABORT');
     send(written, { sequence: 2, isTransactional: true });
-    await written.flush();
+    await written.syncFiles();
 
     const log = restart === 'no' ? written : await reopenLog(world, restart, () => directory.close());
 

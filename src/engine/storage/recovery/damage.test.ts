@@ -15,7 +15,7 @@ async function logOfKilledProcess({ batches = 8, checkpoint = false, segmentByte
   const { directory, log } = await createLog(world, { segmentBytes });
   for (let i = 0; i < batches; i++) {
     log.append(batchOf([`record ${i} ${'abcdefgh'.repeat(8)}`]), { leaderEpoch: 0, origin: 'client' });
-    await log.flush();
+    await (i === 0 ? log.syncFiles() : log.flush());
   }
   if (checkpoint) {
     await log.syncFiles();
@@ -157,7 +157,7 @@ describe('recovery reports damage, and removes only an incomplete last write aft
 describe('failed disk operations', () => {
   test.each(['EIO', 'ENOSPC'])('an fsync that fails with %s takes the data directory offline and is not retried (S5)', async (code) => {
     const world = startWorld();
-    const { directory, log } = await createLog(world);
+    const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 0 });
     const reasons: string[] = [];
     directory.onOffline((error) => reasons.push(error.errorName));
     log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
@@ -199,7 +199,7 @@ describe('failed disk operations', () => {
     expect(directory.state).toBe('online');
     log.append(batchOf(['c']), { leaderEpoch: 0, origin: 'client' });
     world.disk.failNext('open', code, { path: /index|snapshot/ });
-    await log.flush();
+    await log.syncFiles();
     await directory.close();
     expect(await contentOf((await openDirectory(world)).partition('orders', 0)!)).toEqual([`0:${'a'.repeat(50)}`, '1:c']);
   });
@@ -207,7 +207,7 @@ describe('failed disk operations', () => {
   test('if too many files are open, the first append and flush of a log fail, and succeed later', async () => {
     for (let after = 0; after < 5; after++) {
       const world = startWorld();
-      const { directory, log } = await createLog(world);
+      const { directory, log } = await createLog(world, {}, { maxJournalAppendBytes: 0 });
       world.disk.failNext('open', 'EMFILE', { path: 'orders-0', after });
       const append = async () => {
         if (log.logEndOffset === 0n) log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
@@ -234,7 +234,7 @@ describe('failed disk operations', () => {
     world.disk.failNext('sync', 'ENOSPC', { path: new RegExp(`^/data/?${path}$`) });
     log.append(batchOf(['a']), { leaderEpoch: 0, origin: 'client' });
 
-    await expect(log.flush()).rejects.toThrow('offline');
+    await expect(log.syncFiles()).rejects.toThrow('offline');
 
     expect(directory.state).toBe('offline');
   });
@@ -389,7 +389,7 @@ describe('failed disk operations', () => {
     const world = startWorld();
     const { log } = await createLog(world, { segmentBytes: 200 });
     for (const text of ['a', 'b', 'c']) log.append(batchOf([text.repeat(60)]), { leaderEpoch: 0, origin: 'client' });
-    await log.flush();
+    await log.syncFiles();
     world.disk = world.disk.crash('strict');
     world.disk.setCapacity(10);
 

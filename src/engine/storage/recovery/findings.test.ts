@@ -30,7 +30,7 @@ class Stopped {
     const log = await directory.createPartition(this.topic, 0, topicId, isJournal ? defaultLogConfig : config);
     for (const offset of isJournal ? [...all, 6, 7, 8, 9] : all) {
       log.appendAsFollower(batchAt(offset));
-      await (isJournal ? log.flush() : log.syncFiles());
+      await (isJournal && offset > 0 ? log.flush() : log.syncFiles());
     }
     directory.saveBrokerEpoch(7n);
     await (end === 'shutdown' ? directory.close({ brokerEpoch: 7n }) : directory.checkpoint());

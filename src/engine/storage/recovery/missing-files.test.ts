@@ -283,7 +283,7 @@ describe('a replica that Apache Kafka has copied, and whose checkpoints say noth
 
 test('a new log whose first segment was lost in a power failure is quarantined, not deleted', async () => {
   const world = startWorld();
-  const { log } = await createLog(world);
+  const { log } = await createLog(world, {}, { journalFileBytes: 0 });
   log.appendAsFollower(batchAt(0n));
   log.roll();
   log.appendAsFollower(batchAt(1n));
