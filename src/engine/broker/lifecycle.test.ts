@@ -62,7 +62,7 @@ class LifecycleTest {
       mayVote: true,
       lostPartitions: [],
       logPositions: () => [],
-    unreachableLeaders: () => [],
+      unreachableLeaders: () => [],
       damageChanges: () => [],
       isRetired: () => this.isRetired,
       features: [{ name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 }],
