@@ -2,6 +2,7 @@ import { expect, onTestFinished, vi } from 'vitest';
 import type { SimulatedDisk } from '#platform';
 import { buildRecordBatch, type ErrorName, KafkaError } from '#protocol';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
+import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import { ControllerChannel } from '../../src/engine/broker/requests/controller-channel.ts';
 import { SimulatedClient } from '../clients/simulated-client.ts';
@@ -302,6 +303,19 @@ scenario('P15: the last running broker accepts acks=1, and keeps these records w
   for (const name of followers) cluster.start(name);
 
   await writer.expectNoLoss();
+});
+
+scenario('the last running broker names itself as the leader of a new topic in its first Metadata response', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  await cluster.createTopic('fresh', { partitions: 3 });
+  for (const name of followers) cluster.crash(name);
+  await cluster.runForMs(10_000);
+  const client = new SimulatedClient(cluster.world, 'newcomer', []);
+
+  const request = { topics: [{ name: 'fresh' }], allowAutoTopicCreation: false };
+  const response = await cluster.waitFor(client.send({ host: leader, port: brokerPort }, metadata, request, { timeoutMs: 1000 }));
+
+  expect(response?.topics[0]?.partitions.map(({ leaderId }) => leaderId)).toContain(idOf(cluster, leader));
 });
 
 scenario('P15: records with acks=1 survive a kill of the only broker', { brokers: 1, seeds: 3 }, async (cluster) => {

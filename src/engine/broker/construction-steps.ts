@@ -197,6 +197,8 @@ export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof add
     clock,
     confirm: (topicNames, timeoutMs) => {
       const request = { brokerId: nodeId, topicNames, timeoutMs };
+      // Do not wait for a controller that is long gone. Clients can still use the partitions that this broker leads.
+      if (membership.lifecycle.hasLostController) return Promise.resolve();
       if (controller.isActive) return later.cluster().send('anyone', awaitTopics, request);
       return channel.send(awaitTopics, request, { channel: awaitTopics.name, refusal: ({ errorCode }) => errorCode });
     },

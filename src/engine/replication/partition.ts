@@ -630,7 +630,9 @@ export class Partition implements FlushListener {
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
     this.#createdWrites?.expire(this.#now());
-    if (this.hasWaitingProducers && this.hasLostLease) this.#writes().failProducers(this.#lostLeaseError());
+    // Evaluate `mayBeReplaced` also without waiting producers, so that its background checks are current when a client asks.
+    if (this.mayBeReplaced) this.#createdWrites?.held.fail(this.#lostLeaseError());
+    if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
     this.#stepDown();
     // Recompute the high watermark periodically. A follower that is about to join the ISR can hold it back, but only for a limited time.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
