@@ -4,24 +4,24 @@ type Row = readonly [when: string, here: string, kafka: string];
 
 const writes: readonly Row[] = [
   ['You write with `acks=all`', 'The response waits for an fsync on all in-sync replicas.', 'It waits for their page caches.'],
-  ['You write with `acks=1`', 'Consumers see the record after the fsyncs. ListOffsets waits up to 0.5 s for that.', 'No fsync is needed.'],
   [
-    "A partition's first batch has a sequence number above 0",
+    'You write with `acks=1`',
+    'The record is [as safe as in Kafka](../operating/reliability.md#what-a-failure-can-cost). Consumers see it after the fsyncs, and ListOffsets waits up to 0.5 s for them.',
+    'Consumers wait for no fsync.',
+  ],
+  [
+    "A batch overtakes its producer's first batch in an empty partition, or the topic was recreated",
     'It gets the retriable error NOT_ENOUGH_REPLICAS once, [except from kafkajs](../internals/storage.md#producers).',
-    'Kafka 4.4 accepts it, and the batch that it has overtaken fails.',
+    'Kafka 4.4 accepts it. An overtaken batch then fails.',
   ],
   ['The ISR becomes too small', 'Waiting writes fail at once.', 'They wait for their timeout.'],
-  [
-    'A leader has just started, or is about to step down',
-    'Writes wait until the running followers have fetched, for up to 3 s, or until the leader knows that it stays.',
-    '`acks=1` does not wait.',
-  ],
+  ['A leader has just started', 'Writes wait up to 3 s, until each running follower has fetched once.', '`acks=1` does not wait.'],
 ];
 
 const leaders: readonly Row[] = [
   [
     'A leader moves as planned, or its broker stops',
-    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stop waits up to 5 s. ElectLeaders fails if the preferred replica lags.',
+    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stopping broker waits up to 5 s for its followers. ElectLeaders fails if the preferred replica lags.',
     'The last records with `acks=1` can be lost.',
   ],
   ['A broker dies or freezes', 'It is fenced at once if its port is closed, and otherwise after 3 s.', 'It is fenced after 9 s.'],
@@ -32,7 +32,7 @@ const leaders: readonly Row[] = [
   ],
   [
     'A leader hears neither the controller nor its followers',
-    'After 3 s it sends clients to other brokers. If the other replicas are dead, `acks=1` and reads continue.',
+    'After 3 s it sends clients to other brokers. If the other replicas are dead, `acks=1` and reads continue in the partitions that it leads.',
     'It keeps its clients.',
   ],
   ['A broker has no controller', 'It delivers no records of share groups.', 'It continues.'],
@@ -48,7 +48,7 @@ const disks: readonly Row[] = [
   ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
   ['No fsync succeeds for 2.5 s, or one takes 30 s', 'The broker refuses records, and others lead, until the disk responds.', 'Nothing.'],
   [
-    'A disk is [five times as slow](../operating/lost-disks.md#a-slow-disk) as the others for 12 s',
+    'For 12 s, fsyncs take 100 ms, and [five times as long](../operating/lost-disks.md#a-slow-disk) as on the other brokers',
     'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',
     'Nothing.',
   ],
