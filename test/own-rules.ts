@@ -67,6 +67,7 @@ const cluster: readonly Row[] = [
   ['Brokers come and go', 'The controller chooses the voters, and replaces one that is down for 60 s.', 'You change the voters.'],
   ['A broker from `--peers` starts late', 'Topics with too few replicas get one on that broker.', 'You reassign partitions.'],
   ['All brokers start, and a voter is missing', 'The election waits up to 10 s for that voter.', 'It starts at once.'],
+  ['All brokers start', 'They wait up to 10 s for a last leader that is still opening its logs.', 'The first eligible replica leads.'],
   ['A broker finds that its peers have another cluster', 'It stops or joins them, and says why.', 'It logs errors.'],
   [
     'The cluster has a bucket',

@@ -16,6 +16,8 @@ const minPartitions = 1000;
 const maxStopWaitMs = 150;
 /** Maximum time for which a new controller delays unfencing while other brokers are still starting. */
 const maxStartWaitMs = 1000;
+/** The same for a last leader that has registered again. It is known to be starting, and may need seconds to open its logs. */
+const maxLastLeaderWaitMs = 10_000;
 
 /** Returns all unfenced brokers if all of them have requested a controlled shutdown. Returns undefined if some brokers keep running. */
 export function findStoppingBrokers({ image, sessions }: ControllerState, now: number): readonly BrokerImage[] | undefined {
@@ -46,12 +48,14 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;
-  if (now - state.startedAt >= maxStartWaitMs || state.replicaCounts.partitionCount === 0) return false;
+  const waitedMs = now - state.startedAt;
+  if (waitedMs >= maxLastLeaderWaitMs || state.replicaCounts.partitionCount === 0) return false;
   // After a crash of the whole cluster, the brokers are still unfenced in the metadata, but send no heartbeats.
   const isSilent = ({ id, epoch }: BrokerImage) => sessions.metadataOffset(id, epoch) < 0n;
   const isAwaited = ({ id, epoch, fenced, inControlledShutdown }: BrokerImage) => {
     if (sessions.isAboutToBeUnfenced(id, epoch, now)) return false;
     const hasSession = sessions.isLive(id, epoch, now);
+    if (waitedMs >= maxStartWaitMs) return fenced && hasSession && hasLedLast(image, id);
     return hasManyPartitions(state) ? hasSession || inControlledShutdown : (fenced && hasSession) || hasLedLast(image, id);
   };
   const brokers = image.brokers.all();
