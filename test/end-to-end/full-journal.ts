@@ -31,11 +31,11 @@ export async function crashWithFullJournal(cluster: BrokerProcesses, options: Fu
   using client = new KafkaClient(cluster.bootstrap);
   assert.equal(await client.createTopic(topic, partitions), 'NONE');
   await client.refresh();
-  // The first record of a partition creates its files, and is fsynced there.
+  // Write the first records with acks=1. They are then in the log files after the kill, although the journal is replaced.
   const first = () => buildRecordBatch({ records: [{ value: 'first' }], timestamp: Date.now() });
   const ends = await Promise.all(
     client.partitionsOf(topic).map(async ({ partition }) => {
-      assert.equal((await client.produce(topic, partition, first())).errorCode, 'NONE');
+      assert.equal((await client.produce(topic, partition, first(), 1)).errorCode, 'NONE');
       return 1n;
     }),
   );
@@ -43,7 +43,7 @@ export async function crashWithFullJournal(cluster: BrokerProcesses, options: Fu
 
   const topicId = readFileSync(join(cluster.dataDirectoryOf(1), `${topic}-0`, 'partition.metadata'), 'utf8')
     .split('topic_id: ')[1]!
-    .trim();
+    .split('\n')[0]!;
   const frame = new FrameBuilder();
   records.writeInt32BE(0, leaderEpochAt);
   let [sequence, partition] = [1, 0];

@@ -167,10 +167,10 @@ export class KafkaClient {
    * Produces record batches to the leader of a partition.
    * @throws NetworkError if there was no response. The records may then be in the log or not.
    */
-  async produce(topic: string, partition: number, records: Buffer | null): Promise<ProduceResult> {
+  async produce(topic: string, partition: number, records: Buffer | null, acks = -1): Promise<ProduceResult> {
     const { address, id } = await this.#leader(topic, partition);
     const topicData = [{ name: topic, topicId: id, partitionData: [{ index: partition, records }] }];
-    const response = await this.#client.send(address, produce, { transactionalId: null, acks: -1, timeoutMs: 15_000, topicData });
+    const response = await this.#client.send(address, produce, { transactionalId: null, acks, timeoutMs: 15_000, topicData });
     return response.responses[0]!.partitionResponses[0]!;
   }
 
