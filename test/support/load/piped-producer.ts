@@ -11,7 +11,8 @@ export class PipedProducer {
     this.program = new Program(command, [...args]);
     createInterface({ input: this.program.process.stdout! }).on('line', (line) => {
       const [value = '', outcome, offset] = line.split(' ');
-      if (outcome === 'ok') this.#pending.get(value)?.acknowledged(Number(offset));
+      // librdkafka reports no offset for a failed batch that a later acknowledgement confirms. The record must still be in the log.
+      if (outcome === 'ok') this.#pending.get(value)?.acknowledged(offset === 'None' ? undefined : Number(offset));
       else this.#pending.get(value)?.unknown(line);
       this.#pending.delete(value);
     });
