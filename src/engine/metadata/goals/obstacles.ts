@@ -36,7 +36,7 @@ function explain(kind: ObstacleKind, brokerId: number | undefined, partitions: s
     case 'out-of-sync':
       return `Waiting until broker ${brokerId} is in sync for ${partitions}.`;
     case 'damaged-replica':
-      return `Waiting until broker ${brokerId} has repaired ${partitions}, because no intact replica would stay. \`kafka-lite-cluster doctor\` says what the repair needs.`;
+      return `Waiting until broker ${brokerId} has repaired ${partitions}, because no intact replica would stay. The log of that broker says what the repair needs.`;
     case 'disk-full':
       return `The disk of broker ${brokerId} has no room for ${partitions}. Free some space, add a broker, or cancel the goal.`;
     case 'throttle':
