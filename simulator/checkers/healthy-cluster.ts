@@ -8,7 +8,7 @@ import type { ChangedPartition, ImageChecker } from './metadata-image-watcher.ts
 import { targetReplicas } from './replica-lists.ts';
 
 /** The longest time between two acknowledgements for the quiet topic. */
-export const maxQuietWaitMs = 5000;
+const maxQuietWaitMs = 5000;
 const pollMs = 200;
 
 /**
