@@ -42,7 +42,7 @@ const commonProperties = { 'log.message.timestamp.after.max.ms': String(Number.M
 /**
  * Generates the random plan of a seed. Each part of the plan has its own random sequence, so that a change to one part does not change the
  * others.
- * @param disk default: consecutive seeds take turns, unless the workload has a system of its own
+ * @param disk the operating system whose disk rules apply. Default: chosen by the workload or the seed
  */
 export function drawPlan(seed: number, kind: WorkloadKind = 'records', disk?: DiskPersonalityName): Plan {
   const plan = drawPlanOfKind(seed, kind);

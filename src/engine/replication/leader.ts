@@ -320,8 +320,8 @@ export class Leader {
       (!this.#hasLostRecords(id, log) &&
         this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
     const staying = this.isr.filter(stays);
-    const hasAcknowledged = (id: number) => maxOffset(this.progressOf(id)!.logEndOffset, log.highWatermark) >= acknowledgedOffset;
-    const successors = this.#findBetterLeaders(staying, log, now).filter(hasAcknowledged);
+    const hasAllAcknowledgedRecords = (id: number) => maxOffset(this.progressOf(id)!.logEndOffset, log.highWatermark) >= acknowledgedOffset;
+    const successors = this.#findBetterLeaders(staying, log, now).filter(hasAllAcknowledgedRecords);
     if (successors.length > 0) return this.#propose(successors);
     return staying.length < this.isr.length ? this.#propose(staying) : undefined;
   }
