@@ -32,6 +32,4 @@ export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   // Programs of the operating system, not of npm packages.
   exclude: ['binaries'],
-  // The conformance suite has its own package.json.
-  ignoreIssues: { 'test/compatibility/durable-streams/suite.test.js': ['unlisted'] },
 } satisfies KnipConfig;

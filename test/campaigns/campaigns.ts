@@ -112,7 +112,6 @@ export const campaigns: NamedPrograms = {
   },
   'schema-files': { summary: 'register and round-trip the schema files of public projects', command: vitestProject('schema-files') },
   gateway: { summary: 'test the HTTP API and the console in front of Apache Kafka', command: vitestProject('gateway') },
-  'durable-streams': { summary: 'run the conformance suite of Durable Streams', command: ['test/compatibility/durable-streams/main.ts'] },
   package: { summary: 'run the package in each runtime and test runner, and build the executable', command: vitestProject('package') },
   python: { summary: 'install the wheel in a new virtual environment without Node, and run pytest', command: vitestProject('python') },
   windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },

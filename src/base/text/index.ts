@@ -12,7 +12,6 @@ export {
   isNestedDeeper,
   skipMatch,
   skipSpace,
-  splitArray as splitJsonArray,
 } from './json-source.ts';
 export {
   compactJson,

@@ -121,8 +121,7 @@ describe('limits of all routes', () => {
     const memory = new MemoryBudget(2 ** 29);
     start({ memory });
     const body = tooManyValues;
-    // A new stream reads its messages only after it has found out that it does not exist.
-    const withBody = served.filter((route) => route.id !== 'createStream' && (route.body ?? (route.kind === 'raw' && route.requests)));
+    const withBody = served.filter((route) => route.body ?? (route.kind === 'raw' && route.requests));
 
     for (const route of withBody) expect((await send(route, body)).statusCode, route.id).toBe(413);
 

@@ -31,7 +31,6 @@ import { aclRoutes } from './security/acl-routes.ts';
 import { quotaRoutes } from './security/quota-routes.ts';
 import { ticketRoutes } from './security/ticket-routes.ts';
 import { userRoutes } from './security/user-routes.ts';
-import { streamRoutes } from './streams/routes.ts';
 import { topicGroupRoutes } from './topics/group-routes.ts';
 import { partitionRoutes } from './topics/partition-routes.ts';
 import { topicRoutes } from './topics/routes.ts';
@@ -63,7 +62,6 @@ export const routes: readonly Route[] = [
   ...aclRoutes,
   ...quotaRoutes,
   ...ticketRoutes,
-  ...streamRoutes,
   ...entryPointRoutes,
   createTopicRoute,
   ...metadataRoutes,

@@ -8,14 +8,13 @@ import { codecs, generateHugeList, generateLongNames } from './kafka-requests.ts
 import { bombShapes, type Step, type Value } from './request.ts';
 import { tourRoutes } from './route-tour.ts';
 import { useHostileSchema } from './schema-attack.ts';
-import { fuzzGroups, wideTopic } from './users.ts';
+import { wideTopic } from './users.ts';
 
 /** Returns requests that try to use much CPU time or memory. @param number makes the names of its topics and groups unique */
 type Attack = (random: SeededRandom, number: number) => Step[];
 
 const json = { 'content-type': 'application/json' };
 const routesWithBody = httpRoutes.filter(({ bodies }) => bodies !== undefined);
-const streamRoutes = httpRoutes.filter(({ path }) => path.startsWith('/v1/stream/'));
 /** Routes that may read the records of a topic. */
 const readingRoutes = httpRoutes.filter(
   (route) => namesTopic(route) && (route.method === 'GET' ? /records|consume/ : /claims$/).test(route.path),
@@ -28,7 +27,6 @@ export const attacks: readonly { readonly share: number; readonly attack: Attack
   { share: 40, attack: (random) => [generateHugeList(random)] },
   { share: 40, attack: (random) => [generateHugeHttpRequest(random, pick(random, routesWithBody))] },
   { share: 8, attack: useBombs },
-  { share: 8, attack: fillStream },
   { share: 30, attack: useHostileSchema },
   { share: 4, attack: joinWithLargeTopology },
   { share: 2, attack: staySilent },
@@ -95,17 +93,6 @@ function useBombs(random: SeededRandom, number: number): Step[] {
     },
   ];
   return steps.map((step) => ({ ...step, user: 'limited' }));
-}
-
-/** Creates a durable stream, appends a huge body, reads it, and deletes the stream. */
-function fillStream(random: SeededRandom, number: number): Step[] {
-  const names = { topic: `fuzz-${number}`, group: pick(random, fuzzGroups) };
-  const stepOf = (method: string) => {
-    const route = streamRoutes.find((each) => each.method === method)!;
-    const request = (method === 'POST' ? generateHugeHttpRequest : generateValidHttpRequest)(random, route, names);
-    return { ...request, headers: json, ...(method === 'GET' && { query: { ...request.query, offset: '-1' } }), user: 'limited' as const };
-  };
-  return ['PUT', 'POST', 'GET', 'DELETE'].map(stepOf);
 }
 
 /** Joins a streams group with millions of tasks, describes the group, and leaves it. */

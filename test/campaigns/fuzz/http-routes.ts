@@ -14,19 +14,6 @@ export interface HttpRoute {
   readonly accepts?: readonly string[] | undefined;
 }
 
-const text = { type: 'string' };
-const integer = { type: 'integer' };
-const all = (properties: Record<string, JsonSchema>): JsonSchema => ({ type: 'object', properties, required: Object.keys(properties) });
-const some = (properties: Record<string, JsonSchema>): JsonSchema => ({ type: 'object', properties });
-
-/** Inputs that the route table does not declare. Durable Streams define their headers in their own specification. */
-const undeclaredInputs: Readonly<Record<string, Partial<HttpRoute>>> = {
-  'PUT /v1/stream/{name}': { headers: some({ 'stream-ttl': integer, 'stream-expires-at': text, 'stream-closed': { type: 'boolean' } }) },
-  'POST /v1/stream/{name}': {
-    headers: { anyOf: [some({ 'stream-seq': text }), all({ 'producer-id': text, 'producer-epoch': integer, 'producer-seq': integer })] },
-  },
-};
-
 /** Every route of the route table. */
 export const httpRoutes: readonly HttpRoute[] = routes
   .filter(({ feature }) => feature === undefined)
@@ -34,7 +21,7 @@ export const httpRoutes: readonly HttpRoute[] = routes
     const { method, path, params, query, headers, body } = route;
     const bodies = body === undefined ? (route.kind === 'raw' ? route.requests : undefined) : { 'application/json': body };
     const accepts = route.kind === 'raw' ? Object.keys(route.responses) : undefined;
-    return { method, path, params, query, headers, bodies, accepts, ...undeclaredInputs[nameOfRoute(route)] };
+    return { method, path, params, query, headers, bodies, accepts };
   });
 
 export function nameOfRoute({ method, path }: Pick<HttpRoute, 'method' | 'path'>): string {

@@ -7,7 +7,6 @@ const creatingRoutes = [
   'POST /v1/topics',
   'POST /v1/topics/{topic}/records',
   'PUT /v1/groups/{group}/offsets',
-  'PUT /v1/stream/{name}',
   'PATCH /v1/groups/{group}/config',
   'POST /v1/groups/{group}/claims',
   'POST /v1/groups/{group}/claims/renew',

@@ -17,7 +17,6 @@ export const bystander = { username: 'bystander', password };
 /** The only ACLs of the cluster. The user `limited` owns a few names and has no rights on the cluster. The user `nobody` has no rights. */
 export const acls = [
   ['topic', 'fuzz-', 'all'],
-  ['topic', 'stream-fuzz-', 'all'],
   ['topic', 'missing-', 'describe'],
   ['group', 'group-', 'all'],
   ['transactionalId', 'transaction-', 'all'],

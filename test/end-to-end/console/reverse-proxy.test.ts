@@ -85,14 +85,11 @@ test('the URLs in responses have the path prefix that the proxy tells the broker
   const base = `${origin}/named`;
   const client = createClient(`${base}/`);
   const created = await fetch(`${base}/v1/topics`, { method: 'POST', body: '{"name":"bills","partitions":1}' });
-  const stream = await fetch(`${base}/v1/stream/chat`, { method: 'PUT' });
-  const fork = await fetch(`${base}/v1/stream/fork`, { method: 'PUT', headers: { 'stream-forked-from': '/named/v1/stream/chat' } });
   const lines = await fetch(`${base}/v1/topics/bills/records?wait=0s`, { headers: { accept: 'application/x-ndjson' } });
   const browser = await fetch(base, { headers: { accept: 'text/html' }, redirect: 'manual' });
   const { servers } = (await (await fetch(`${base}/openapi.json`)).json()) as { servers: { url: string }[] };
 
   expect(created.headers.get('location')).toBe('/named/v1/topics/bills');
-  expect([stream.headers.get('location'), fork.status]).toEqual([`${base}/v1/stream/chat`, 201]);
   expect(lines.headers.get('link')).toMatch(/^<\/named\/v1\/topics\/bills\/records\?/);
   expect(browser.headers.get('location')).toBe('/named/console/');
   expect(new URL(servers[0]!.url, `${base}/openapi.json`).href).toBe(`${base}/`);

@@ -294,16 +294,6 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect(body.brokers.map(({ id }: { id: number }) => id)).toContain(body.controller);
     });
 
-    test('/v1 creates, writes and reads durable streams', async () => {
-      const path = `/v1/stream/${newTopicName()}`;
-
-      expect((await send('PUT', path, 'one', { 'content-type': 'text/plain' })).status).toBe(201);
-      expect((await send('POST', path, ' two', { 'content-type': 'text/plain' })).status).toBe(204);
-      expect(await get(path)).toMatchObject({ status: 200, body: 'one two' });
-      expect((await send('DELETE', path)).status).toBe(204);
-      expect((await get(path)).status).toBe(404);
-    });
-
     test('/v1 writes a repeated request once, and rejects its Idempotency-Key for other records', async () => {
       const topic = await createTopic(1);
       const write = (records: unknown) => send('POST', `/v1/topics/${topic}/records`, records, { 'idempotency-key': 'payment-7' });

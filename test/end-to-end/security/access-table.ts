@@ -120,10 +120,7 @@ export const accessByApi: Readonly<Record<string, RequiredAccess>> = {
 const groupOffsetsNeedDescribe = '`from=group:NAME` also needs DESCRIBE on the group.';
 const sizesNeedCluster = 'The sizes need DESCRIBE on the cluster.';
 
-/**
- * The access that a client needs for each route of the HTTP API. Durable streams are missing: each is a topic, and needs the access of the
- * requests that it sends.
- */
+/** The access that a client needs for each route of the HTTP API. */
 export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'POST /create-topic': { needs: ['create topic'] },
   'GET /list-topics': { needs: ['describe topic'], note: 'Returns the topics that the client may describe.' },

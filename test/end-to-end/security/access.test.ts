@@ -153,8 +153,8 @@ describe('access to HTTP routes', () => {
   };
   const parameters: Readonly<Record<string, string>> = { broker: '1', partition: '0', offset: '0' };
 
-  test('the access table contains every route in /v1, except durable streams', () => {
-    const expected = routes.filter(({ tag }) => tag !== undefined && tag !== 'Streams').map(({ method, path }) => `${method} ${path}`);
+  test('the access table contains every route in /v1', () => {
+    const expected = routes.filter(({ tag }) => tag !== undefined).map(({ method, path }) => `${method} ${path}`);
     const described = Object.keys(accessByRoute).filter((route) => route.includes(' /v1'));
 
     expect(described.sort()).toEqual(expected.sort());

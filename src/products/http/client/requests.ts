@@ -16,9 +16,6 @@ export interface ClientOptions {
   readonly retryTimeoutMs?: number;
 }
 
-/** A request body that is sent unchanged. */
-export type RequestBody = RequestInit['body'];
-
 export interface RequestOptions {
   readonly signal?: AbortSignal;
   readonly headers?: Readonly<Record<string, string>>;
@@ -147,7 +144,6 @@ function buildRequest(call: RouteCall, input: Input) {
   if (call.body === undefined && call.method === 'POST') headers['content-type'] = 'application/json';
   if (call.body === undefined) return { path, headers };
   const body = call.body === '*' ? rest : take(call.body);
-  if (call.result === 'response') return { path, headers, body: body as RequestBody };
   headers['content-type'] = 'application/json';
   return { path, headers, body: toJson(body, call.body === 'records') };
 }

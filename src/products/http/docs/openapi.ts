@@ -33,7 +33,7 @@ export interface OpenApiDocument {
   readonly security: readonly object[];
 }
 
-const tagOrder: readonly RouteTag[] = ['Topics', 'Records', 'Schemas', 'Groups', 'Transactions', 'Cluster', 'Security', 'Streams'];
+const tagOrder: readonly RouteTag[] = ['Topics', 'Records', 'Schemas', 'Groups', 'Transactions', 'Cluster', 'Security'];
 
 /** Creates the OpenAPI 3.1 document from the route table. Schemas with a title become components. */
 export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument {

@@ -40,23 +40,6 @@ const httpErrors: Readonly<Record<string, ErrorDescription>> = {
     meaning: 'A stop of this broker would block writes or metadata changes.',
     hint: 'Wait until the other brokers are up and in sync. The key `reasons` has the details.',
   },
-  STREAM_NOT_FOUND: { meaning: 'The durable stream does not exist, or has expired.', hint: 'Create it with PUT.' },
-  STREAM_GONE: { meaning: 'The durable stream was deleted, but its forks still use its messages.', hint: 'Use another name.' },
-  STREAM_EXISTS: { meaning: 'The durable stream exists with different options.', hint: 'HEAD returns its options. Or use another name.' },
-  STREAM_CLOSED: { meaning: 'The durable stream is closed.', hint: 'Create another stream.' },
-  STREAM_SEQ_CONFLICT: {
-    meaning: 'Another writer has already used this or a greater Stream-Seq.',
-    hint: 'Read the stream before you write again.',
-  },
-  CONTENT_TYPE_CONFLICT: {
-    meaning: 'The durable stream has a different content type.',
-    hint: 'Send the content type that HEAD returns for the stream.',
-  },
-  CONCURRENT_CHANGES: {
-    meaning: 'Too many clients change the durable stream at the same time.',
-    hint: 'Retry after the time in Retry-After.',
-  },
-  SUBSCRIPTIONS_UNSUPPORTED: { meaning: 'Subscriptions of Durable Streams are not supported.', hint: 'Use a consumer group.' },
   IDEMPOTENCY_KEY_REUSED: {
     meaning: 'Another request with the same Idempotency-Key had different records.',
     hint: 'Use a new Idempotency-Key for each request. Use the same one again only to retry an unchanged request.',

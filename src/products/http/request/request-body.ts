@@ -10,7 +10,7 @@ import type { BodyMemory } from './body-memory.ts';
 import { type JsonLimits, type JsonSize, measureJson } from './json-size.ts';
 
 /** Maximum nesting depth of a body that is parsed as a whole. */
-export const maxDepth = 32;
+const maxDepth = 32;
 
 export interface RequestBodyOptions {
   readonly maxBytes: number;
@@ -57,7 +57,8 @@ export class RequestBody {
 
   /** Reads and parses a JSON body. @throws HttpProblem 400, 413, 503 */
   async json(): Promise<unknown> {
-    return this.parse(await this.jsonText({ maxDepth }));
+    const { text } = await this.jsonText({ maxDepth });
+    return this.#runInOrder(parseJson(text));
   }
 
   /**
@@ -72,11 +73,6 @@ export class RequestBody {
     const { memory, share } = this.#options;
     this.#releases.push(await memory.reserveParsed(share, parsedBytes + elementCount * bytesPerElement));
     return { text, elementCount };
-  }
-
-  /** @throws HttpProblem 400 */
-  parse({ text }: JsonText): Promise<unknown> {
-    return this.#runInOrder(parseJson(text));
   }
 
   /** Releases the memory of the parsed body. */

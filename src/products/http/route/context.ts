@@ -17,7 +17,6 @@ import type { LiveCaller } from '../security/live-caller.ts';
 import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from '../server/client-quota.ts';
 import type { RetryTimeouts } from '../server/retry-timeouts.ts';
-import type { SharedStreams } from '../streams/shared-streams.ts';
 import { findTopic } from './partitions.ts';
 
 /**
@@ -40,7 +39,6 @@ export interface RouteContext {
   readonly readyWaitMs: number;
   /** Aborted when the server stops. Streams then end, so that their clients can continue with another broker. */
   readonly closing: AbortSignal;
-  readonly streams: SharedStreams;
   /** Whether this server rejects changes (`http.read.only`). */
   readonly isReadOnly: boolean;
   /** The setting `cluster.name`. */

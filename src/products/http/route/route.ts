@@ -9,7 +9,7 @@ import type { Feature } from './features.ts';
 import { text } from './schemas.ts';
 
 /** Groups of routes in the documentation. */
-export type RouteTag = 'Cluster' | 'Topics' | 'Records' | 'Schemas' | 'Groups' | 'Transactions' | 'Security' | 'Streams';
+export type RouteTag = 'Cluster' | 'Topics' | 'Records' | 'Schemas' | 'Groups' | 'Transactions' | 'Security';
 
 /** Description of a route, for the documentation, the generated client and the server. */
 interface RouteDescription {

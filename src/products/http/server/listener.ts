@@ -29,7 +29,6 @@ const largeModules = [
   () => import('../route/schemas.ts'),
   () => import('../route/validate.ts'),
   () => import('../records/read-routes.ts'),
-  () => import('../streams/routes.ts'),
   () => import('../route-table.ts'),
 ];
 

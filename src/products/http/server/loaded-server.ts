@@ -20,7 +20,6 @@ import { isBrokerOrigin } from '../security/broker-addresses.ts';
 import { CrossSiteGuard } from '../security/guard.ts';
 import { createLiveCaller } from '../security/live-caller.ts';
 import { Tickets } from '../security/tickets.ts';
-import { SharedStreams } from '../streams/shared-streams.ts';
 import { buildApplication } from './application.ts';
 import { ClientQuota } from './client-quota.ts';
 import { HttpLatencies } from './http-latencies.ts';
@@ -88,19 +87,13 @@ function createContextFactory(
    * Services that many clients share. They use each client's `LiveCaller` to check its current permissions before writing or delivering its
    * records.
    */
-  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails' | 'streams'>>();
-  const sharedServicesOf = (sharedCluster: Cluster) => {
-    const services = getOrInsert(shared, sharedCluster, () => {
+  const shared = new WeakMap<Cluster, Pick<RouteContext, 'producer' | 'tails'>>();
+  const sharedServicesOf = (sharedCluster: Cluster) =>
+    getOrInsert(shared, sharedCluster, () => {
       const cluster = new ClusterWithTimeouts(sharedCluster, retryTimeouts.leaderMs);
       const tails = new TopicTails({ cluster, memory: memory.shareOf(sharedServicesUser), closing });
-      return {
-        producer: new MessageProducer({ cluster, broker, retryTimeouts }),
-        tails,
-        streams: new SharedStreams(),
-      };
+      return { producer: new MessageProducer({ cluster, broker, retryTimeouts }), tails };
     });
-    return services;
-  };
   return (request, route, reply) => {
     const client = callerOf(request.socket, request.login);
     const quotaClient = { principal: request.login.principal, clientId: client.clientId, brokerId: undefined };

@@ -20,7 +20,6 @@ export interface Client {
   readonly ticket: string | undefined;
   readonly kafka: BrokerClient;
   readonly leader: Address;
-  readonly stream: string;
   readonly topic: string;
   readonly topicId: string;
   readonly group: string;
@@ -35,8 +34,8 @@ export interface Operation {
   readonly name: string;
   /** The id of a route in `/v1`, the method and path of another route, or the name of a Kafka API. */
   readonly covers: string;
-  readonly uses: 'topic' | 'stream' | 'queue';
-  /** `change` for operations that contain no records, or create their own topic. */
+  readonly uses: 'topic' | 'queue';
+  /** `change` for operations that contain no records. */
   readonly effect: 'read' | 'write' | 'change';
   readonly isKafka?: true;
   readonly acceptsTickets?: true;
@@ -98,29 +97,6 @@ export const operations: readonly Operation[] = [
     uses: 'topic',
     effect: 'write',
     start: (client) => sendSlowly(client, 'POST', '/produce', { topic: client.topic, partition: 0, message: client.value }),
-  },
-  ...['long-poll', 'sse'].map(
-    (live): Operation => ({
-      name: `durable stream with live=${live}`,
-      covers: 'readStream',
-      uses: 'stream',
-      effect: 'read',
-      start: (client) => send(client, 'GET', `/v1/stream/${client.stream}?offset=-1&cursor=1&live=${live}`),
-    }),
-  ),
-  {
-    name: 'slow append to a durable stream',
-    covers: 'appendToStream',
-    uses: 'stream',
-    effect: 'write',
-    start: (client) => sendSlowly(client, 'POST', `/v1/stream/${client.stream}`, client.value),
-  },
-  {
-    name: 'slow creation of a durable stream',
-    covers: 'createStream',
-    uses: 'stream',
-    effect: 'change',
-    start: (client) => sendSlowly(client, 'PUT', `/v1/stream/${client.stream}-${client.value}`, client.value),
   },
   {
     name: 'claim',
@@ -208,7 +184,7 @@ export const withoutRecords: readonly string[] = [
     getTopic updateTopic deleteTopic listPartitions deleteRecords listTopicGroups getTopicConfig updateTopicConfig getGroupConfig
     updateGroupConfig getBrokerConfig updateBrokerConfig getClusterConfig updateClusterConfig decodeData listGroups getGroup
     deleteGroup getGroupOffsets commitGroupOffsets resetGroupOffsets deleteGroupOffsets listUsers setUser deleteUser listAcls createAcls
-    deleteAcls listQuotas updateQuotas createTicket deleteStream getGoals retireBroker cancelRetirement balanceCluster cancelBalance
+    deleteAcls listQuotas updateQuotas createTicket getGoals retireBroker cancelRetirement balanceCluster cancelBalance
     listTransactions getTransaction abortTransaction findHangingTransactions abortHangingTransaction
     changeReplicationFactor cancelReplicationFactorChange getSchemaExample getRegistry resendDeadLetters takeOverRegistry`.split(/\s+/),
   ...`ListOffsets Metadata OffsetCommit OffsetFetch FindCoordinator JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups

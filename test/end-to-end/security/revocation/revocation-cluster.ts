@@ -90,7 +90,7 @@ export class RevocationCluster {
         await sleep(startMs);
       }
       await this.#revoke(name, revocation, expiresAt);
-      if (operation.effect === 'read') await this.#writeSecret(place, operation);
+      if (operation.effect === 'read') await this.#asAdmin('POST', `/v1/topics/${place.topic}/records`, { value: 'secret' });
       const [ofUser, ofAdmin] = await Promise.all([started.get(user)!(), started.get(admin)!()]);
       const written = operation.effect === 'write' ? await this.#asAdmin('GET', `/v1/topics/${place.topic}/records`) : '';
       const worksForAdmin = {
@@ -111,11 +111,10 @@ export class RevocationCluster {
 
   /** Creates a user with access to a new topic and group. */
   async #prepare(name: string, { uses }: Operation, server: Server) {
-    const topic = `stream-${name}`;
+    const topic = `topic-${name}`;
     await this.#asAdmin('PUT', `/v1/users/${name}`, { password });
     await this.#asAdmin('POST', '/v1/acls', { acls: [aclOf(name, 'topic', 'allow'), aclOf(name, 'group', 'allow')] });
-    if (uses === 'stream') await this.#asAdmin('PUT', `/v1/stream/${name}`, []);
-    else await this.#asAdmin('POST', '/v1/topics', { name: topic, partitions: 1 });
+    await this.#asAdmin('POST', '/v1/topics', { name: topic, partitions: 1 });
     for (const group of uses === 'queue' ? [name, `admin-${name}`] : []) {
       await this.#asAdmin('PATCH', `/v1/groups/${group}/config`, { 'share.auto.offset.reset': 'earliest' });
       await this.#asAdmin('POST', `/v1/groups/${group}/claims?topic=${topic}`);
@@ -126,7 +125,7 @@ export class RevocationCluster {
     const { topicId, partitions } = topics[0]!;
     const leader = ports[partitions[0]!.leaderId - 1]!;
     const port = { 'the leader': leader, 'another broker': ports.find((each) => each !== leader), 'a gateway': this.#gateway.port }[server];
-    return { url: `http://127.0.0.1:${port}`, leader: addressOf(leader), stream: name, topic, topicId };
+    return { url: `http://127.0.0.1:${port}`, leader: addressOf(leader), topic, topicId };
   }
 
   async #logIn(name: string, { url, topic }: Pick<Client, 'url' | 'topic'>, revocation: Revocation) {
@@ -147,7 +146,7 @@ export class RevocationCluster {
   #revoke(name: string, revocation: Revocation, expiresAt: number): Promise<unknown> {
     switch (revocation) {
       case 'ACL removed':
-        return this.#asAdmin('DELETE', `/v1/acls?user=${name}&topic=stream-${name}*`);
+        return this.#asAdmin('DELETE', `/v1/acls?user=${name}&topic=topic-${name}*`);
       case 'DENY added':
         return this.#asAdmin('POST', '/v1/acls', { acls: [aclOf(name, 'topic', 'deny')] });
       case 'ACL of the group removed':
@@ -163,14 +162,8 @@ export class RevocationCluster {
     }
   }
 
-  #writeSecret({ stream, topic }: Pick<Client, 'stream' | 'topic'>, { uses }: Operation): Promise<string> {
-    return uses === 'stream'
-      ? this.#asAdmin('POST', `/v1/stream/${stream}`, 'secret', { 'stream-closed': 'true' })
-      : this.#asAdmin('POST', `/v1/topics/${topic}/records`, { value: 'secret' });
-  }
-
-  #asAdmin(method: string, path: string, body?: unknown, headers = {}): Promise<string> {
-    return call(this.#cluster.httpUrl, 'admin', method, path, body, headers);
+  #asAdmin(method: string, path: string, body?: unknown): Promise<string> {
+    return call(this.#cluster.httpUrl, 'admin', method, path, body);
   }
 }
 
@@ -183,10 +176,10 @@ function expectedError({ isKafka, effect }: Operation, server: Server, revocatio
 }
 
 /** @throws if the request fails */
-async function call(url: string, user: string, method: string, path: string, body: unknown, headers = {}): Promise<string> {
+async function call(url: string, user: string, method: string, path: string, body: unknown): Promise<string> {
   const response = await fetch(url + path, {
     method,
-    headers: { authorization: basic(user), 'content-type': 'application/json', ...headers },
+    headers: { authorization: basic(user), 'content-type': 'application/json' },
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });
   const text = await response.text();
@@ -195,7 +188,7 @@ async function call(url: string, user: string, method: string, path: string, bod
 }
 
 function aclOf(user: string, resourceType: 'topic' | 'group', permission: 'allow' | 'deny') {
-  const resourceName = resourceType === 'topic' ? `stream-${user}` : user;
+  const resourceName = resourceType === 'topic' ? `topic-${user}` : user;
   return { resourceType, resourceName, patternType: 'prefixed', principal: `User:${user}`, operation: 'all', permission };
 }
 

@@ -1,3 +1,0 @@
-import { runConformanceTests } from '@durable-streams/server-conformance-tests';
-
-runConformanceTests({ baseUrl: process.env.STREAMS_URL });
