@@ -4,32 +4,12 @@
  */
 export * from './codecs/schema-codecs.ts';
 export { parseSchema, unknownSchema } from './formats.ts';
-export {
-  bytesFromJson,
-  bytesToJson,
-  dateToJson,
-  decimalFromJson,
-  decimalToJson,
-  doubleFromJson,
-  doubleToJson,
-  formatPath,
-  integerFromJson,
-  type JsonNode,
-  parseDate,
-  parsePayloadJson,
-  parseTimeOfDay,
-  parseTimestamp,
-  printJson,
-  timeOfDayToJson,
-  timestampToJson,
-} from './json-text/index.ts';
 export * from './model/errors.ts';
 export * from './model/format.ts';
 export * from './model/limits.ts';
 export * from './model/references.ts';
 export * from './model/registry.ts';
 export * from './model/subjects.ts';
-export * from './model/value-type.ts';
 export * from './model/wire.ts';
 export { compareWithVersions, type EarlierVersion } from './registry/compatibility.ts';
 export { isSameContent, tidyContent } from './registry/content.ts';

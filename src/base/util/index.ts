@@ -20,4 +20,4 @@ export { shortText } from './short-text.ts';
 export { SingleFlight } from './single-flight.ts';
 export { finishSteps, type MaybeSteps, type Steps, type Task, wait } from './steps.ts';
 export { TokenBucket } from './token-bucket.ts';
-export { InvalidInputError, UnavailableError, UserError } from './user-error.ts';
+export { InvalidInputError, UserError } from './user-error.ts';

@@ -11,6 +11,3 @@ export class UserError extends Error {
 
 /** An error for an invalid setting, variable or file that the user has provided. A retry would fail again. */
 export class InvalidInputError extends UserError {}
-
-/** Another program does not respond, so a retry may succeed. */
-export class UnavailableError extends UserError {}

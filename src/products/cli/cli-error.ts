@@ -1,4 +1,4 @@
-import { InvalidInputError, UnavailableError, UserError } from '#util';
+import { InvalidInputError, UserError } from '#util';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 
 /** An error that ends the command with a certain exit code. The message goes to stderr. */
@@ -22,6 +22,5 @@ export class UsageError extends CliError {
 
 export function exitCodeOf(error: UserError): ExitCode {
   if (error instanceof CliError) return error.exitCode;
-  if (error instanceof InvalidInputError) return exitCodes.usage;
-  return error instanceof UnavailableError ? exitCodes.notReady : exitCodes.failed;
+  return error instanceof InvalidInputError ? exitCodes.usage : exitCodes.failed;
 }

@@ -23,7 +23,6 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'topic recover orders', response: { executed: false, partitions: [] } },
   { args: 'topic recover --execute', error: { code: 2, message: '--execute needs --plan' } },
   { args: 'topic copy orders copied', response: { source: 'orders', target: 'copied', copied: 0 } },
-  { args: 'topic export orders orders.csv', error: { code: 2, message: 'Add --output' } },
   { args: 'topic resend orders', response: { topic: 'orders', executed: false, resent: [] } },
   { args: 'topic resend orders 0:5-3', error: { code: 2, message: 'selects no dead letters' } },
   { args: 'topic copy odrers copied', error: { code: 3, message: 'Did you mean "orders"?' } },

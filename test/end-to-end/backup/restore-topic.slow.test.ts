@@ -143,14 +143,6 @@ test('if a producer has recreated a deleted topic, the new topic stays, and the 
   expect(await restore('--topic=bils')).toMatchObject({ code: 3, errors: expect.stringContaining('Did you mean "bills"?') });
 });
 
-test('the export of a topic warns if its restore has not finished', async () => {
-  await client.createTopic('partial', 1, { 'restore.in.progress': 'partial from point 1 of the original' });
-
-  const exported = await run('topic', 'export', 'partial', join(directory, 'partial.ndjson'));
-
-  expect(exported).toMatchObject({ code: 0, errors: expect.stringContaining('the restore of partial has not finished') });
-});
-
 test('a cluster is restored to the time before a bad write, and a damaged object is reported with the last good restore point', async () => {
   await client.createTopic('prices', 1);
   const producer = await connectProducer();

@@ -4,7 +4,6 @@ import type { Steps } from '#util';
 import { didYouMean, parsePayloadJson, quote } from '../json-text/index.ts';
 import { PayloadError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } from '../model/format.ts';
-import type { ValueType } from '../model/value-type.ts';
 import { ByteReader, ByteWriter } from './binary.ts';
 import { findIncompatibilities } from './compatibility.ts';
 import { explainCost } from './cost.ts';
@@ -16,7 +15,6 @@ import { type AvroSchema, parseTypes } from './parse.ts';
 import { printSchema } from './print.ts';
 import { type AvroType, isNamed, type NamedType, nameOf } from './types.ts';
 import { validate } from './validate.ts';
-import { valueTypeOf } from './value-type.ts';
 
 /** Parses an Avro schema, and the schemas that it references. */
 export const parseAvro: SchemaParser = function* (text, options) {
@@ -67,10 +65,6 @@ class ParsedAvro implements ParsedSchema {
 
   decode(payload: Buffer): string {
     return withPayloadErrors(() => decode(this.#root, this.#root.kind === 'bytes' ? withLength(payload) : payload));
-  }
-
-  valueType(): ValueType {
-    return valueTypeOf(this.#root);
   }
 
   encode(json: string, recordName?: string): Buffer {

@@ -12,7 +12,6 @@ import {
   timeOfDayToJson,
   timestampToJson,
 } from '../json-text/index.ts';
-import { jsonType, type ValueType } from '../model/value-type.ts';
 import { ByteReader, ByteWriter } from './binary.ts';
 import { Mismatch } from './mismatch.ts';
 
@@ -21,7 +20,6 @@ export interface LogicalType<Value> {
   readonly description: string;
   /** An example value of this type, as JSON. */
   readonly example: string;
-  readonly valueType: ValueType;
   /** @throws Mismatch */
   toJson(value: Value): string;
   /** Returns undefined if the JSON is not a value of this type. */
@@ -61,14 +59,12 @@ export function findBytesType(attributes: Attributes, size: number | undefined):
  * "20260115", is rejected. It is probably a time or date without separators.
  */
 function timeType(
-  valueType: ValueType,
   description: string,
   example: string,
   toJson: (value: bigint) => string,
   parse: (text: string) => bigint | number | undefined,
 ): LogicalType<bigint> {
   return {
-    valueType,
     description,
     example: toJson(BigInt(parse(example)!)),
     toJson,
@@ -82,17 +78,16 @@ function timeType(
 
 function timeOfDay(digits: number): LogicalType<bigint> {
   const toJson = (value: bigint) => timeOfDayToJson(value, digits);
-  return timeType({ kind: 'time', digits }, 'a time', '08:30', toJson, (text) => parseTimeOfDay(text, digits));
+  return timeType('a time', '08:30', toJson, (text) => parseTimeOfDay(text, digits));
 }
 
 function timestamp(digits: number, zone: 'Z' | ''): LogicalType<bigint> {
   const toJson = (value: bigint) => timestampToJson(value, digits, zone);
-  const kind = zone === 'Z' ? 'timestamp' : 'localTimestamp';
-  return timeType({ kind, digits }, 'a timestamp', '2026-01-15T08:30', toJson, (text) => parseTimestamp(text, digits));
+  return timeType('a timestamp', '2026-01-15T08:30', toJson, (text) => parseTimestamp(text, digits));
 }
 
 const timeTypes = new Map([
-  ['int date', timeType({ kind: 'date' }, 'a date', '2026-01-15', (days) => dateToJson(Number(days)), parseDate)],
+  ['int date', timeType('a date', '2026-01-15', (days) => dateToJson(Number(days)), parseDate)],
   ['int time-millis', timeOfDay(3)],
   ['long time-micros', timeOfDay(6)],
   ['long timestamp-millis', timestamp(3, 'Z')],
@@ -108,7 +103,6 @@ const maxDecimalBytes = Math.floor(maxExactDigits / Math.log10(256));
 
 function decimal(precision: number, scale: number, size: number | undefined): LogicalType<Buffer> {
   return {
-    valueType: { kind: 'decimal', precision, scale },
     description: `a decimal with at most ${precision - scale} digits before the point and ${scale} after it`,
     get example() {
       return decimalToJson(BigInt('125'.padEnd(40, '0').slice(0, Math.min(precision, scale + 2))), scale);
@@ -126,7 +120,6 @@ function decimal(precision: number, scale: number, size: number | undefined): Lo
  * Avro `int`.
  */
 const bigDecimal: LogicalType<Buffer> = {
-  valueType: { kind: 'string' },
   description: 'a decimal',
   example: '"12.50"',
   toJson(bytes) {
@@ -168,7 +161,6 @@ function toTwosComplement(value: bigint, size: number | undefined): Buffer | und
 }
 
 export const uuid: LogicalType<Buffer> = {
-  valueType: { kind: 'string' },
   description: 'a UUID',
   example: '"123e4567-e89b-42d3-a456-426614174000"',
   toJson: (bytes) => `"${bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`,
@@ -182,7 +174,6 @@ const durationParts = ['months', 'days', 'millis'];
 
 /** Three unsigned little-endian integers. */
 export const duration: LogicalType<Buffer> = {
-  valueType: jsonType,
   description: 'a duration',
   example: '{"months":0,"days":1,"millis":0}',
   toJson: (bytes) => `{${durationParts.map((part, index) => `"${part}":${bytes.readUInt32LE(4 * index)}`).join(',')}}`,

@@ -6,7 +6,6 @@ import { PayloadError, PayloadLimitError } from '../model/errors.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, ParseOptions, SchemaText } from '../model/format.ts';
 import { schemaLimits } from '../model/limits.ts';
 import { workForPayload } from '../model/payload-work.ts';
-import type { ValueType } from '../model/value-type.ts';
 import { Budget } from './budget.ts';
 import { findIncompatibilities } from './comparison.ts';
 import { explainCost } from './cost.ts';
@@ -14,7 +13,6 @@ import { exampleOf } from './example.ts';
 import { readSchema } from './read-schema.ts';
 import type { Schema } from './schema.ts';
 import { toPayloadError, Validator } from './validator.ts';
-import { valueTypeOf } from './value-type.ts';
 
 /**
  * Parses a JSON Schema. A `$ref` can point only into this schema or into the schemas that it references. @throws RegistryError
@@ -61,10 +59,6 @@ class JsonSchema implements ParsedSchema {
 
   decode(payload: Buffer): string {
     return printJson(this.#read(textOf(payload)));
-  }
-
-  valueType(): ValueType {
-    return valueTypeOf(this.#root);
   }
 
   encode(json: string): Buffer {

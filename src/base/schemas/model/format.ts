@@ -1,6 +1,5 @@
 /** The interface between the registry and a format: Avro, Protobuf or JSON Schema. A format interprets a schema, and never generates code. */
 import type { Steps } from '#util';
-import type { ValueType } from './value-type.ts';
 
 export const schemaTypes = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof schemaTypes)[number];
@@ -83,11 +82,6 @@ export interface ParsedSchema {
    * @throws PayloadError
    */
   decode(payload: Buffer, recordName?: string): string;
-  /**
-   * The type of the JSON that {@link decode} returns.
-   * @param recordName only for Protobuf: the message type. The result is undefined if the schema has no such message
-   */
-  valueType(recordName?: string): ValueType | undefined;
   /**
    * Encodes JSON to a payload.
    * @param json may contain numbers that a double cannot hold

@@ -2,7 +2,6 @@
 import type { Steps } from '#util';
 import { didYouMean, parsePayloadJson, quote } from '../json-text/index.ts';
 import type { ComparisonOptions, Incompatibility, ParsedSchema, SchemaParser } from '../model/format.ts';
-import type { ValueType } from '../model/value-type.ts';
 import { compareFiles } from './compatibility.ts';
 import { Message, type ProtoFile } from './definitions.ts';
 import { writeDescriptor } from './descriptor/write.ts';
@@ -14,7 +13,6 @@ import { isRecordType, readMessagePath, writeMessagePath } from './payload/messa
 import { writeMessage } from './payload/message-value.ts';
 import { messageToJson, readValidMessage } from './payload/to-json.ts';
 import { validateMessage } from './payload/validate.ts';
-import { valueTypeOf } from './payload/value-type.ts';
 import { Mismatch, Reader, toPayloadError, Work, workForMessage } from './payload/wire.ts';
 import { printText } from './text/print.ts';
 
@@ -62,10 +60,6 @@ class ProtobufSchema implements ParsedSchema {
       const value = readValidMessage(reader, type, this.#symbols);
       return messageToJson(value, this.#symbols, reader.work);
     });
-  }
-
-  valueType(recordName = this.recordNames[0] ?? ''): ValueType | undefined {
-    return this.recordNames.includes(recordName) ? valueTypeOf(this.#findMessage(recordName)) : undefined;
   }
 
   encode(json: string, recordName?: string): Buffer {

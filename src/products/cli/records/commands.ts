@@ -8,15 +8,9 @@ export function addRecordCommands(program: Command): void {
   addTailCommand(program);
 }
 
-export const registryHelp = 'schema registry, such as https://USER:PASSWORD@HOST:8081 (default: the one in the brokers)';
+const registryHelp = 'schema registry, such as https://USER:PASSWORD@HOST:8081 (default: the one in the brokers)';
 
-export const isolationOption = [
-  '--isolation-level <level>',
-  'read_committed, or read_uncommitted to include records of open and aborted transactions',
-  'read_committed',
-] as const;
-
-export const positionHelp = `
+const positionHelp = `
 Positions for --offset and --until:
   beginning, end  the first record, or the current end
   17              this offset in each partition; a number is never a time
@@ -55,7 +49,11 @@ function addOutputOptions(command: Command): Command {
     .option('--contains <text>', 'only records with this text in the key, the value or a header (repeatable)', collectValues)
     .option('--where <condition>', "only records whose JSON value meets a condition, such as '$.price>=5' (repeatable)", collectValues)
     .option('-c, --count <N>', 'exit after printing this many records')
-    .option(...isolationOption)
+    .option(
+      '--isolation-level <level>',
+      'read_committed, or read_uncommitted to include records of open and aborted transactions',
+      'read_committed',
+    )
     .option('--no-decode', 'print the bytes of keys and values that name a schema, instead of their JSON')
     .option('--schema-registry <url>', registryHelp);
 }

@@ -65,7 +65,7 @@ export async function consumeTopic(
 }
 
 /** Returns a message if an open transaction stops the read of a partition before the high watermark. Otherwise, returns undefined. */
-export async function describeOpenTransactions(
+async function describeOpenTransactions(
   cluster: Cluster,
   { name, partitions }: KnownTopic,
   ranges: readonly ReadRange[],

@@ -1,7 +1,6 @@
 import { addGoalOptions, goalHelp } from '../cluster/commands.ts';
 import { addClusterOptions, collectValues, examplesHelp, yesOption } from '../common/command-help.ts';
 import type { Command } from '../parser.ts';
-import { isolationOption, positionHelp, registryHelp } from '../records/commands.ts';
 
 const internalOption = ['-i, --internal', 'include internal topics, such as __consumer_offsets and _schemas'] as const;
 const totalsHelp = `RECORDS: the end offset minus the start offset, so transaction markers and compacted records count, too. SIZE: of one replica.
@@ -76,7 +75,6 @@ ${examplesHelp('topic alter orders --partitions=12', 'topic alter orders --repli
     .addHelpText('after', examplesHelp('topic delete orders'))
     .runs(async () => (await import('./delete.ts')).topicDelete);
   addTopicCopyCommand(topic);
-  addTopicExportCommand(topic);
   addTopicResendCommand(topic);
   addClusterOptions(topic.command('recover [name]').description('bring back leaderless or damaged partitions (default: of all topics)'))
     .option('-p, --partition <N>', 'recover only this partition')
@@ -118,32 +116,6 @@ command again to continue: read_committed consumers see each record exactly once
 ${examplesHelp('topic copy orders --to=localhost:9092', 'topic copy orders --to=localhost:9092 --follow --groups=billing,shipping', 'topic copy orders orders-2')}`,
     )
     .runs(async () => (await import('./copy.ts')).runCopy);
-}
-
-/** Adds `topic export`. */
-function addTopicExportCommand(topic: Command): void {
-  addClusterOptions(
-    topic.command('export <topic> [file]').description('write the records to a Parquet or NDJSON file, with columns from the schema'),
-  )
-    .option('-o, --output <format>', 'parquet or ndjson (default: by the extension of the file)')
-    .option('--overwrite', 'replace the file if it exists')
-    .option('-p, --partition <n,...>', 'only these partitions')
-    .option('--offset <position>', 'where to start, see below (default: beginning)')
-    .option('--until <position>', 'where to stop (default: end)')
-    .option('-c, --count <N>', 'stop after this many records')
-    .option('--resume <name>', 'continue after the last file that was exported with this name')
-    .option(...isolationOption)
-    .option('--no-decode', 'export the bytes of keys and values that name a schema, instead of typed columns')
-    .option('--schema-registry <url>', registryHelp)
-    .addHelpText(
-      'after',
-      `
-Without a file, the command prints NDJSON.
-The file appears only when it is complete. --resume=NAME commits the end of each file as the offsets of the group NAME. With it, Ctrl-C
-completes the file with the records so far.
-${positionHelp}${examplesHelp('topic export orders orders.parquet', 'topic export orders --offset=@2026-11-25T08:30:00', 'topic export orders orders-1.parquet --resume=lake')}`,
-    )
-    .runs(async () => (await import('./export.ts')).runExport);
 }
 
 /** Adds `topic resend`. */
