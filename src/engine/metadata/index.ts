@@ -19,7 +19,7 @@ export {
   selfStoredConfigs,
   throttledRateOf,
 } from './configs/goals.ts';
-export { type InitConfigName, isInitConfig } from './configs/init-configs.ts';
+export type { InitConfigName } from './configs/init-configs.ts';
 export { ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { brokerConfigDefinition } from './configs/prefixes.ts';
@@ -37,6 +37,7 @@ export {
   findConfigDefinition,
   findMisspelledBrokerConfig,
   isKnownBrokerConfig,
+  isPrivateConfig,
 } from './configs/validate.ts';
 export { originalReplicas } from './controller/alter-partition-reassignments.ts';
 export { controllerApis } from './controller/apis.ts';
@@ -117,6 +118,7 @@ export {
   areAllDirectoriesCordoned,
   type BrokerImage,
   brokerLoggerCode,
+  type ConfigResource,
   configResourceCodes,
   type EndpointImage,
   emptyImage,

@@ -14,7 +14,7 @@ const describeCluster: RequiredAccess = { needs: ['describe cluster'] };
 const readGroup: RequiredAccess = { needs: ['read group'] };
 const alterConfigs: RequiredAccess = {
   needs: ['alter-configs topic'],
-  note: 'For group configs, the same on the group, and WRITE on a new dead-letter topic. For broker configs, on the cluster.',
+  note: 'For group configs, the same on the group, and WRITE on a new dead-letter topic. For broker configs, on the cluster. For private state, such as `cluster.init.users`, also ALTER on the cluster.',
 };
 const ownToken: RequiredAccess = { needs: [], note: 'Clients manage their own tokens.' };
 
@@ -45,7 +45,7 @@ export const accessByApi: Readonly<Record<string, RequiredAccess>> = {
   PushTelemetry: { needs: [] },
   CreateTopics: {
     needs: ['create topic'],
-    note: 'CREATE on the cluster is enough too. The response contains the configs only with DESCRIBE_CONFIGS on the topic.',
+    note: 'CREATE on the cluster is enough too. The response contains the configs only with DESCRIBE_CONFIGS on the topic. Private state, such as `restore.in.progress`, needs ALTER on the cluster.',
   },
   DeleteTopics: { needs: ['delete topic'], note: 'DELETE on the cluster is enough too.' },
   DeleteRecords: { needs: ['delete topic'] },
@@ -64,7 +64,7 @@ export const accessByApi: Readonly<Record<string, RequiredAccess>> = {
   DeleteAcls: alterCluster,
   DescribeConfigs: {
     needs: ['describe-configs topic'],
-    note: 'For group configs, the same on the group. For broker configs, on the cluster.',
+    note: 'For group configs, the same on the group. For broker configs, on the cluster. For private state, such as `cluster.init.users`, also ALTER on the cluster.',
   },
   AlterConfigs: alterConfigs,
   AlterReplicaLogDirs: alterCluster,

@@ -1,5 +1,5 @@
 import { type MetadataImage, toConfigResource } from '#metadata';
-import { type Api, KafkaError, type RequestOf, type ResponseInput, zeroUuid } from '#protocol';
+import { type Api, type ErrorName, KafkaError, type RequestOf, type ResponseInput, zeroUuid } from '#protocol';
 import { alterConfigs } from '#protocol/apis/alter-configs.ts';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
@@ -9,7 +9,7 @@ import type { Caller } from '../requests/caller.ts';
 import type { Context } from '../requests/handler.ts';
 import type { AdminDependencies } from '../services.ts';
 import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
-import { configAccessResource } from './config-access.ts';
+import { authorizePrivateConfigs, configAccessResource } from './config-access.ts';
 
 /** A request for the controller after authorization. */
 interface AuthorizedRequest<A extends Api> {
@@ -28,14 +28,19 @@ type Authorize<A extends Api> = (request: RequestOf<A>, context: Context, depend
 const authorizeByApi = new Map<number, Authorize<Api>>([
   rule(createTopics, ({ topics, ...request }, { caller }) => {
     const mayCreateAll = caller.mayAsFilter('create', 'cluster');
-    const { allowed, denied, isAllDenied } = split(topics, ({ name }) => mayCreateAll || caller.may('create', { topic: name }));
+    const { allowed, denied, isAllDenied } = authorizeEach(topics, (topic) => {
+      if (!mayCreateAll && !caller.may('create', { topic: topic.name }))
+        throw new KafkaError(topicDenied.errorCode, topicDenied.errorMessage);
+      authorizePrivateConfigs('topic', topic.configs, caller);
+      return topic;
+    });
     return {
       request: isAllDenied ? undefined : { ...request, topics: allowed },
       complete: (response) => ({
         ...response,
         topics: [
           ...response.topics.map((row) => (row.errorCode === 'NONE' ? withoutHiddenConfigs(row, caller) : row)),
-          ...denied.map(({ name }) => ({ name, topicId: zeroUuid, ...topicDenied, configs: [] })),
+          ...denied.map(({ item: { name }, error }) => ({ name, topicId: zeroUuid, ...error, configs: [] })),
         ],
       }),
     };
@@ -110,6 +115,21 @@ function split<Item>(items: readonly Item[], isAllowed: (item: Item) => boolean)
   return { allowed, denied, isAllDenied: denied.length > 0 && allowed.length === 0 };
 }
 
+/** Like {@link split}, for a check that returns the allowed form of an item, or throws the KafkaError for the response. */
+function authorizeEach<Item>(items: readonly Item[], authorize: (item: Item) => Item) {
+  const allowed: Item[] = [];
+  const denied: { item: Item; error: { errorCode: ErrorName; errorMessage: string } }[] = [];
+  for (const item of items) {
+    try {
+      allowed.push(authorize(item));
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      denied.push({ item, error: { errorCode: error.errorName, errorMessage: error.message } });
+    }
+  }
+  return { allowed, denied, isAllDenied: denied.length > 0 && allowed.length === 0 };
+}
+
 /** Removes the configs of a new topic from the response if the caller may not read them. */
 function withoutHiddenConfigs<Row extends { readonly name: string }>(row: Row, caller: Caller): Row {
   if (caller.mayAsFilter('describe-configs', { topic: row.name })) return row;
@@ -145,25 +165,18 @@ function authorizeConfigs<A extends typeof alterConfigs | typeof incrementalAlte
   context: Context,
   dependencies: AdminDependencies,
 ): AuthorizedRequest<A> {
-  const errors = new Map<object, KafkaError>();
-  for (const resource of resources) {
-    try {
-      context.caller.authorize('alter-configs', configAccessResource(resource));
-      if (toConfigResource(resource.resourceType) === 'group')
-        authorizeDeadLetterTopic(resource.resourceName, resource.configs, context, dependencies);
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
-      errors.set(resource, error);
-    }
-  }
-  const { allowed, isAllDenied } = split(resources, (resource) => !errors.has(resource));
-  const denied = resources.flatMap((resource) => {
-    const error = errors.get(resource);
-    const { resourceType, resourceName } = resource;
-    return error === undefined ? [] : [{ errorCode: error.errorName, errorMessage: error.message, resourceType, resourceName }];
+  const { allowed, denied, isAllDenied } = authorizeEach(resources, (resource) => {
+    const { resourceName, configs } = resource;
+    const type = toConfigResource(resource.resourceType);
+    context.caller.authorize('alter-configs', configAccessResource(resource));
+    if (type === 'group') authorizeDeadLetterTopic(resourceName, configs, context, dependencies);
+    if (type === undefined) return resource;
+    const current = dependencies.image().configs.of(type, resourceName);
+    return { ...resource, configs: authorizePrivateConfigs(type, configs, context.caller, current) };
   });
+  const errors = denied.map(({ item: { resourceType, resourceName }, error }) => ({ ...error, resourceType, resourceName }));
   return {
     request: isAllDenied ? undefined : ({ ...request, resources: allowed } as RequestOf<A>),
-    complete: (response) => ({ ...response, responses: [...response.responses, ...denied] }),
+    complete: (response) => ({ ...response, responses: [...response.responses, ...errors] }),
   };
 }

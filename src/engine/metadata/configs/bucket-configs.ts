@@ -45,7 +45,7 @@ export const bucketConfigs = [
     'string',
     '',
     'The id of the prefix that this cluster owns, and its last writers. The controller sets this config.',
-    { dynamic: true },
+    { dynamic: true, privateTo: 'controller' },
   ),
   defineConfig(
     'bucket.take.over',

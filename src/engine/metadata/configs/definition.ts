@@ -58,6 +58,12 @@ export type ConfigEffect = 'acts' | 'inert';
  */
 export type ConfigScope = 'broker' | 'listener' | 'mechanism';
 
+/**
+ * Who may set a config that holds private state of the cluster. `controller`: no request can set it. `admin`: brokers, and tools whose user
+ * has ALTER on the cluster. Removing either kind needs ALTER on the cluster too, and AlterConfigs keeps both if the request omits them.
+ */
+export type PrivateConfigWriter = 'controller' | 'admin';
+
 export const perListener = { scope: 'listener' } as const;
 export const perMechanism = { scope: 'mechanism' } as const;
 
@@ -80,6 +86,8 @@ export interface ConfigDefinition<
   readonly doc: string;
   /** True for broker configs that can be changed while the broker runs. */
   readonly dynamic: boolean;
+  /** Set if the config is private state of the cluster, and not a setting for users. */
+  readonly privateTo: PrivateConfigWriter | undefined;
   readonly scope: Scope;
   /** Broker configs that set the default of this topic or group config, in order of precedence. */
   readonly synonyms: readonly BrokerConfigSynonym<Synonym>[];
@@ -96,6 +104,7 @@ interface ConfigOptions<Word extends string, Synonym extends string, Scope exten
   readonly substitution?: Substitution;
   readonly effect?: ConfigEffect;
   readonly dynamic?: boolean;
+  readonly privateTo?: PrivateConfigWriter;
   readonly scope?: Scope;
   readonly synonyms?: readonly (Synonym | BrokerConfigSynonym<Synonym>)[];
 }
@@ -132,6 +141,7 @@ export function defineConfig<
     effect: options.effect ?? 'acts',
     doc,
     dynamic: options.dynamic ?? false,
+    privateTo: options.privateTo,
     scope: options.scope ?? ('broker' as Scope),
     synonyms: (options.synonyms ?? []).map((synonym) => (typeof synonym === 'string' ? { broker: synonym, factor: 1 } : synonym)),
   };

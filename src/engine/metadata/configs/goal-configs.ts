@@ -4,6 +4,7 @@ import { atLeast, defineConfig, matchingPattern } from './definition.ts';
 export const minThrottledRate = 1024;
 
 const dynamic = true;
+const goalState = { dynamic, privateTo: 'controller' } as const;
 const writtenByController = 'The controller sets and removes this config.';
 
 /**
@@ -34,39 +35,39 @@ export const goalConfigs = [
   ),
   defineConfig('cluster.goal.retiring.brokers', 'list', '', `The brokers that \`cluster retire\` is removing. ${writtenByController}`, {
     rule: matchingPattern(/^\d{1,10}$/, 'a list of broker ids'),
-    dynamic,
+    ...goalState,
   }),
   defineConfig(
     'cluster.goal.retired.brokers',
     'list',
     '',
     `The brokers and data directories that may not join the cluster again. ${writtenByController}`,
-    { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), dynamic },
+    { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), ...goalState },
   ),
   defineConfig(
     'cluster.goal.removed.voters',
     'list',
     '',
     `The brokers and data directories that RemoveRaftVoter has removed. They vote again only after AddRaftVoter. ${writtenByController}`,
-    { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), dynamic },
+    { rule: matchingPattern(/^\d{1,10}:[\w-]*$/, 'a list of broker:directory'), ...goalState },
   ),
   defineConfig(
     'cluster.goal.min.replicas',
     'int',
     null,
     `The replication factor to which a retirement may lower partitions. ${writtenByController}`,
-    { rule: atLeast(1), dynamic },
+    { rule: atLeast(1), ...goalState },
   ),
-  defineConfig('cluster.goal.balance', 'boolean', false, `True while \`cluster balance\` is running. ${writtenByController}`, { dynamic }),
+  defineConfig('cluster.goal.balance', 'boolean', false, `True while \`cluster balance\` is running. ${writtenByController}`, goalState),
   defineConfig('cluster.goal.replication.factors', 'list', '', `The topics whose replication factor is changing. ${writtenByController}`, {
     rule: matchingPattern(/^[\w-]+:[1-9]\d{0,4}$/, 'a list of topicId:replicationFactor'),
-    dynamic,
+    ...goalState,
   }),
   defineConfig(
     'cluster.goal.throttled.rate',
     'long',
     null,
     `Overrides replica.move.throttled.rate until all goals are reached. ${writtenByController}`,
-    { rule: atLeast(minThrottledRate), dynamic },
+    { rule: atLeast(minThrottledRate), ...goalState },
   ),
 ];

@@ -2,7 +2,8 @@
 
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { configResourceCodes, type MetadataImage } from '../image/image.ts';
-import { bucketOwnershipConfig } from './bucket-configs.ts';
+import { brokerConfigs } from './broker-configs.ts';
+import type { bucketOwnershipConfig } from './bucket-configs.ts';
 import type { EffectiveConfigs } from './effective-configs.ts';
 import { type ConfigName, readConfig } from './read.ts';
 
@@ -32,7 +33,7 @@ const parsedGoals = new WeakMap<ReadonlyMap<string, string>, Goals>();
 
 /** True for the configs that only the controller sets, such as goals. They belong to one cluster, and must not be copied to another one. */
 export function isControllerConfig(name: string): boolean {
-  return name.startsWith('cluster.goal.') || name === bucketOwnershipConfig;
+  return brokerConfigs.get(name)?.privateTo === 'controller';
 }
 
 /** Reads the goals from the metadata. Returns the same cached object until a cluster-wide broker config changes. */

@@ -50,6 +50,7 @@ export const schemaDefinitions = [
     'boolean',
     false,
     'Whether the built-in schema registry writes to this topic. The registry sets it. While it is true, the topic cannot be deleted, get more partitions, or have another cleanup.policy than compact.',
+    { privateTo: 'admin' },
   ),
 ];
 

@@ -26,6 +26,7 @@ const hiddenIfUnset = [
     'string',
     '',
     'Names the source of an unfinished `restore --topic`, which sets and removes it. While it is set, producers wait, and retention and compaction pause.',
+    { privateTo: 'admin' },
   ),
 ];
 

@@ -22,6 +22,11 @@ export function findConfigDefinition(resource: ConfigResource, name: string): Co
   return ofListener === undefined ? ignoredDynamicConfigs.get(name) : { ...ofListener, name };
 }
 
+/** Whether a config holds private state of the cluster, which ALTER_CONFIGS does not allow a client to change. */
+export function isPrivateConfig(resource: ConfigResource, name: string): boolean {
+  return configTable(resource).get(name)?.privateTo !== undefined;
+}
+
 /** Validates all configs of a topic. @throws KafkaError INVALID_CONFIG with the name, the value and the rule */
 export function checkTopicConfigs(configs: ReadonlyMap<string, string>): void {
   checkChangedConfigs('topic', configs, [...configs.keys()]);

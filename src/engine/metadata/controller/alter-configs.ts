@@ -11,11 +11,10 @@ import type { Steps } from '#util';
 import { bucketOwnershipConfig } from '../configs/bucket-configs.ts';
 import type { ConfigDefinition } from '../configs/definition.ts';
 import { isControllerConfig } from '../configs/goals.ts';
-import { isInitConfig } from '../configs/init-configs.ts';
 import { escapeUserInput } from '../configs/parse.ts';
-import { checkRegistryTopicConfigs, managedByRegistry } from '../configs/registry-topic.ts';
+import { checkRegistryTopicConfigs } from '../configs/registry-topic.ts';
 import { checkTieringConfigs, tieringWarnings } from '../configs/tiering-rules.ts';
-import { checkChangedConfigs, findConfigDefinition, splitListValue } from '../configs/validate.ts';
+import { checkChangedConfigs, findConfigDefinition, isPrivateConfig, splitListValue } from '../configs/validate.ts';
 import { brokerLoggerCode, type ConfigResource, configResourceCodes, replicationFactorOf, toConfigResource } from '../image/image.ts';
 import { explainInvalidTopicName } from '../topic-names.ts';
 import { partitionChangesOfConfigs } from './config-consequences.ts';
@@ -45,13 +44,12 @@ interface ResourceChange {
 }
 
 /**
- * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. The exceptions are goals,
- * the lists of declared users and ACLs, and the config that marks the topic of the schema registry.
+ * AlterConfigs: replaces all configs of a resource. Configs that are not in the request return to their defaults. The private state of
+ * the cluster stays, because a client may omit it without the right to remove it.
  */
 export function alterConfigs(state: ControllerState, request: AlterConfigsRequest): Steps<Decision<AlterConfigsResponseInput>> {
   return alterResources(state, request, ({ configs }, change) => {
-    for (const name of change.before.keys())
-      if (!isControllerConfig(name) && !isInitConfig(name) && name !== managedByRegistry) change.after.delete(name);
+    for (const name of change.before.keys()) if (!isPrivateConfig(change.resource, name)) change.after.delete(name);
     for (const { name, value } of configs) {
       if (value === null) throw new KafkaError('INVALID_REQUEST', `the request contains no value for config ${escapeUserInput(name)}`);
       change.after.set(name, value);

@@ -13,6 +13,7 @@ test('a copied topic gets the retention and compaction settings of its source, b
     { name: 'remote.storage.enable', value: 'true', configSource: topic },
     { name: 'confluent.value.schema.validation', value: 'true', configSource: topic },
     { name: 'key.payload.validation', value: 'true', configSource: topic },
+    { name: 'restore.in.progress', value: 'orders from point 1', configSource: topic },
     { name: 'schema.registry.managed', value: 'true', configSource: topic },
     { name: 'message.timestamp.before.max.ms', value: '1000', configSource: topic },
     { name: 'message.timestamp.type', value: 'LogAppendTime', configSource: topic },

@@ -1,5 +1,5 @@
 import { type Cluster, createTopic, type KnownTopic } from '#client';
-import { configResourceCodes } from '#metadata';
+import { configResourceCodes, isPrivateConfig } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type DescribeConfigsResponse, describeConfigs } from '#protocol/apis/describe-configs.ts';
 
@@ -56,6 +56,8 @@ export function settingsToCopy(
   entries: readonly Pick<ConfigEntry, 'name' | 'value' | 'configSource'>[],
 ): { name: string; value: string }[] {
   return entries.flatMap(({ name, value, configSource }) =>
-    configSource === defaultConfigSource || value === null || clusterSpecificSettings.test(name) ? [] : [{ name, value }],
+    configSource === defaultConfigSource || value === null || clusterSpecificSettings.test(name) || isPrivateConfig('topic', name)
+      ? []
+      : [{ name, value }],
   );
 }

@@ -1,9 +1,8 @@
 import {
   configResourceCodes,
   encodeRecord,
-  isControllerConfig,
-  isInitConfig,
   isMissingInKafka,
+  isPrivateConfig,
   kafkaReleaseOf,
   managedByRegistry,
   metadataVersionOf,
@@ -107,7 +106,7 @@ function recordsForKafka({ image, note }: StoppedCluster, level: number): Metada
       for (const name of image.configs.of(resource, resourceName).keys()) {
         // Keep the configs that list retired brokers and declared users, because a later `adopt` needs them. Apache Kafka accepts unknown
         // broker configs.
-        if (isControllerConfig(name) || isInitConfig(name) || !isMissingInKafka(resource, name, level)) continue;
+        if ((resource === 'broker' && isPrivateConfig(resource, name)) || !isMissingInKafka(resource, name, level)) continue;
         note(`Removed the setting ${name} from ${resource} ${resourceName || 'defaults'}, because Apache Kafka does not have it.`);
         if (name === managedByRegistry)
           note(`Apache Kafka has no schema registry. Start a Confluent-compatible one: it finds the schemas in ${resourceName}.`);
