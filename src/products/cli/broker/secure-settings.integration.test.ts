@@ -106,3 +106,15 @@ test('`up` gives the new CA to a broker that was not running during a rotation',
 
   expect((await start({})).issuerOf()!.id).toBe(newId);
 });
+
+test('a secure broker warns at each start if its own settings turn off the authorizer', async () => {
+  const notesOf = async (flags: Partial<BrokerFlags>) => {
+    const all = { id: '1', port: '9092', data: '/data', logLevel: 'info', ...flags };
+    return (await loadBrokerSettings(all, platform, emptyEnvironment, isolatedHost)).settings.notes;
+  };
+  const config = ['authorizer.class.name='];
+
+  expect(await notesOf({ secure: true, config })).toEqual([expect.stringContaining('ignores ACLs')]);
+  expect(await notesOf({ config })).toEqual([expect.stringContaining('ignores ACLs')]);
+  expect(await notesOf({ secure: true })).toEqual([]);
+});

@@ -8,7 +8,7 @@ import {
   updateClientSettings,
 } from '#certificates';
 import type { EnvironmentSettings } from '#container';
-import type { ConfigTexts } from '#metadata';
+import { type ConfigTexts, hasAuthorizer } from '#metadata';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
 import { explainInvalidName, SecurityFiles } from '#security';
 import { checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
@@ -21,6 +21,9 @@ import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './option
 import { reachableAddresses } from './own-address.ts';
 import { hasSecureListener, memoryError, readSecurityFlags, requireSecurityChoice, warnAboutOpenListeners } from './security-choice.ts';
 import { readSettings } from './settings.ts';
+
+const withoutAcls =
+  'authorizer.class.name is empty, so this secure broker ignores ACLs. Every user can read, write and delete all data, and manage users. Remove the setting to use ACLs.';
 
 export interface LoadedSettings {
   readonly settings: BrokerSettings;
@@ -87,7 +90,7 @@ export async function loadBrokerSettings(
   await prepareCertificate(files, { id: settings.id, hosts: hosts() }, platform, host.environment);
   await updateClientSettings(files);
   return {
-    settings,
+    settings: hasAuthorizer(settings.properties) ? settings : { ...settings, notes: [...settings.notes, withoutAcls] },
     certificates: new BrokerCertificateFiles(files, { ...settings, namedHosts: certificateHosts(settings) }, hosts, platform),
   };
 }
