@@ -1,5 +1,16 @@
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -133,4 +144,33 @@ test('a detached cluster limits the size of its private log file, and stops if i
   expect([logFile, `${logFile}.1`].map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600]);
   rmSync(data, { recursive: true });
   await until(() => isFree(port));
+});
+
+test('`up --detach` does not write to the target of a link named up.log', async () => {
+  const target = join(cwd, 'profile');
+  writeFileSync(target, '');
+  mkdirSync(data);
+  symlinkSync(target, join(data, 'up.log'));
+
+  expect(await detach()).toMatchObject({ code: 2, errors: expect.stringContaining('up.log is a symbolic link') });
+  expect(readFileSync(target, 'utf8')).toBe('');
+});
+
+// Only root can give a file to another account.
+test.runIf(process.getuid?.() === 0).each([
+  { command: 'up', owned: '' },
+  { command: 'up', owned: '1' },
+  { command: 'up --detach', owned: '' },
+  { command: 'up -- true', owned: '' },
+  { command: 'broker --id=1 --secure', owned: '' },
+  { command: 'down', owned: '' },
+])('`$command` refuses a data directory if another account owns DATA/$owned', async ({ command, owned }) => {
+  const [name, ...flags] = command.split(' ');
+  mkdirSync(join(data, owned), { recursive: true });
+  chownSync(join(data, owned), 1, 1);
+
+  const result = await run(name!, `--data=${data}`, ...(name === 'down' ? [] : [`--port=${port}`]), ...flags);
+
+  expect(result).toMatchObject({ code: 2, errors: expect.stringContaining(`${join(data, owned)} belongs to another account (uid 1)`) });
+  expect(readdirSync(data, { recursive: true }).join()).toBe(owned);
 });

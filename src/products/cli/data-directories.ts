@@ -1,6 +1,6 @@
 import { findDataDirectory } from '#container/data-directory.ts';
 import { runsInImage } from '#container/status.ts';
-import type { Disk } from '#platform';
+import { type Disk, findPathOfOtherAccount } from '#platform';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
 import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
@@ -70,6 +70,22 @@ export function checkClusterDirectory(disk: Disk, directory: string): void {
     ? 'Use the command `broker`, or another volume'
     : 'Use its parent directory, or another directory';
   throw new UsageError('--data', directory, 'contains the data of a single broker', advice);
+}
+
+/**
+ * Checks that no other account owns the data directory or an entry in it. That account could supply the keys of a broker, or add links that
+ * redirect its writes. The container image is exempt, because a mounted directory usually belongs to a user of the host.
+ * @throws UsageError
+ */
+export function checkDirectoryOwner(disk: Disk, directory: string): void {
+  const found = disk.isPersistent && !runsInImage(process.env) ? findPathOfOtherAccount(directory) : undefined;
+  if (found === undefined) return;
+  throw new UsageError(
+    '--data',
+    directory,
+    `${found.path} belongs to another account (uid ${found.ownerId})`,
+    'Run the command as that account, or use another directory. If you trust the content, take it over with chown -R',
+  );
 }
 
 export function nameBrokers(ids: readonly number[]): string {

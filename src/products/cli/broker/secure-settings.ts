@@ -13,7 +13,7 @@ import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#pla
 import { explainInvalidName, SecurityFiles } from '#security';
 import { checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 import { parseProperties, splitList } from '#text';
-import { defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
+import { checkDirectoryOwner, defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { refuseUnknownFormat } from './data-format.ts';
 import { acceptInvitation, chooseListeners, readInvitation } from './invitation.ts';
@@ -44,7 +44,10 @@ export async function loadBrokerSettings(
 ): Promise<LoadedSettings> {
   const choice = readSecurityFlags(flags, host.environment);
   const found = findDataDirectory(flags, platform, environment);
-  if (found !== undefined) refuseUnknownFormat(platform.disk, [found]);
+  if (found !== undefined) {
+    checkDirectoryOwner(platform.disk, found);
+    refuseUnknownFormat(platform.disk, [found]);
+  }
   let files = found === undefined ? undefined : openSecurityFiles(found, platform);
   const hasJoined = files?.exists === true;
   const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
-import { type DiskLock, ignoreError, inspectDirectoryLock, type Platform, readTextIfExists, sleep } from '#platform';
+import { type DiskLock, ignoreError, inspectDirectoryLock, type Platform, readTextIfExists, rotateLogFile, sleep } from '#platform';
 import { checkFormatAndLock } from '#storage';
 import { commandLine } from '#util';
-import { defaultDataDirectory } from '../data-directories.ts';
+import { checkDirectoryOwner, defaultDataDirectory } from '../data-directories.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { UpFlags } from './up-options.ts';
 
@@ -57,6 +57,8 @@ export class ControlFiles {
   serve(up: { isDetached: boolean; report(): UpReport; stop(): void }): void {
     const { disk, clock } = this.#platform;
     disk.makeDirectory(this.#directory);
+    // Check again, because another account may have created the directory since the start.
+    checkDirectoryOwner(disk, this.dataDirectory);
     this.#lock = checkFormatAndLock(disk, this.#directory);
     for (const name of ['stop', 'exit-code']) disk.remove(`${this.#directory}/${name}`);
     const answer = async () => {
@@ -66,8 +68,7 @@ export class ControlFiles {
         await disk.replace(`${this.#directory}/report`, Buffer.from(JSON.stringify(up.report())), 'create-private');
       if (!up.isDetached || (disk.stat(this.logFile)?.size ?? 0) < maxLogBytes) return;
       // Rotate the log by copying and truncating it instead of renaming it, because the brokers keep the file open.
-      await disk.replace(`${this.logFile}.1`, disk.readFile(this.logFile), 'create-private').catch(ignoreError);
-      disk.open(this.logFile, 'create-private').close();
+      await rotateLogFile(this.logFile, (content) => disk.replace(`${this.logFile}.1`, content, 'create-private').catch(ignoreError));
     };
     void (async () => {
       for (; ; await sleep(clock, controlIntervalMs)) await answer().catch(ignoreError);

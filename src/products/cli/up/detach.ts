@@ -1,11 +1,11 @@
 /** `up --detach` and `down`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { inspectDirectoryLock, nodePlatform, openLogFile, type Platform, sleep } from '#platform';
+import { DiskError, inspectDirectoryLock, nodePlatform, openLogFile, type Platform, sleep } from '#platform';
 import { ownCommand } from '#supervisor';
 import { parseDuration } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
-import { checkClusterDirectory, idsWithData } from '../data-directories.ts';
+import { checkClusterDirectory, checkDirectoryOwner, idsWithData } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printNotice, printNotices } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
@@ -23,6 +23,7 @@ export async function runDetach(flags: UpFlags & { timeout: string }): Promise<E
   const { wait, printNewLog } = startWaiting(flags.timeout, files.logFile, platform);
   checkClusterDirectory(platform.disk, files.dataDirectory);
   platform.disk.makeDirectory(files.dataDirectory);
+  checkDirectoryOwner(platform.disk, files.dataDirectory);
   let child: ChildProcess | undefined;
   let interruption: ExitCode | undefined;
   onStopSignals(platform.clock, { onFirstSignal: (code) => (interruption = code), onRepeatedSignal: () => child?.kill('SIGKILL') });
@@ -69,6 +70,7 @@ export async function runDown({ data, timeout }: { data?: string; timeout: strin
   const platform = nodePlatform();
   const files = new ControlFiles(data, platform);
   const { dataDirectory } = files;
+  checkDirectoryOwner(platform.disk, dataDirectory);
   const { wait, printNewLog } = startWaiting(timeout, files.logFile, platform);
   const findBrokers = () =>
     idsWithData(platform.disk, dataDirectory).flatMap((id) => inspectDirectoryLock(`${dataDirectory}/${id}`).holder ?? []);
@@ -119,11 +121,20 @@ function startWaiting(timeout: string, logFile: string, { clock, disk }: Platfor
  */
 async function spawnDetached(logFile: string): Promise<ChildProcess> {
   const [command, ...args] = ownCommand();
-  const log = openLogFile(logFile);
+  const log = openLog(logFile);
   const env = { ...process.env, KAFKA_LITE_DETACHED: '1' };
   const child = spawn(command, [...args, ...process.argv.slice(2)], { detached: true, stdio: ['ignore', log, log, 'ipc'], env });
   await once(child, 'spawn');
   return child;
+}
+
+function openLog(path: string): number {
+  try {
+    return openLogFile(path);
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.code !== 'ELOOP') throw error;
+    throw new CliError(`The log ${path} is a symbolic link. Remove the link, or use another --data.`, exitCodes.usage, { cause: error });
+  }
 }
 
 function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {

@@ -16,7 +16,7 @@ import {
 } from '../broker/security-choice.ts';
 import { loadEnvironment } from '../broker/settings.ts';
 import { CliError } from '../cli-error.ts';
-import { defaultDataDirectory, idsWithData } from '../data-directories.ts';
+import { checkDirectoryOwner, defaultDataDirectory, idsWithData } from '../data-directories.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { hostEnvironment } from '../host-environment.ts';
 import { explainHostError, portDenied } from '../listen-error.ts';
@@ -45,6 +45,7 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
   const host = hostEnvironment();
   const security = readSecurityFlags(flags, host.environment);
   const plan = planCluster({ ...flags, ...security, port: await choosePort(flags, platform) }, platform.disk, environment);
+  if (plan.dataDirectory !== undefined) checkDirectoryOwner(platform.disk, plan.dataDirectory);
   const brokerDirectories = plan.brokers.flatMap(({ directory }) => directory ?? []);
   const used = (plan.dataDirectory === undefined ? [] : idsWithData(platform.disk, plan.dataDirectory)).map(
     (id) => `${plan.dataDirectory}/${id}`,

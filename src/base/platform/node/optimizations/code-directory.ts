@@ -1,6 +1,7 @@
 import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
+import { isOtherAccount } from '../file-owner.ts';
 import { type Obstacle, Optimization } from './optimization.ts';
 
 const writableByOthers = 0o022;
@@ -45,7 +46,7 @@ function protectsEntries(directory: string, userId: number | undefined): boolean
   // shared.
   if (userId === undefined) return directory.startsWith(realpathSync.native(homedir()) + sep);
   const { uid, mode } = lstatSync(directory);
-  if (uid !== userId && uid !== 0) return false;
+  if (isOtherAccount(uid)) return false;
   if ((mode & writableByOthers) !== 0 && (mode & stickyBit) === 0) return false;
   return dirname(directory) === directory || protectsEntries(dirname(directory), userId);
 }
