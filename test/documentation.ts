@@ -103,6 +103,8 @@ function renderDifferences(): string {
     '',
     'On a disk that ignores case, as on Windows and macOS, a topic whose name differs from another only in case is refused with INVALID_TOPIC_EXCEPTION. So is a name that the disk [cannot store](../internals/storage.md#names). A Metadata request that cannot auto-create a topic because of its name also returns this error.',
     '',
+    'A listener whose only SASL mechanism is PLAIN also admits the SCRAM users of the cluster, if they send their password with PLAIN or HTTP Basic. Apache Kafka admits only the users in `sasl.jaas.config`. To restrict a user, use ACLs instead of a separate listener.',
+    '',
     '| here | Apache Kafka | because |',
     '|---|---|---|',
     ...acceptedDifferences.map(({ here, kafka, because }) => `| ${here} | ${kafka} | ${because} |`),
