@@ -104,3 +104,9 @@ test('docs/operating/metrics.md lists exactly the alerts that are defined for Pr
     [...alerts.matchAll(/- alert: (\w+)/g)].map(([, name]) => name).sort(),
   );
 });
+
+test('alerts and panels give `doctor` an address, because it otherwise checks only the machine', () => {
+  const commands = `${alerts}${dashboard}`.match(/kafka-lite-cluster doctor( -b )?/g);
+
+  expect(new Set(commands)).toEqual(new Set(['kafka-lite-cluster doctor -b ']));
+});

@@ -58,7 +58,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} leads a partition, but lacks committed records
-          description: Run kafka-lite-cluster doctor.
+          description: Run kafka-lite-cluster doctor -b HOST:PORT.
 
       - alert: KafkaLiteRecordsDamaged
         expr: kafkalite:problem{kind="damaged-records"}
@@ -66,7 +66,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has damaged records
-          description: No replica or backup has repaired them yet. Run kafka-lite-cluster doctor.
+          description: No replica or backup has repaired them yet. Run kafka-lite-cluster doctor -b HOST:PORT.
 
       - alert: KafkaLiteReplicaUnusable
         expr: kafkalite:problem{kind="offline-replicas"}
@@ -122,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The clock of broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has jumped
-          description: Run kafka-lite-cluster doctor.
+          description: Run kafka-lite-cluster doctor -b HOST:PORT.
 
       - alert: KafkaLiteNotVoting
         expr: kafkalite:problem{kind="not-voting"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}
@@ -192,7 +192,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A part of {{ $labels.kafka_cluster }} could not be checked for 30 minutes
-          description: Alerts for that part do not work. Run kafka-lite-cluster doctor.
+          description: Alerts for that part do not work. Run kafka-lite-cluster doctor -b HOST:PORT.
 
   # Brokers cannot know these problems. They need a history, or a view from outside.
   - name: kafka-lite-cluster-observations
