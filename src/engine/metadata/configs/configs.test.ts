@@ -310,3 +310,7 @@ test.each([
 
   expect(createEffectiveConfigs({ [name]: value }).broker(emptyImage, name)).toBe(expected);
 });
+
+test.each(['zookeeper.connect', 'zookeeper.session.timeout.ms'])('the warning for %s says that brokers do not use ZooKeeper', (name) => {
+  expect(checkBrokerProperties(new Map([[name, '1']]), [])).toEqual([expect.stringContaining('Brokers do not use ZooKeeper')]);
+});

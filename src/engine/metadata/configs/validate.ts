@@ -149,6 +149,9 @@ function explainUnusedRestriction(
 }
 
 function reasonForIgnoring(name: string): string | undefined {
+  // Match these by prefix. Apache Kafka has removed them, so they are not in the list of its configs.
+  if (name.startsWith('zookeeper.'))
+    return 'Brokers do not use ZooKeeper. They find each other through controller.quorum.voters or --peers.';
   return ignoredConfigs.get(splitConfigName(name)?.setting ?? name);
 }
 
