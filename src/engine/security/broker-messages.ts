@@ -4,6 +4,9 @@ import { brokerMechanism, KafkaError } from '#protocol';
 import { tryParseJson } from '#text';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
 
+/** Maximum number of listeners in an asserted identity. The parsed identity stays in memory until its login ends. */
+const maxListeners = 100;
+
 /** The id and the advertised address of a broker. */
 export interface BrokerName {
   readonly brokerId: number;
@@ -75,6 +78,7 @@ export function decodeBrokerMessage(bytes: Buffer): AssertedIdentity | IdentityQ
   }
   if (!isBrokerId(brokerId) || !isSecret(secret) || !isAddress(address) || !isAddress(listensOn) || !isTextRecord(logins))
     throw invalidMessage();
+  if (Object.keys(logins).length > maxListeners) throw invalidMessage();
   const copyOf = ({ host, port }: Address) => ({ host, port });
   return { brokerId, secret, address: copyOf(address), listensOn: copyOf(listensOn), logins };
 }

@@ -1,3 +1,6 @@
+/** A nonce is printable ASCII (RFC 5802). Its length is limited, because the response repeats it. Clients use up to 130 characters. */
+const noncePattern = /^[!-~]{1,1024}$/;
+
 /** The first message of a SCRAM client (RFC 5802, section 7). */
 export interface ClientFirstMessage {
   /** The user to act as. Empty if it is the authenticated user. */
@@ -27,7 +30,7 @@ export function parseClientFirst(bytes: Buffer): ClientFirstMessage | undefined 
   const authorizationId = authorization === '' ? '' : decodeName(readField('a', authorization));
   const user = decodeName(readField('n', userField));
   const nonce = readField('r', nonceField);
-  if (authorizationId === undefined || !user || !nonce) return undefined;
+  if (authorizationId === undefined || !user || nonce === undefined || !noncePattern.test(nonce)) return undefined;
   const bare = text.slice(binding.length + authorization.length + 2);
   return { authorizationId, user, nonce, bare, isToken: extensions.includes('tokenauth=true') };
 }

@@ -54,7 +54,10 @@ export class TokenValidator {
     };
     const { decodeProtectedHeader, errors, jwtVerify, UnsecuredJWT } = await import('jose');
     if (this.#keys === undefined) return UnsecuredJWT.decode(token, options).payload;
-    for await (const key of this.#keys.candidates(decodeProtectedHeader(token).kid)) {
+    const { kid } = decodeProtectedHeader(token);
+    // Check the type before waiting for the keys, because parsed JSON can be many times larger than the token.
+    if (kid !== undefined && typeof kid !== 'string') throw new Error('its key id is not a string');
+    for await (const key of this.#keys.candidates(kid)) {
       try {
         return (await jwtVerify(token, key, options)).payload;
       } catch (error) {
