@@ -140,6 +140,8 @@ export interface Connection {
   startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean;
   /** The verified certificate of the TLS client. It is known before the first decrypted bytes arrive. */
   readonly peerCertificate: PeerCertificate | undefined;
+  /** Upper bound for the size of the TLS client's certificates that are not trusted. They stay in memory too. Undefined means 0. */
+  readonly untrustedCertificateBytes?: number;
 }
 
 /** Compares host and port literally, without resolving names. */

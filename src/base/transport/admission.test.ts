@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
+import type { ClientConnection } from './client-connection.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
 import { requestFrame, startServer } from './testing-server.ts';
@@ -58,15 +60,119 @@ test('if unauthenticated connections exceed their memory budget, the largest are
   const unauthenticated = Array.from({ length: 100 }, () => network.accept());
   for (const client of unauthenticated) client.receive(partOfLargeRequest(500 * KiB));
   client.receive(loginFrame().subarray(10));
+  await setImmediate();
 
-  expect(countOpen(unauthenticated)).toBe(16);
-  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(memory.unauthenticated.limitBytes);
+  // Sixteen fit into the budget, and as many may wait.
+  expect(countOpen(unauthenticated)).toBeLessThanOrEqual(32);
+  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(2 * memory.unauthenticated.limitBytes);
   expect(lines[0]).toContain('bytes before its login, and the memory for such connections is used up');
-  // The unauthenticated clients have used up this tick of the scheduler.
-  await expect.poll(() => requests).toHaveLength(1);
+  expect(requests).toHaveLength(1);
 });
 
-test('idle unauthenticated connections count against the memory budget, and the oldest are evicted for a new client', async () => {
+/** Opens connections that each send the first message of a login. A budget of 8 MiB has room for 146 such logins from one address. */
+async function startLogins(
+  { network }: Awaited<ReturnType<typeof startWithLogins>>,
+  count: number,
+  hostOf = (_index: number) => '10.0.0.9',
+) {
+  const peers = [];
+  for (let index = 0; index < count; index++) {
+    peers.push(network.accept(from(hostOf(index))));
+    peers.at(-1)!.receive(loginFrame());
+  }
+  await setImmediate();
+  return peers;
+}
+
+/** Starts a server that responds to each request at once, and so waits for the next step of each login. */
+async function startWithSteps() {
+  const served: ClientConnection[] = [];
+  const onRequest = (_frame: Buffer, connection: ClientConnection) => {
+    served.push(connection);
+    return null;
+  };
+  const started = await startWithLogins({ onRequest });
+  const isServed = async (host: string) => {
+    await setImmediate();
+    return served.some(({ remote }) => remote.host === host);
+  };
+  return { ...started, served, isServed };
+}
+
+test('a login that makes progress is never closed to make room: further clients wait, and all of them log in', async () => {
+  const server = await startWithSteps();
+  const { served, clock, memory } = server;
+  const peers = await startLogins(server, 500);
+
+  for (let step = 0; step < 5; step++) {
+    await clock.advance(2_000);
+    for (const peer of peers.slice(0, 146)) peer.receive(loginFrame());
+    await setImmediate();
+  }
+  await setImmediate();
+  expect(new Set(served).size).toBe(146);
+  while (memory.unauthenticated.usedBytes > 0) {
+    for (const connection of served) connection.hasLoggedIn = true;
+    await setImmediate();
+  }
+
+  expect([new Set(served).size, countOpen(peers)]).toEqual([500, 500]);
+});
+
+test('a login that waits for the broker is never closed to make room', async () => {
+  const server = await startWithLogins();
+  const peers = await startLogins(server, 500);
+
+  await server.clock.advance(9_000);
+
+  expect([server.requests.length, countOpen(peers)]).toEqual([146, 500]);
+});
+
+test('silent logins stay open while other logins from their address succeed', async () => {
+  const server = await startWithSteps();
+  const peers = await startLogins(server, 500);
+
+  for (let second = 0; second < 8; second++) {
+    await server.clock.advance(1_000);
+    server.served[second]!.hasLoggedIn = true;
+  }
+
+  expect(countOpen(peers)).toBe(500);
+});
+
+test.each([
+  { how: 'stay silent', send: () => Buffer.alloc(0), seconds: 3 },
+  { how: 'send single bytes', send: (second: number) => partOfLargeRequest(100).subarray(second, second + 1), seconds: 3 },
+  { how: 'repeat a request', send: () => loginFrame(), seconds: 10 },
+])('if strangers at the same address $how, a new client is served after $seconds s', async ({ send, seconds }) => {
+  const server = await startWithSteps();
+  const strangers = await startLogins(server, 600);
+  const client = server.network.accept({ host: '10.0.0.9', port: 1 });
+  client.receive(loginFrame());
+
+  for (let second = 0; second < seconds; second++) {
+    for (const stranger of strangers.slice(0, 146)) stranger.receive(send(second));
+    await setImmediate();
+    await server.clock.advance(1_000);
+  }
+  await setImmediate();
+
+  expect(server.served.some(({ remote }) => remote.port === 1)).toBe(true);
+});
+
+test.each([
+  { crowd: 'one address', hostOf: () => '10.0.0.9' },
+  { crowd: 'one IPv6 network', hostOf: (index: number) => `fd00::${index.toString(16)}` },
+])('a probe from another address does not wait for a crowd from $crowd', async ({ hostOf }) => {
+  const server = await startWithSteps();
+  await startLogins(server, 2_000, hostOf);
+
+  await startLogins(server, 1, () => '10.0.0.1');
+
+  expect(await server.isServed('10.0.0.1')).toBe(true);
+});
+
+test('silent connections hold no room for logins, and the oldest are evicted for a new client', async () => {
   const { network, clock, logIn } = await startWithLogins();
   const early = Array.from({ length: 100 }, () => network.accept());
   await clock.advance(100);

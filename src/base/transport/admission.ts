@@ -1,22 +1,44 @@
 /**
  * Decides which connections stay open. A connection counts as unauthenticated until it has logged in, both for Kafka and for HTTP.
- * Unauthenticated connections do not count towards `max.connections`. They share one memory budget, and {@link chooseEviction} may select
- * one of them to be closed to make room.
+ * Unauthenticated connections do not count towards `max.connections`. They share one memory budget, in which each login reserves its
+ * memory before it starts. So a login that makes progress is never closed: kafkajs would take that for a wrong password.
  */
 
-import { type Address, type Clock, networkOf } from '#platform';
+import { type Address, type Clock, networkOf, queueMicrotask } from '#platform';
+import { getOrInsert } from '#util';
 
-/** Measured memory of an idle connection, without and with TLS. */
-const connectionBytes = { plain: 10 * 1024, tls: 64 * 1024 };
+const KiB = 1024;
+
+/**
+ * Memory of a connection without its requests. A handshake is charged for the largest greeting that OpenSSL accepts, because its bytes are
+ * not visible here. test/end-to-end/security/unauthenticated/ measures these values.
+ */
+const connectionBytes = { plain: 10 * KiB, 'TLS handshake': 160 * KiB, TLS: 80 * KiB };
+/** A parsed certificate needs up to this many times its size. */
+export const certificateExpansion = 20;
+/**
+ * A handshake reserves at least this part of the budget. The broker can stop a client that sends 100 KiB of certificates only after OpenSSL
+ * has parsed them, so the number of handshakes must stay small on a large broker too.
+ */
+const minPartOfHandshake = 1 / 64;
+/** Memory that a login reserves for its messages. It is enough for an access token of 12 KiB. */
+const loginBytes = 32 * KiB;
+/** The most that a paused socket of Node holds: it reads up to 64 KiB at a time, until it has 64 KiB. */
+export const pausedSocketBytes = 128 * KiB;
+/** Number of steps that count as progress. The longest login has seven: the handshake, two ApiVersions, SaslHandshake and three messages. */
+const maxLoginSteps = 8;
+/** A login has stalled if this many checks in a row found it waiting for its client. Checks run once per second. */
+const stalledChecks = 3;
+/** If a login from a client address has succeeded within this time, the other clients at this address are only slow. */
+const recentLoginMs = 2_000;
+/** The last quarter of the budget is for client addresses with fewer logins in progress than this, such as the address of a probe. */
+const fewLogins = 4;
 /**
  * Number of extra connections that may stay open above the connection limit, for example while they log in. A small number is enough,
  * because clients log in within milliseconds.
  */
 const minApplicants = 64;
-/**
- * The eviction cost of a connection is its memory multiplied by the time it has held that memory. This constant is added to the time, so
- * that a large request has a cost as soon as it arrives.
- */
+/** Added to the time in {@link Admission.costAt}, so that a large request has a cost as soon as it arrives. */
 const headStartMs = 100;
 /** If the connections from one client address hold more than this fraction of the evictable memory, they are evicted first. */
 const maxPartOfSource = 1 / 4;
@@ -29,9 +51,8 @@ export interface AdmittedConnection {
 }
 
 /**
- * Chooses the connection to evict: the connection with the highest eviction cost (memory multiplied by the time it was held). A login or a
- * health probe is small and quick, so it survives a connection flood. If a flood comes from a few addresses, only connections from those
- * addresses are evicted.
+ * Chooses the connection to evict: the one with the highest {@link Admission.costAt cost}. If a flood comes from a few addresses, only
+ * connections from those addresses are evicted.
  */
 function chooseEviction(candidates: Iterable<Admission>): Admission | undefined {
   const all = [...candidates];
@@ -48,41 +69,127 @@ function chooseEviction(candidates: Iterable<Admission>): Admission | undefined 
   return chosen;
 }
 
+/** Connections, and the memory that they were charged. */
+class Charges {
+  readonly #bytes = new Map<Admission, number>();
+  totalBytes = 0;
+
+  get connections(): MapIterator<Admission> {
+    return this.#bytes.keys();
+  }
+
+  update(admission: Admission): void {
+    this.totalBytes += admission.heldBytes - (this.#bytes.get(admission) ?? 0);
+    this.#bytes.set(admission, admission.heldBytes);
+  }
+
+  delete(admission: Admission): void {
+    this.totalBytes -= this.#bytes.get(admission) ?? 0;
+    this.#bytes.delete(admission);
+  }
+}
+
+/** The logins from one client address. */
+class Source {
+  readonly inProgress = new Set<Admission>();
+  /** The newest login is last, and starts first. Its client is the least likely to have given up, and a probe need not wait for a crowd. */
+  readonly queue: Admission[] = [];
+  /** Monotonic time of the latest successful login. */
+  loggedInAt = Number.NEGATIVE_INFINITY;
+}
+
 /**
- * The memory budget of all unauthenticated connections of a broker. If the budget is full, connections are evicted. Waiting for free memory
- * would not work, because a client could hold its memory forever.
+ * The memory budget of all unauthenticated connections of a broker. If it is full, new logins wait. Only connections that are not logging
+ * in, or whose login has stalled, are closed to make room.
  */
 export class UnauthenticatedBudget {
+  /** Limit for the connections that are served. The connections that wait may hold as much again. */
   readonly limitBytes: number;
-  readonly #countedBytes = new Map<Admission, number>();
-  #usedBytes = 0;
+  readonly #served = new Charges();
+  readonly #waiting = new Charges();
+  readonly #sources = new Map<string, Source>();
+  #isStartingLogins = false;
 
   constructor(limitBytes: number) {
     this.limitBytes = limitBytes;
   }
 
   get usedBytes(): number {
-    return this.#usedBytes;
+    return this.#served.totalBytes + this.#waiting.totalBytes;
   }
 
-  /**
-   * Updates the memory that is counted for a connection. If the budget is exceeded, evicts connections, possibly including the given
-   * connection.
-   */
+  /** Updates the charge of a connection. If the budget is exceeded, evicts connections, possibly including the given one. */
   count(admission: Admission): void {
-    this.#usedBytes += admission.heldBytes - (this.#countedBytes.get(admission) ?? 0);
-    this.#countedBytes.set(admission, admission.heldBytes);
-    while (this.#usedBytes > this.limitBytes) {
-      const chosen = chooseEviction(this.#countedBytes.keys())!;
-      chosen.evict(
-        `it holds ${chosen.heldBytes} bytes before its login, and the memory for such connections is used up (memory.max.bytes)`,
-      );
-    }
+    const charges = admission.isWaiting ? this.#waiting : this.#served;
+    charges.update(admission);
+    // There is always a candidate, because the reservations of all logins fit into the budget.
+    while (charges.totalBytes > this.limitBytes)
+      this.#evict(chooseEviction(charges.connections.filter((each) => each.exceedsReservation || this.mayEvict(each)))!);
   }
 
-  remove(admission: Admission): void {
-    this.#usedBytes -= this.#countedBytes.get(admission) ?? 0;
-    this.#countedBytes.delete(admission);
+  /** Adds a waiting connection to the queue of logins. */
+  enqueue(admission: Admission): void {
+    getOrInsert(this.#sources, admission.source, () => new Source()).queue.push(admission);
+    this.startLogins();
+  }
+
+  /** Starts the queued logins for which there is room. Also called once per second, because other logins may have stalled. */
+  startLogins(): void {
+    if (this.#isStartingLogins) return;
+    this.#isStartingLogins = true;
+    for (let source = this.#nextSource(); source !== undefined && this.#makeRoom(source); source = this.#nextSource()) {
+      const admission = source.queue.pop()!;
+      source.inProgress.add(admission);
+      this.#waiting.delete(admission);
+      admission.admit();
+      this.#served.update(admission);
+    }
+    this.#isStartingLogins = false;
+  }
+
+  /** Whether a connection may be closed to make room for another one. */
+  mayEvict(admission: Admission): boolean {
+    if (!admission.isLoggingIn) return true;
+    return admission.hasStalled && admission.clock.monotonic() - this.#sources.get(admission.source)!.loggedInAt >= recentLoginMs;
+  }
+
+  /** Stops charging a connection, and ends its login. */
+  remove(admission: Admission, { hasLoggedIn = false } = {}): void {
+    this.#served.delete(admission);
+    this.#waiting.delete(admission);
+    const source = this.#sources.get(admission.source);
+    if (source !== undefined) {
+      if (source.inProgress.delete(admission) && hasLoggedIn) source.loggedInAt = admission.clock.monotonic();
+      const index = source.queue.indexOf(admission);
+      if (index >= 0) source.queue.splice(index, 1);
+      if (source.inProgress.size + source.queue.length === 0) this.#sources.delete(admission.source);
+    }
+    this.startLogins();
+  }
+
+  /** Returns the waiting client address with the fewest logins in progress, so that one address cannot keep the others waiting. */
+  #nextSource(): Source | undefined {
+    let next: Source | undefined;
+    for (const source of this.#sources.values())
+      if (source.queue.length > 0 && (next === undefined || source.inProgress.size < next.inProgress.size)) next = source;
+    return next;
+  }
+
+  /** Evicts connections until the next login from this address fits. Returns false if that login must wait. */
+  #makeRoom(source: Source): boolean {
+    const limitBytes = () => (source.inProgress.size < fewLogins ? this.limitBytes : this.limitBytes * 0.75);
+    while (this.#served.totalBytes + source.queue.at(-1)!.reservationBytes > limitBytes()) {
+      const chosen = chooseEviction(this.#served.connections.filter((each) => this.mayEvict(each)));
+      if (chosen === undefined) return false;
+      this.#evict(chosen);
+    }
+    return true;
+  }
+
+  #evict(admission: Admission): void {
+    admission.evict(
+      `it holds ${admission.heldBytes} bytes before its login, and the memory for such connections is used up (memory.max.bytes)`,
+    );
   }
 }
 
@@ -137,7 +244,7 @@ export class ListenerPlaces {
     this.#applicants.add(admission);
     if (this.#applicants.size <= minApplicants) return;
     const exceeded = this.options.exceededLimit(this.#placed.size + this.#applicants.size);
-    if (exceeded !== undefined) chooseEviction(this.#applicants)!.evict(exceeded);
+    if (exceeded !== undefined) chooseEviction(this.#evictableApplicants())?.evict(exceeded);
   }
 
   /**
@@ -145,7 +252,7 @@ export class ListenerPlaces {
    * such connection.
    */
   evictFrom(host: string, reason: string): boolean {
-    const chosen = chooseEviction(this.#applicants.values().filter(({ connection }) => connection.remote.host === host));
+    const chosen = chooseEviction(this.#evictableApplicants().filter(({ connection }) => connection.remote.host === host));
     chosen?.evict(reason);
     return chosen !== undefined;
   }
@@ -154,37 +261,47 @@ export class ListenerPlaces {
     this.#placed.delete(admission);
     this.#applicants.delete(admission);
   }
+
+  #evictableApplicants(): IteratorObject<Admission> {
+    return this.#applicants.values().filter((each) => this.options.budget.mayEvict(each));
+  }
 }
 
 /**
- * Admission state of a connection. 'unauthenticated': the client has not completed its TLS handshake or its login. 'surplus': the client
- * needs no further login, but the connection limit is reached. Such a client may still prove that it is a broker. 'placed': the connection
- * counts towards the connection limit.
+ * Admission state of a connection. The connection is unauthenticated in the states from 'waiting' to 'without login'.
+ * - 'waiting': the broker has not started the handshake or the login, because the client has sent nothing, or because there is no room.
+ * - 'logging in': the handshake or the login is in progress.
+ * - 'without login': an HTTP connection that was served without a login, or whose login has ended.
+ * - 'surplus': the client needs no further login, but the connection limit is reached. Such a client may still prove that it is a broker.
+ * - 'placed': the connection counts towards the connection limit.
  */
-type AdmissionState = 'new' | 'unauthenticated' | 'surplus' | 'placed' | 'closed';
+type AdmissionState = 'new' | 'waiting' | 'logging in' | 'without login' | 'surplus' | 'placed' | 'closed';
 
 /** The admission state of one connection. If the connection turns out to use HTTP, it keeps the same Admission object. */
 export class Admission {
   connection: AdmittedConnection;
-  usesTls = false;
+  transport: keyof typeof connectionBytes = 'plain';
+  /** Memory of the client's certificates that are not trusted. */
+  certificateBytes = 0;
   readonly source: string;
   readonly clock: Clock;
   readonly #places: ListenerPlaces;
   #state: AdmissionState = 'new';
-  #heldBytes = connectionBytes.plain;
-  /**
-   * The eviction cost of this connection up to the time `#countedAt`. The cost is the bytes held, multiplied by the milliseconds for which
-   * they were held.
-   */
-  #pastCost = 0;
-  #countedAt: number;
+  /** Memory of the connection's requests and responses. */
+  #messageBytes = 0;
+  #onAdmitted: (() => void) | undefined;
+  #stepCount = 0;
+  /** Monotonic time of the latest step of the login, or of the latest change of state. */
+  #progressAt: number;
+  /** Number of checks since the latest step that found the broker waiting for the client. */
+  #silentChecks = 0;
 
   constructor(connection: AdmittedConnection, places: ListenerPlaces) {
     this.connection = connection;
     this.source = networkOf(connection.remote.host);
     this.clock = places.options.clock;
     this.#places = places;
-    this.#countedAt = this.clock.monotonic();
+    this.#progressAt = this.clock.monotonic();
   }
 
   get isAuthenticated(): boolean {
@@ -195,32 +312,91 @@ export class Admission {
     return this.#state === 'placed';
   }
 
-  get heldBytes(): number {
-    return this.#heldBytes;
+  get isWaiting(): boolean {
+    return this.#state === 'waiting';
   }
 
-  /**
-   * Returns the eviction cost: the bytes that the connection has held while unauthenticated, multiplied by the milliseconds for which it
-   * held them.
-   */
+  get isLoggingIn(): boolean {
+    return this.#state === 'logging in';
+  }
+
+  get hasStalled(): boolean {
+    return this.#silentChecks >= stalledChecks;
+  }
+
+  /** The memory that the login of this connection reserves. */
+  get reservationBytes(): number {
+    const minBytes = this.transport === 'TLS handshake' ? this.#places.options.budget.limitBytes * minPartOfHandshake : 0;
+    return Math.max(connectionBytes[this.transport] + loginBytes, minBytes);
+  }
+
+  get exceedsReservation(): boolean {
+    return this.certificateBytes + this.#messageBytes > loginBytes;
+  }
+
+  /** The memory that this connection is charged while it is unauthenticated. */
+  get heldBytes(): number {
+    const bytes = connectionBytes[this.isWaiting ? 'plain' : this.transport] + this.certificateBytes + this.#messageBytes;
+    return this.isLoggingIn ? Math.max(bytes, this.reservationBytes) : bytes;
+  }
+
+  /** Returns the eviction cost: the memory of the connection, multiplied by the milliseconds since its latest progress. */
   costAt(now: number): number {
-    return this.#pastCost + this.#heldBytes * (now - this.#countedAt + headStartMs);
+    return this.heldBytes * (now - this.#progressAt + headStartMs);
   }
 
   /**
    * Marks the connection as unauthenticated, and counts its memory in the shared budget. The connection may be evicted as a result.
-   * @param bytes the memory of the connection's requests and responses
+   * @param messageBytes the memory of the connection's requests and responses
    */
-  holdUnauthenticated(bytes: number): void {
-    if (this.#state === 'closed') return;
-    const now = this.clock.monotonic();
-    const isNew = this.#state !== 'unauthenticated';
-    this.#pastCost = isNew ? 0 : this.costAt(now) - this.#heldBytes * headStartMs;
-    this.#countedAt = now;
-    this.#heldBytes = (this.usesTls ? connectionBytes.tls : connectionBytes.plain) + bytes;
-    this.#state = 'unauthenticated';
-    if (isNew) this.#places.apply(this);
-    if (this.#state === 'unauthenticated') this.#places.options.budget.count(this);
+  holdUnauthenticated(messageBytes: number): void {
+    this.#messageBytes = messageBytes;
+    if (this.#state === 'new') this.#becomeUnauthenticated('waiting');
+    else if (this.isAuthenticated) this.#becomeUnauthenticated('without login');
+    else this.#count();
+  }
+
+  /**
+   * Reserves the memory for the handshake or the login. Returns false if the connection must wait until `onAdmitted` is called.
+   */
+  startLogin(onAdmitted: () => void): boolean {
+    if (this.isAuthenticated) this.#becomeUnauthenticated('waiting');
+    if (this.isWaiting) this.#places.options.budget.enqueue(this);
+    if (this.isWaiting) this.#onAdmitted = onAdmitted;
+    return this.isLoggingIn;
+  }
+
+  /** Called by the budget when the login has its reservation. */
+  admit(): void {
+    this.#state = 'logging in';
+    this.#progressAt = this.clock.monotonic();
+    // The received bytes now belong to the reservation. The connection counts them again when it continues.
+    this.#messageBytes = 0;
+    if (this.#onAdmitted !== undefined) queueMicrotask(this.#onAdmitted);
+  }
+
+  /** Called when the client has completed a step of its login: the handshake, or a request. Single bytes are no progress. */
+  advance(): void {
+    if (!this.isLoggingIn || ++this.#stepCount > maxLoginSteps) return;
+    this.#silentChecks = 0;
+    this.#progressAt = this.clock.monotonic();
+  }
+
+  /**
+   * Called once per second while the broker waits for the client. Counting these calls instead of the time keeps a stall of the broker from
+   * looking like a stall of the client.
+   */
+  countSilence(): void {
+    if (this.isLoggingIn) this.#silentChecks += 1;
+  }
+
+  /** Called when an HTTP request has ended without a login. The connection loses its reservation, and may be evicted from now on. */
+  endWithoutLogin(): void {
+    if (this.isAuthenticated || this.#state === 'closed') return;
+    this.#state = 'without login';
+    this.#progressAt = this.clock.monotonic();
+    this.#places.options.budget.remove(this);
+    this.#count();
   }
 
   /**
@@ -229,9 +405,10 @@ export class Admission {
    */
   authenticate(isBroker = false): string | undefined {
     if (this.#state === 'placed' || this.#state === 'closed') return undefined;
-    this.#places.options.budget.remove(this);
     const exceeded = this.#places.take(this, isBroker);
     this.#state = exceeded === undefined ? 'placed' : 'surplus';
+    this.#messageBytes = 0;
+    this.#places.options.budget.remove(this, { hasLoggedIn: true });
     if (exceeded !== undefined) this.#places.apply(this);
     return exceeded;
   }
@@ -256,5 +433,16 @@ export class Admission {
     this.#state = 'closed';
     this.#places.options.budget.remove(this);
     this.#places.delete(this);
+  }
+
+  #becomeUnauthenticated(state: 'waiting' | 'without login'): void {
+    this.#state = state;
+    this.#progressAt = this.clock.monotonic();
+    this.#places.apply(this);
+    this.#count();
+  }
+
+  #count(): void {
+    if (this.#state !== 'closed') this.#places.options.budget.count(this);
   }
 }

@@ -1,8 +1,9 @@
 import type { Address } from '#platform';
-import type { Admission } from './admission.ts';
+import { type Admission, pausedSocketBytes } from './admission.ts';
 import { type ClientConnection, type HttpSocket, signalOnClose } from './client-connection.ts';
 import { type ListenerSecurity, requiresLogin } from './listener-security.ts';
 import { type LiveLogin, permanentLogin } from './live-login.ts';
+import type { MemoryAccount } from './memory-account.ts';
 
 /** Number of copies of a request or response that are in memory: one as bytes, and one as text or ciphertext. */
 const copies = 2;
@@ -28,10 +29,20 @@ export class HttpConnection {
   readonly #admission: Admission;
   /** The login of the most recent request. It can change, because a proxy sends the requests of many users on one connection. */
   #login: LiveLogin | undefined;
-  #requestBytes = 0;
+  /** Number of requests in progress. */
+  #requestCount = 0;
+  /** Memory of the requests in progress, without their bodies. */
+  #headBytes = 0;
+  /** Other bytes that the parser has received: bodies, and the incomplete head of the next request. */
+  #parsedBytes = 0;
+  readonly #waiting: MemoryAccount;
+  /** The share of `#waiting` that has been charged for the requests in progress. */
+  #charge: { readonly share: MemoryAccount; readonly bytes: number } | undefined;
   #signal: AbortSignal | undefined;
 
-  constructor(socket: HttpSocket, accepted: ClientConnection, admission: Admission) {
+  /** @param waiting the account for the requests in progress, after the login */
+  constructor(socket: HttpSocket, accepted: ClientConnection, admission: Admission, waiting: MemoryAccount) {
+    this.#waiting = waiting;
     this.remote = accepted.remote;
     this.listener = accepted.listener;
     this.ownLogin = requiresLogin(accepted.listener) ? undefined : (accepted.login ?? permanentLogin(accepted.principal));
@@ -53,18 +64,42 @@ export class HttpConnection {
     return (this.#signal ??= signalOnClose((abort) => (this.#socket.destroyed ? abort() : this.#socket.once('close', abort))));
   }
 
+  /** Whether the waiting requests of the user have used up their memory. The connection may then have only one request in progress. */
+  get hasTooManyWaiting(): boolean {
+    return this.#charge?.share.isFull === true;
+  }
+
   /** Called for each request with a valid login. Returns false if this connection would exceed the listener's connection limit. */
   logIn(login: LiveLogin): boolean {
     this.#login = login;
-    return this.#admission.takePlace();
+    const hasPlace = this.#admission.takePlace();
+    if (this.#charge === undefined) this.#chargeUser();
+    return hasPlace;
+  }
+
+  /** Called when the head of a request was parsed. @param bytes the memory of the request without its body */
+  startRequest(bytes: number): void {
+    this.#requestCount += 1;
+    this.#headBytes += bytes;
+    this.#admission.advance();
+    this.#chargeUser();
+  }
+
+  /** Called when a request has its response, or was aborted. @param bytes the value that was passed to {@link startRequest} */
+  endRequest(bytes: number): void {
+    this.#requestCount -= 1;
+    this.#headBytes -= bytes;
+    this.#admission.endWithoutLogin();
+    this.#chargeUser();
+    this.count();
   }
 
   /**
    * Counts the memory of an unauthenticated connection, including the buffers of its socket. This may close the connection.
-   * @param requestBytes the size of the requests that were parsed, and have no response yet
+   * @param parsedBytes the size of the bodies of the requests in progress, and of an incomplete head
    */
-  count(requestBytes = this.#requestBytes): void {
-    this.#requestBytes = requestBytes;
+  count(parsedBytes = this.#parsedBytes): void {
+    this.#parsedBytes = parsedBytes;
     if (!this.#admission.isAuthenticated) this.#hold();
   }
 
@@ -73,6 +108,7 @@ export class HttpConnection {
    * removed, the connection becomes unauthenticated again.
    */
   check(): void {
+    if (this.#requestCount === 0 || this.#socket.writableLength > 0) this.#admission.countSilence();
     if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#hold();
   }
 
@@ -80,8 +116,16 @@ export class HttpConnection {
     this.#socket.destroy();
   }
 
+  #chargeUser(): void {
+    this.#charge?.share.release(this.#charge.bytes);
+    const { user } = this;
+    this.#charge = user === undefined || this.#headBytes === 0 ? undefined : { share: this.#waiting.shareOf(user), bytes: this.#headBytes };
+    this.#charge?.share.add(this.#charge.bytes);
+  }
+
   #hold(): void {
     const { readableLength, writableLength } = this.#socket;
-    this.#admission.holdUnauthenticated(readableLength + copies * (this.#requestBytes + writableLength));
+    const unreadBytes = Math.max(readableLength, this.#socket.isPaused() ? pausedSocketBytes : 0);
+    this.#admission.holdUnauthenticated(unreadBytes + this.#headBytes + copies * (this.#parsedBytes + writableLength));
   }
 }

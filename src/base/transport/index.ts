@@ -19,7 +19,7 @@ export {
 export type { ListenerTls } from './listener-tls.ts';
 export { checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
 export { MemoryAccount } from './memory-account.ts';
-export { MemoryBudget } from './memory-budget.ts';
+export { MemoryBudget, requestObjectBytes } from './memory-budget.ts';
 export { type AddressError, addressErrorOf, type Peer, unknownHostAdvice } from './peer.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
 export { RequestCounts } from './request-counts.ts';

@@ -264,7 +264,7 @@ export class KafkaServer {
 
   #passToHttp(socket: HttpSocket, accepted: ServerConnection): void {
     const { admission, remote } = accepted;
-    const connection = new HttpConnection(socket, accepted, admission);
+    const connection = new HttpConnection(socket, accepted, admission, this.#owner.memory.waiting);
     this.#connections.delete(accepted);
     this.#httpConnections.add(connection);
     socket.once('close', () => {
@@ -298,5 +298,6 @@ export class KafkaServer {
     const now = this.#options.clock.monotonic();
     for (const connection of [...this.#connections]) connection.checkTimeouts(now);
     for (const connection of this.#httpConnections) connection.check();
+    this.#owner.memory.unauthenticated.startLogins();
   }
 }

@@ -6,13 +6,16 @@ import { UnreadResponses } from './unread-responses.ts';
 /** Requests up to this size are read even if the memory budget is used up, so that small requests always get through. */
 export const smallRequestBytes = 64 * 1024;
 
+/** Estimated memory of the objects that every request in progress has, such as its promises and timers. */
+export const requestObjectBytes = 4 * 1024;
+
 const defaultDecompressionBytes = 80 * 1024 * 1024;
 
-/** Minimum memory budget for unauthenticated connections. It is enough for about 120 concurrent TLS handshakes and logins. */
+/** Minimum memory budget for unauthenticated connections. It is enough for 32 concurrent TLS handshakes, or 54 logins. */
 const minUnauthenticatedBytes = 8 * 1024 * 1024;
 
 /** One user's shares of the memory accounts that the Kafka protocol uses. */
-export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded' | 'responses'>;
+export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded' | 'waiting' | 'responses'>;
 
 /**
  * Memory budget of a broker for requests and responses. Kafka requests, Kafka responses and HTTP bodies have separate accounts, so that
@@ -32,6 +35,11 @@ export class MemoryBudget {
    * `requests`.
    */
   readonly decoded: MemoryAccount;
+  /**
+   * Memory for Kafka and HTTP requests in progress that are too small for a reservation. Requests never queue for this account. While it is
+   * full, a connection has only one request in progress, and long polls of Kafka clients end early.
+   */
+  readonly waiting: MemoryAccount;
   /** Kafka responses, from reading the records until the client has received them. */
   readonly responses: MemoryAccount;
   /**
@@ -58,6 +66,7 @@ export class MemoryBudget {
     this.requests = accountOf(1 / 2);
     this.incomplete = accountOf(1 / 8);
     this.decoded = accountOf(1 / 4);
+    this.waiting = accountOf(1 / 4);
     this.responses = accountOf(1 / 4);
     this.unread = new UnreadResponses(userBytes / 2);
     this.http = accountOf(1 / 4);
@@ -66,11 +75,12 @@ export class MemoryBudget {
   }
 
   ofUser(user: string): UserMemory {
-    const { requests, incomplete, decoded, responses } = this;
+    const { requests, incomplete, decoded, waiting, responses } = this;
     return {
       requests: requests.shareOf(user),
       incomplete: incomplete.shareOf(user),
       decoded: decoded.shareOf(user),
+      waiting: waiting.shareOf(user),
       responses: responses.shareOf(user),
     };
   }

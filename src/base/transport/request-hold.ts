@@ -24,6 +24,9 @@ export interface RequestCharge {
   readonly ownFrame: Buffer | undefined;
   readonly decoded: DecodedMemory | undefined;
   readonly decodedBytes: number;
+  readonly waiting: MemoryAccount;
+  /** Charged until the response is ready, also if the handler only waits. */
+  readonly waitingBytes: number;
 }
 
 /** The memory of one request, from its arrival until its response. */
@@ -35,6 +38,8 @@ export class HeldRequest implements RequestHold {
   #ownFrame: Buffer | undefined;
   #decoded: DecodedMemory | undefined;
   #decodedBytes = 0;
+  #waiting: MemoryAccount | undefined;
+  #waitingBytes = 0;
 
   /**
    * Takes over the memory that is charged for the request. Called only after the handler has run, because the handler may defer the
@@ -46,6 +51,8 @@ export class HeldRequest implements RequestHold {
     this.#ownFrame = charge.ownFrame;
     this.#decoded = charge.decoded;
     this.#decodedBytes = charge.decodedBytes;
+    this.#waiting = charge.waiting;
+    this.#waitingBytes = charge.waitingBytes;
     if (this.#isFrameUnused) this.freeFrame();
     if (this.#onlyWaits) this.releaseAll();
   }
@@ -71,7 +78,8 @@ export class HeldRequest implements RequestHold {
     if (this.#ownFrame !== undefined && isDisposable(this.#ownFrame)) this.freeFrame();
     else this.#releaseFrame();
     this.#decoded?.markResponded(this.#decodedBytes);
-    this.#decoded = undefined;
+    this.#waiting?.release(this.#waitingBytes);
+    this.#decoded = this.#waiting = undefined;
   }
 
   #releaseFrame(): void {

@@ -1,6 +1,6 @@
 import type { Address, Clock, Connection, Logger, PeerCertificate, Timer } from '#platform';
 import { OversizedRequest, ProtocolError } from '#protocol';
-import { Admission, type ListenerPlaces } from './admission.ts';
+import { Admission, certificateExpansion, type ListenerPlaces, pausedSocketBytes } from './admission.ts';
 import { type ClientConnection, type HttpSocket, type RawResponse, type ResponseOrPromise, signalOnClose } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts, type SetupStep } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
@@ -9,7 +9,7 @@ import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, requiresLogin, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
-import { type MemoryBudget, smallRequestBytes, type UserMemory } from './memory-budget.ts';
+import { type MemoryBudget, requestObjectBytes, smallRequestBytes, type UserMemory } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
@@ -26,6 +26,10 @@ const minRequestBytes = 8;
  * response to that message.
  */
 const copiesOfLoginMessage = 2;
+/**
+ * A connection that waits before its login keeps reading up to this many bytes. Otherwise, its socket would hold bytes that nobody counts.
+ */
+const maxBytesBeforePause = 32 * 1024;
 
 /** Callbacks and limits of the {@link KafkaServer} that accepted a connection. */
 export interface ServerConnectionOwner {
@@ -83,6 +87,9 @@ export class ServerConnection implements ClientConnection, SlowReader {
   readonly #splitter: FrameSplitter;
   #tls: 'none' | 'handshake' | 'complete' = 'none';
   #state: ConnectionState = 'sniffing';
+  /** The first bytes of a connection that waits, because it is muted, or because there is no room for its login. */
+  #firstBytes: Buffer | undefined;
+  #isQueued = false;
   #hasLoggedIn = false;
   readonly #responses: ResponseQueue;
   readonly #timeouts: ConnectionTimeouts;
@@ -103,6 +110,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #unreadBytes = 0;
   /** Accounts for the memory of decoded requests. Undefined until the first request with large arrays. */
   #decoded: DecodedMemory | undefined;
+  /** Decoded size of the next request, if it is too small for a reservation. */
+  #smallDecodedBytes = 0;
   /** The next request, if it was deferred because there was no memory to decode it. */
   #deferred: { readonly frame: Buffer; readonly hold: HeldRequest } | undefined;
   /** A request that is too large for the broker's memory. It is set while the remaining bytes of that request arrive. */
@@ -187,7 +196,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
    * as unauthenticated.
    */
   #pendingSetup(): SetupStep | undefined {
-    if (this.#tls === 'handshake') return 'TLS handshake';
+    if (this.#tls === 'handshake' || (this.#isQueued && this.admission.transport !== 'plain')) return 'TLS handshake';
     if (this.#tls === 'complete' || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
     const acceptsAnyone = usesTls(this.listener) ? this.#owner.allowsPlaintext : !requiresLogin(this.listener);
     return acceptsAnyone ? undefined : 'first byte';
@@ -197,8 +206,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     if (this.closed) return;
     if (this.#pendingSetup() === undefined) this.admission.authenticate(this.#isBroker);
     else {
-      const requestBytes = this.#splitter.allocatedBytes + copiesOfLoginMessage * this.#loginRequestBytes;
-      this.admission.holdUnauthenticated(requestBytes + this.#connection.pendingBytes);
+      const receivedBytes = (this.#firstBytes?.length ?? 0) + this.#splitter.allocatedBytes + (this.#paused ? pausedSocketBytes : 0);
+      this.admission.holdUnauthenticated(receivedBytes + copiesOfLoginMessage * this.#loginRequestBytes + this.#connection.pendingBytes);
     }
   }
 
@@ -241,11 +250,9 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#unmuteTimer?.cancel();
     this.#unmuteTimer = this.#owner.clock.after(durationMs, () => {
       this.#unmuteTimer = undefined;
-      if (this.#state === 'sniffing') this.#setPaused(false);
+      if (this.#state === 'sniffing') this.#handleFirstBytes();
       else this.#process();
     });
-    // Stop reading if the protocol is not known yet, because the connection may have to be passed to the HTTP server unread.
-    if (this.#state === 'sniffing') this.#setPaused(true);
   }
 
   closeAfterResponses(): void {
@@ -264,12 +271,19 @@ export class ServerConnection implements ClientConnection, SlowReader {
   reserveDecoded(bytes: number): boolean {
     // Skip the reservation for other brokers, because clients depend on requests between brokers. Also skip it for login requests, which
     // contain no arrays.
-    if (bytes <= smallRequestBytes || this.#awaitsLogin() || this.#isBroker) return true;
+    if (this.#awaitsLogin() || this.#isBroker) return true;
+    this.#smallDecodedBytes = bytes <= smallRequestBytes ? bytes : 0;
+    if (bytes <= smallRequestBytes) return true;
     return (this.#decoded ??= new DecodedMemory(this.#memory.decoded, () => this.#process())).reserve(bytes);
   }
 
   get blocksOthers(): boolean {
-    return this.#decoded?.isBlocking === true;
+    return this.#decoded?.isBlocking === true || this.#hasTooManyWaiting;
+  }
+
+  /** Whether the waiting requests of this user have used up their memory. Brokers are exempt, because clients depend on their requests. */
+  get #hasTooManyWaiting(): boolean {
+    return this.#userMemory?.waiting.isFull === true && !this.#isBroker;
   }
 
   explainClose(kind: string, reason: string): void {
@@ -289,13 +303,14 @@ export class ServerConnection implements ClientConnection, SlowReader {
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
     this.#request?.reconsider();
+    if (this.#responses.waitingCount === 0 && !this.#waitsForTurn && !this.#isQueued) this.admission.countSilence();
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;
     const expired = this.#timeouts.check(now, {
       state: this.#state,
       pendingSetup: this.#pendingSetup(),
-      isMuted: this.#unmuteTimer !== undefined,
+      isMuted: this.#unmuteTimer !== undefined || this.#isQueued,
       requestsInProgress: this.#responses.waitingCount,
       unsentBytes: pendingBytes,
       blocksResponses: this.#unsentBytes > 0 && this.#memory.responses.waitingCount > 0,
@@ -320,7 +335,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
       this.#request?.isWaiting === true ||
       this.#decoded?.isWaiting === true ||
       waitingCount >= this.#limits.maxRequestsInProgress ||
-      (waitingCount > 0 && (this.#memory.requests.isFull || this.#memory.responses.isScarce))
+      (waitingCount > 0 && (this.#memory.requests.isFull || this.#memory.responses.isScarce || this.#hasTooManyWaiting))
     );
   }
 
@@ -354,16 +369,52 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #receive(bytes: Buffer): void {
     this.#timeouts.hasReceived = true;
-    if (this.#state === 'sniffing') this.#detectProtocol(bytes);
+    if (this.#state === 'sniffing') {
+      this.#firstBytes = this.#firstBytes === undefined ? bytes : Buffer.concat([this.#firstBytes, bytes]);
+      this.#handleFirstBytes();
+    } else this.#receiveFrames(bytes);
+  }
+
+  #receiveFrames(bytes: Buffer): void {
     // Read and discard the remaining data. Closing a socket with unread data sends a TCP reset, and the client could lose responses.
     if (this.#state !== 'kafka' || this.#isEnding) return;
     this.#splitter.push(bytes);
     this.#process();
   }
 
-  #detectProtocol(bytes: Buffer): void {
-    if (bytes.length === 0 || this.#isEnding) return;
+  /** Detects the protocol and handles the first bytes, unless the connection must still wait. */
+  #handleFirstBytes(): void {
+    const bytes = this.#firstBytes;
+    if (bytes === undefined || bytes.length === 0 || this.#isEnding || this.#state !== 'sniffing') return;
     const protocol = detectProtocol(bytes[0]!);
+    if (this.#unmuteTimer !== undefined || !this.#hasRoomForLogin(protocol)) {
+      this.#setPaused(bytes.length > maxBytesBeforePause);
+      this.#updateAdmission();
+      return;
+    }
+    this.#firstBytes = undefined;
+    this.#startProtocol(protocol, bytes);
+    this.#receiveFrames(bytes);
+  }
+
+  /** Reserves the memory for the handshake or the login, if the connection needs one. Returns false if the connection must wait. */
+  #hasRoomForLogin(protocol: WireProtocol): boolean {
+    if (this.#isQueued) return false;
+    if (this.#tls !== 'none' || this.admission.isLoggingIn) return true;
+    const startsTls = protocol === 'tls' && this.#owner.tls !== undefined;
+    if (!startsTls && (usesTls(this.listener) || !requiresLogin(this.listener))) return true;
+    if (startsTls) this.admission.transport = 'TLS handshake';
+    this.#isQueued = !this.admission.startLogin(() => {
+      const start = () => {
+        this.#isQueued = false;
+        this.#handleFirstBytes();
+      };
+      if (this.#owner.clock.scheduler.admit(start)) start();
+    });
+    return !this.#isQueued;
+  }
+
+  #startProtocol(protocol: WireProtocol, bytes: Buffer): void {
     const { tls, allowsPlaintext } = this.#owner;
     if (allowsPlaintext && usesTls(this.listener) && this.#tls === 'none' && protocol !== 'tls') {
       this.listener = { name: this.listener.name, protocol: 'PLAINTEXT' };
@@ -398,12 +449,16 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #startTls(tls: ListenerTls, bytes: Buffer): void {
     this.#tls = 'handshake';
-    this.admission.usesTls = true;
-    this.#updateAdmission();
     const onSecure = () => {
       this.#tls = 'complete';
-      if (this.#identifyByCertificate()) this.#updateAdmission();
-      else this.destroy();
+      this.admission.transport = 'TLS';
+      this.admission.certificateBytes = certificateExpansion * (this.#connection.untrustedCertificateBytes ?? 0);
+      this.admission.advance();
+      if (!this.#identifyByCertificate()) return this.destroy();
+      this.#setPaused(false);
+      this.#updateAdmission();
+      // The login needs less memory than the handshake, so another login may fit now.
+      this.#owner.memory.unauthenticated.startLogins();
     };
     if (!this.#isEnding && !this.#connection.startTls(tls.server, bytes, onSecure)) this.destroy();
   }
@@ -463,7 +518,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   /** Whether to stop reading, because received bytes cannot be handled yet. */
   #mustPause(): boolean {
     const { bufferedBytes } = this.#splitter;
-    return (this.#isAtLimit() && bufferedBytes > 0) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
+    const maxBytes = this.admission.isAuthenticated ? 0 : maxBytesBeforePause;
+    return (this.#isAtLimit() && bufferedBytes > maxBytes) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
   }
 
   /**
@@ -542,7 +598,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#deferred = undefined;
     this.#timeouts.endRequest();
     const isBeforeLogin = this.#awaitsLogin();
-    if (isBeforeLogin) this.#loginRequestBytes += frame.length;
+    if (isBeforeLogin) {
+      this.#loginRequestBytes += frame.length;
+      this.admission.advance();
+    }
     let response: ResponseOrPromise;
     try {
       response = this.#owner.handleRequest(frame, this, hold);
@@ -569,17 +628,20 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * Moves the memory reservations of the current request to `hold`. A small frame has no reservation yet, so this method charges its bytes
-   * if the request is still in progress.
+   * Moves the memory reservations of the current request to `hold`. A small request has no reservation yet, so this method charges it if it
+   * is still in progress.
    */
   #charge(hold: HeldRequest, frame: Buffer, isInProgress: boolean): void {
     const reservedBytes = this.#request?.take() ?? 0;
     const decodedBytes = this.#decoded?.start() ?? 0;
     const frameBytes = reservedBytes || (isInProgress ? frame.length : 0);
     if (frameBytes + decodedBytes === 0) return;
-    const { requests } = this.#memory;
+    const { requests, waiting } = this.#memory;
+    const waitingBytes = isInProgress ? requestObjectBytes + this.#smallDecodedBytes : 0;
     requests.add(frameBytes - reservedBytes);
-    hold.start({ requests, frameBytes, ownFrame: reservedBytes > 0 ? frame : undefined, decoded: this.#decoded, decodedBytes });
+    waiting.add(waitingBytes);
+    const ownFrame = reservedBytes > 0 ? frame : undefined;
+    hold.start({ requests, frameBytes, ownFrame, decoded: this.#decoded, decodedBytes, waiting, waitingBytes });
   }
 
   #handleRequestError(error: unknown): 'close' {
@@ -633,6 +695,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #end(): void {
     this.#state = 'ending';
     this.#splitter.clear();
+    this.#firstBytes = undefined;
     this.#releaseReservation();
     // Keep reading, to detect when the client closes the connection.
     this.#setPaused(false);

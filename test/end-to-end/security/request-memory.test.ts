@@ -3,6 +3,7 @@ import kafkajs from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { Broker } from '#broker';
 import { memoryDisk } from '#platform';
+import { createTopics } from '#protocol/apis/create-topics.ts';
 import { fetch } from '#protocol/apis/fetch.ts';
 import { joinGroup } from '#protocol/apis/join-group.ts';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
@@ -66,6 +67,29 @@ test('if a request has too many array elements to fit in memory, its connection 
   await expect(fetchFrom(99_000)).rejects.toThrow('closed');
 
   expect(lines.join('\n')).toMatch(/more than 10666 list elements\. Split the request, or raise memory\.max\.bytes/);
+});
+
+test('small requests that wait are charged, and long polls end early when these have used up their memory', async () => {
+  const { address, memory, write } = await start();
+  const poll = (count: number) => {
+    const partitions = Array.from({ length: count }, (_, partition) => ({ partition, fetchOffset: 0n, partitionMaxBytes: 1 }));
+    return createClient().send(
+      address,
+      fetch,
+      { maxWaitMs: 600_000, minBytes: 1, topics: [{ topic: 'empty', partitions }] },
+      { maxVersion: 12 },
+    );
+  };
+  await createClient().send(address, createTopics, {
+    topics: [{ name: 'empty', numPartitions: 200, replicationFactor: 1, assignments: [], configs: [] }],
+  });
+  poll(1).catch(() => {});
+  await until(() => memory.waiting.usedBytes > 0);
+
+  const polls = Array.from({ length: 100 }, () => poll(200));
+
+  expect((await Promise.any(polls)).responses[0]!.partitions[0]!.errorCode).toBe('NONE');
+  expect(await write(1)).toHaveLength(1);
 });
 
 test('Fetch, JoinGroup and SyncGroup requests use none of the request memory while they wait', async () => {

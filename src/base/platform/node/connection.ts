@@ -20,6 +20,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   readonly lookup: HostLookup | undefined;
   readonly sendsFiles = true;
   peerCertificate: PeerCertificate | undefined;
+  untrustedCertificateBytes = 0;
   /** The current socket. {@link startTls} replaces it with the TLS socket. */
   #socket: Socket;
   /** Direction and address of the connection, for error messages. */
@@ -136,7 +137,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean {
     const socket = this.#release(unread);
     server.accept(socket, {
-      onSecure: (secured, certificate) => {
+      onSecure: (secured, certificate, untrustedBytes) => {
+        this.untrustedCertificateBytes = untrustedBytes;
         this.peerCertificate = certificate;
         this.#socket = secured;
         this.#listen(secured);

@@ -4,12 +4,21 @@ import { NetworkError } from '../network-errors.ts';
 import type { PeerCertificate, ServerTls } from '../tls.ts';
 import { errorCode } from './disk-error.ts';
 import { subjectOf } from './distinguished-name.ts';
+import { setTimeout } from './optimizations/real-timers.ts';
 import { createNodeTlsServer } from './tls-options.ts';
+
+/** Maximum bytes of an unfinished handshake. OpenSSL would accept messages of 128 KiB. Java also limits a message to 32 KiB. */
+const maxHandshakeBytes = 32 * 1024;
+/** Node has no event for the bytes of a handshake, so their number is read at this interval. */
+const sizeCheckIntervalMs = 100;
 
 /** A TLS handshake that a {@link TlsServer} performs. */
 export interface Handshake {
-  /** @param certificate the verified certificate of the client; undefined if it has none */
-  onSecure(socket: tls.TLSSocket, certificate: PeerCertificate | undefined): void;
+  /**
+   * @param certificate the verified certificate of the client; undefined if it has none
+   * @param untrustedBytes upper bound for the size of the client's certificates, if they are not trusted. Otherwise 0
+   */
+  onSecure(socket: tls.TLSSocket, certificate: PeerCertificate | undefined, untrustedBytes: number): void;
   /** Called once if the handshake fails or the client disconnects. The socket is closed. */
   onFailed(error: NetworkError): void;
 }
@@ -40,6 +49,14 @@ export class TlsServer {
     // again afterwards, because a client may then close its side and still wait for responses.
     socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
+    const checkSize = (): void => {
+      if (!this.#handshakes.has(socket) || socket.destroyed) return;
+      if (socket.bytesRead <= maxHandshakeBytes) return void setTimeout(checkSize, sizeCheckIntervalMs).unref();
+      this.#handshakes.delete(socket);
+      handshake.onFailed(new NetworkError('EPROTO', `the client's greeting and certificates exceed ${maxHandshakeBytes} bytes`));
+      socket.destroy();
+    };
+    checkSize();
   }
 
   #createServer(settings: ServerTls): tls.Server {
@@ -49,10 +66,12 @@ export class TlsServer {
       socket.allowHalfOpen = true;
       const handshake = this.#takeHandshake(socket);
       const x509 = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
-      if (x509 === undefined || (!socket.authorized && clientAuth === 'optional')) {
-        handshake?.onSecure(socket, undefined);
+      if (x509 === undefined) {
+        handshake?.onSecure(socket, undefined, 0);
+      } else if (!socket.authorized && clientAuth === 'optional') {
+        handshake?.onSecure(socket, undefined, parentOf(socket).bytesRead);
       } else if (socket.authorized) {
-        handshake?.onSecure(socket, { distinguishedName: subjectOf(x509.raw), x509 });
+        handshake?.onSecure(socket, { distinguishedName: subjectOf(x509.raw), x509 }, 0);
       } else {
         handshake?.onFailed(explainFailure(socket, undefined));
         socket.destroy();
@@ -66,13 +85,16 @@ export class TlsServer {
   }
 
   #takeHandshake(socket: tls.TLSSocket): Handshake | undefined {
-    // Get the underlying socket of the TLS socket from the private property `_parent`, because Node has no public property for it. If
-    // `_parent` were missing, the connection would stay unusable.
-    const { _parent: parent } = socket as unknown as { _parent: object };
+    const parent = parentOf(socket);
     const handshake = this.#handshakes.get(parent);
     this.#handshakes.delete(parent);
     return handshake;
   }
+}
+
+/** Returns the underlying socket of a TLS socket. Node has no public property for it. Without `_parent`, no connection would work. */
+function parentOf(socket: tls.TLSSocket): Socket {
+  return (socket as unknown as { _parent: Socket })._parent;
 }
 
 const failures: readonly (readonly [pattern: RegExp, explanation: string])[] = [

@@ -3,18 +3,29 @@ import type { Socket } from 'node:net';
 import { type Clock, joinUnreadParts } from '#platform';
 import { connectionOf, type HttpConnection, type MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
+import { measureHead } from '../request/request-head.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
 /** Maximum number of requests of a connection that are handled at the same time, as for Kafka connections. */
 const maxRequestsInProgress = 5;
-/** Estimated memory of the objects of a request, and of one header, without their text. */
-const [requestBytes, headerBytes] = [4096, 32];
+/** Maximum time for which a closing connection reads the rest of a body, as `lingering_time` in nginx. */
+const maxLingerMs = 30_000;
 const endOfHeaders = Buffer.from('\r\n\r\n');
 /**
  * Minimum size of the slices that are passed to the HTTP parser. The input is split at empty lines. Without a minimum, a body with many
  * empty lines would be slow to parse. The value is small, so that a slice holds only a few requests.
  */
 const minSliceBytes = 128;
+
+const finishing = new WeakSet<IncomingMessage>();
+
+/**
+ * Lets a request get its response after the client has closed its side of the connection. Other requests end then, because a client that
+ * has left looks the same, and its long poll must not go on.
+ */
+export function finishAfterHalfClose(request: IncomingMessage): void {
+  finishing.add(request);
+}
 
 export interface PipelineOptions {
   readonly handle: RequestListener;
@@ -40,7 +51,7 @@ export class PipelinedRequests {
   #lastRequest: IncomingMessage | undefined;
   /** The response to the last request, until it was sent. */
   #lastResponse: ServerResponse | undefined;
-  /** Memory of the request data that was parsed since the connection was last idle. */
+  /** Bytes that were parsed since the connection was last idle, without the heads of the requests that have started. */
   #parsedBytes = 0;
   #isHeldBack = false;
   /**
@@ -60,6 +71,14 @@ export class PipelinedRequests {
     const [parse] = socket.listeners('data') as ((bytes: Buffer) => void)[];
     if (parse !== undefined) socket.off('data', parse).on('data', (bytes: Buffer) => this.#receive(bytes, parse));
     socket.once('close', () => void options.clock.nextTurn().then(() => this.#abort()));
+    // Node closes a connection with `destroySoon` after its last response, or with `end` if the stream is not a real socket.
+    const destroySoon = socket.destroySoon?.bind(socket) ?? (() => socket.end());
+    socket.destroySoon = () => this.#closeAfterBody(destroySoon);
+  }
+
+  /** Whether a request in progress must get its response, although the client has closed its side of the connection. */
+  get outlastsHalfClose(): boolean {
+    return this.#inProgress.some(({ req }) => finishing.has(req));
   }
 
   /** Whether the connection has requests that are being handled. */
@@ -89,7 +108,6 @@ export class PipelinedRequests {
     if (this.#lastResponse !== undefined) rememberOrder(request, this.#lastResponse);
     this.#lastRequest = request;
     this.#lastResponse = response;
-    this.#parsedBytes += requestBytes + request.rawHeaders.length * headerBytes;
     if (this.#waiting.length === 0 && this.#hasRoom()) this.#start(request, response);
     else this.#waiting.push([request, response]);
   }
@@ -145,13 +163,17 @@ export class PipelinedRequests {
   #hasRoom(): boolean {
     if (!this.isBusy) return true;
     const user = this.#connection === undefined ? '' : this.#connection.user;
-    return user !== undefined && this.#inProgress.length < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
+    if (user === undefined || this.#connection?.hasTooManyWaiting) return false;
+    return this.#inProgress.length < maxRequestsInProgress && !this.#options.memory.shareOf(user).isFull;
   }
 
   #start(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connection;
     this.#inProgress.push(response);
-    onResponseEnd(response, () => this.#end(response));
+    const { length, memoryBytes } = measureHead(request);
+    this.#parsedBytes = Math.max(0, this.#parsedBytes - length);
+    connection?.startRequest(memoryBytes);
+    onResponseEnd(response, () => this.#end(response, memoryBytes));
     // Wait one tick before counting the memory of the response. If the client is reading, the operating system has accepted the whole
     // response by then.
     if (connection !== undefined && connection.user === undefined)
@@ -170,13 +192,29 @@ export class PipelinedRequests {
     }
   }
 
-  #end(response: ServerResponse): void {
+  /**
+   * Closes the connection after its last response. If the client still sends a body that was rejected, reads and discards that body first.
+   * Otherwise, the client would get a connection reset instead of the response.
+   */
+  #closeAfterBody(close: () => void): void {
+    const request = this.#lastRequest;
+    if (request === undefined || request.complete || request.destroyed || this.#isMalformed) {
+      close();
+      return;
+    }
+    const timer = this.#options.clock.after(maxLingerMs, () => this.#socket.destroy());
+    this.#socket.once('close', () => timer.cancel()).end();
+    request.once('end', close).resume();
+  }
+
+  #end(response: ServerResponse, headBytes: number): void {
     this.#inProgress.splice(this.#inProgress.indexOf(response), 1);
     if (this.#lastResponse === response) {
       this.#lastResponse = undefined;
       if (this.#lastRequest?.complete) this.#lastRequest = undefined;
       this.#connection?.count((this.#parsedBytes = 0));
     }
+    this.#connection?.endRequest(headBytes);
     if (this.#socket.destroyed) return;
     while (this.#waiting.length > 0 && this.#hasRoom()) this.#start(...this.#waiting.shift()!);
     this.#resumeReading();
