@@ -149,9 +149,16 @@ spec:
                   - --insecure
                   - --noproxy
                   - '*'
+                  # Wait in short requests, because other probes may take the place of one that waits.
+                  - --retry
+                  - '1000'
+                  - --retry-delay
+                  - '1'
+                  - --retry-max-time
+                  - {{ max 1 (int .Values.safeToStopTimeoutSeconds) | quote }}
                   - --max-time
-                  - {{ add .Values.safeToStopTimeoutSeconds 10 | quote }}
-                  - {{ lower $scheme }}://localhost:9092/readyz/safe-to-stop?ignorePermanent=true&wait={{ int .Values.safeToStopTimeoutSeconds }}s
+                  - '15'
+                  - {{ lower $scheme }}://localhost:9092/readyz/safe-to-stop?ignorePermanent=true&wait={{ min 5 (int .Values.safeToStopTimeoutSeconds) }}s
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }

@@ -76,6 +76,7 @@ test.skipIf(!hasChromium)(
     await page.getByRole('link', { name: 'All routes' }).click();
 
     await page.waitForURL(`${base}/docs`);
+    expect(await page.locator('pre.command').first().textContent()).toContain(`curl ${base.replace('http://', '')}/v1`);
     expect(browser.errors).toEqual([]);
     expect(strayRequests).toEqual([]);
   },
@@ -91,13 +92,12 @@ test('the URLs in responses have the path prefix that the proxy tells the broker
 
   expect(created.headers.get('location')).toBe('/named/v1/topics/bills');
   expect(lines.headers.get('link')).toMatch(/^<\/named\/v1\/topics\/bills\/records\?/);
-  expect(browser.headers.get('location')).toBe('/named/console/');
+  expect(await browser.text()).toContain('<a href="console/">');
   expect(new URL(servers[0]!.url, `${base}/openapi.json`).href).toBe(`${base}/`);
   expect((await client.listTopics({ limit: 1 })).next).toMatch(/^\/named\/v1\/topics\?/);
   expect((await client.readRecordsPage({ topic: 'bills' })).next).toMatch(/^\/named\/v1\/topics\/bills\/records\?/);
   expect((await client.getServer()).links).toMatchObject({ topics: '/named/v1/topics', docs: '/named/docs' });
   expect(await (await fetch(base)).json()).toMatchObject({ api: '/named/v1' });
-  expect(await (await fetch(`${base}/docs`)).text()).toContain(`curl ${base.replace('http://', '')}/v1/topics`);
 });
 
 test('the interactive producer takes the URL of a proxy', async () => {

@@ -2,8 +2,10 @@ import type { FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { readHealth } from '#admin/health/read-health.ts';
 import { describeKind, describeTrouble, healthLevels, levelOf, type Problem, problemKinds, withoutNames } from '#metadata';
-import { sleep } from '#platform';
+import { sleep, waitUpTo } from '#platform';
 import { asSentence } from '#protocol';
+import { connectionOf } from '#transport';
+import type { MaybePromise } from '#util';
 import type { BrokerInfo } from '../backend.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { parseWait } from '../records/wait-parameter.ts';
@@ -11,6 +13,7 @@ import { originalApi } from '../route/apis.ts';
 import { notReadyError, type RouteContext, waitUntilReady } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { nullable, oneOf, text } from '../route/schemas.ts';
+import { maxWaitingProbes } from './waiting-probes.ts';
 
 /**
  * How long a health probe waits for other brokers. Kubernetes times out a probe after 1 s by default. A broker that has not responded in
@@ -20,8 +23,8 @@ const probeWaitMs = 200;
 const maxWaitMs = 600_000;
 const pollIntervalMs = 100;
 
-/** Load balancers and orchestrators use these routes, so they need no login and have no quota. */
-const healthCheck = { method: 'GET', api: originalApi, needsLogin: () => false, quota: 'exempt', worksWithoutController: true } as const;
+/** Load balancers and orchestrators use these routes, so they have no quota. They are `openRoutes`. */
+const healthCheck = { method: 'GET', api: originalApi, quota: 'exempt', worksWithoutController: true } as const;
 
 const wait = Type.Optional(text('identifier', { description: 'How long to wait for the status 200, such as `30s`. At most 10 minutes' }));
 
@@ -106,12 +109,13 @@ export const healthRoutes: readonly Route[] = [
     query: Type.Object({ wait }),
     response: Type.Object({ status: Type.String() }),
     async handle({ query }, context, request) {
-      await waitUntilPassed(query.wait, context, request, async () => {
+      const check = () => {
         const { ready, why } = context.server.readiness();
         if (!ready) return notReadyError(why);
         const lag = context.broker?.catchUp.explain();
         return lag === undefined ? undefined : new HttpProblem(503, 'NOT_READY', lag, { details: { status: 'catching-up' } });
-      });
+      };
+      await waitUntilPassed(query.wait, context, request, check);
       return { status: 'caught-up' };
     },
   }),
@@ -130,7 +134,8 @@ export const healthRoutes: readonly Route[] = [
     }),
     response: Type.Object({ status: Type.String() }),
     async handle({ query }, context, request) {
-      await waitUntilPassed(query.wait, context, request, () => checkSafeToStop(context, query.ignorePermanent ?? false));
+      const options = { ignoresPermanent: query.ignorePermanent ?? false, hasNames: maySeeTopicNames(context) };
+      await waitUntilPassed(query.wait, context, request, () => checkSafeToStop(context.broker, options));
       return { status: 'safe-to-stop' };
     },
   }),
@@ -160,11 +165,14 @@ function maySeeTopicNames({ caller }: RouteContext): boolean {
 }
 
 /** Checks whether this server can stop safely. A gateway stores nothing, so it can always stop. */
-async function checkSafeToStop(context: RouteContext, ignoresPermanent: boolean): Promise<HttpProblem | undefined> {
-  const obstacles = ((await context.broker?.findStopObstacles()) ?? []).filter(({ isPermanent }) => !(isPermanent && ignoresPermanent));
+async function checkSafeToStop(
+  broker: BrokerInfo | undefined,
+  { ignoresPermanent, hasNames }: { ignoresPermanent: boolean; hasNames: boolean },
+): Promise<HttpProblem | undefined> {
+  const obstacles = ((await broker?.findStopObstacles()) ?? []).filter(({ isPermanent }) => !(isPermanent && ignoresPermanent));
   if (obstacles.length === 0) return undefined;
   const reasons = obstacles.map(({ reason, partitions }) =>
-    partitions.length > 0 && maySeeTopicNames(context) ? `${reason} (${partitions.join(', ')})` : reason,
+    partitions.length > 0 && hasNames ? `${reason} (${partitions.join(', ')})` : reason,
   );
   const advice = obstacles.every(({ isPermanent }) => isPermanent)
     ? 'Waiting does not help. Add replicas or brokers, or accept the outage with ?ignorePermanent=true.'
@@ -174,16 +182,37 @@ async function checkSafeToStop(context: RouteContext, ignoresPermanent: boolean)
   });
 }
 
-/** Repeats a check until it finds no problem. @throws HttpProblem the last problem, after the time in `wait` */
+/**
+ * Repeats a check until it finds no problem. A probe without a login waits only while it has a place in `waitingProbes`.
+ * @throws HttpProblem the last problem, after the time in `wait`
+ */
 async function waitUntilPassed(
   wait: string | undefined,
-  { clock, closing }: RouteContext,
-  request: FastifyRequest,
-  check: () => Promise<HttpProblem | undefined>,
+  { clock, closing, waitingProbes }: RouteContext,
+  { socket }: FastifyRequest,
+  check: () => MaybePromise<HttpProblem | undefined>,
 ): Promise<void> {
   const deadline = clock.monotonic() + Math.min(parseWait(wait ?? 0), maxWaitMs);
-  for (let problem = await check(); problem !== undefined; problem = await check()) {
-    if (clock.monotonic() >= deadline || closing.aborted || request.socket.destroyed) throw problem;
-    await sleep(clock, pollIntervalMs);
+  let outcome = check();
+  // Take no place if the answer is known, so that the probes of a load balancer never depend on the others.
+  if (outcome === undefined) return;
+  if (outcome instanceof HttpProblem && wait === undefined) throw outcome;
+  const place = waitingProbes?.enter(connectionOf(socket)!.remote.host);
+  try {
+    for (; ; outcome = check()) {
+      // Stop waiting for the check too, because it can take seconds.
+      if (place !== undefined) await waitUpTo(clock, maxWaitMs, Promise.resolve(outcome), place.signal);
+      if (place?.signal.aborted) throw tooManyProbesError();
+      const problem = await outcome;
+      if (problem === undefined) return;
+      if (clock.monotonic() >= deadline || closing.aborted || socket.destroyed) throw problem;
+      await sleep(clock, pollIntervalMs, place?.signal);
+    }
+  } finally {
+    place?.leave();
   }
+}
+
+function tooManyProbesError(): HttpProblem {
+  return new HttpProblem(503, 'OVERLOADED', `More than ${maxWaitingProbes} probes without a login are waiting. Retry, or log in.`);
 }

@@ -3,6 +3,7 @@ import { gzip } from 'node:zlib';
 import Type from 'typebox';
 import { HttpProblem } from '../errors/problem.ts';
 import { linkToRoot } from '../request/reverse-proxy.ts';
+import { sendPrepared } from '../request/send-prepared.ts';
 import { staticPage } from '../route/apis.ts';
 import { type Route, rawRoute } from '../route/route.ts';
 import { text } from '../route/schemas.ts';
@@ -32,9 +33,14 @@ function contentSecurityPolicy(brokers: readonly BrokerAddress[]): string {
 /** Files whose name contains a hash of their content never change. */
 const immutable = 'public, max-age=31536000, immutable';
 
+/** No view has more segments in its path. The limit keeps the relative links in its page short. */
+const maxPathSegments = 10;
+
 const compress = promisify(gzip);
 
 interface ServedFile extends ConsoleFile {
+  /** The encoded text, after the first request for it. */
+  bytes?: Buffer;
   /** The compressed text, after the first request for it. */
   compressed?: Promise<Buffer>;
 }
@@ -54,7 +60,7 @@ export const consoleRoutes: readonly Route[] = [
     id: 'openConsole',
     path: '/console',
     summary: 'The web console',
-    handle: async (_, _context, request, reply) => reply.redirect(`${linkToRoot(request)}console/`),
+    handle: async (_, _context, _request, reply) => reply.redirect('./console/'),
   }),
   rawRoute({
     ...staticPage,
@@ -68,18 +74,20 @@ export const consoleRoutes: readonly Route[] = [
       // Serve index.html for paths that are views of the console instead of files, such as /console/topics/orders.
       const isFile = path.startsWith('assets/') || loaded.has(path);
       const file = loaded.get(isFile ? path : 'index.html');
-      if (file === undefined) throw new HttpProblem(404, 'NOT_FOUND', `The console has no file ${path}.`);
+      const [requested = ''] = request.url.split('?', 1);
+      if (file === undefined || requested.split('/').length > maxPathSegments)
+        throw new HttpProblem(404, 'NOT_FOUND', 'The console has no such file or view.');
       reply.header('content-type', file.type).header('cache-control', path.startsWith('assets/') ? immutable : 'no-cache');
       if (file.type.startsWith('text/html')) {
         const brokers = brokerAddresses(context, headers.host ?? '', context.client.local);
         reply.headers({ 'content-security-policy': contentSecurityPolicy(brokers), 'referrer-policy': 'no-referrer' });
         // Rewrite the links in the page. They are relative to /console/, but the page is also served at the path of each view.
-        return reply.send(file.text.replaceAll('="./', `="${linkToRoot(request)}console/`));
+        return reply.send(file.text.replaceAll('="./', `="${linkToRoot(requested)}console/`));
       }
       reply.header('vary', 'accept-encoding');
-      if (!/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) return reply.send(file.text);
+      if (!/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) return sendPrepared(reply, (file.bytes ??= Buffer.from(file.text)));
       file.compressed ??= compress(file.text);
-      return reply.header('content-encoding', 'gzip').send(await file.compressed);
+      return sendPrepared(reply.header('content-encoding', 'gzip'), await file.compressed);
     },
   }),
 ];

@@ -1,6 +1,7 @@
+import { hash } from 'node:crypto';
 import { describeError, errorCodes } from '../errors/descriptions.ts';
 import type { JsonSchema } from '../route/json-schema.ts';
-import { exampleCommand } from './example-command.ts';
+import { exampleCommand, exampleServer } from './example-command.ts';
 import type { OpenApiDocument, Operation, Parameter } from './openapi.ts';
 import { printType } from './print-type.ts';
 
@@ -16,6 +17,21 @@ export interface UnversionedRoute {
 
 /** CSS classes of the badges for HTTP methods. Read-only methods have no class. */
 const methodClasses: Readonly<Record<string, string>> = { POST: 'good', PUT: 'warning', PATCH: 'warning', DELETE: 'bad' };
+
+/**
+ * Puts the address that the reader has used into the example commands, if it is safe to paste into a shell. The server cannot do that,
+ * because all readers get the same page.
+ */
+export const pageScript = String.raw`
+const server = document.querySelector('.brand').href.replace(/^http:\/\/|\/console\/$/g, '');
+if (/^[\w.:/[\]%~@-]+$/.test(server))
+  for (const pre of document.querySelectorAll('pre.command')) pre.textContent = pre.textContent.replace('${exampleServer}', server);
+`;
+
+/** Returns the directive of a Content-Security-Policy that allows only this inline script. */
+export function allowScript(script: string): string {
+  return `script-src 'sha256-${hash('sha256', script, 'base64')}'`;
+}
 
 /** Renders the page with all routes. */
 export function renderRoutesPage(
@@ -86,7 +102,7 @@ function page(path: keyof typeof pageLinks, title: string, navigation: string, .
 <link rel="stylesheet" href="/console/docs.css"><link rel="icon" href="/console/icon.svg" type="image/svg+xml"></head>
 <body class="shell"><a class="skip-link" href="#content">Skip to content</a>
 <header class="sidebar"><a class="brand" href="/console/">kafka-lite-cluster</a><nav aria-label="Pages">${links.join('')}</nav>${navigation}</header>
-<main id="content"><h1>${title}</h1>${content.join('')}</main></body></html>
+<main id="content"><h1>${title}</h1>${content.join('')}</main><script>${pageScript}</script></body></html>
 `;
 }
 
@@ -113,7 +129,7 @@ function renderRoute({ method, path, operation }: { method: string; path: string
     renderText(`${summary}.`),
     description === undefined ? '' : renderText(description),
     parameters.length === 0 ? '' : frame(parameters.map(renderParameter)),
-    `<pre>${escapeHtml(exampleCommand(method, path, operation, schemas))}</pre>`,
+    `<pre class="command">${escapeHtml(exampleCommand(method, path, operation, schemas))}</pre>`,
     ...bodies,
     '</article>',
   ].join('');

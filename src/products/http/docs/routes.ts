@@ -1,15 +1,17 @@
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply } from 'fastify';
+import { jsonContentType } from '../errors/problem-format.ts';
 import { registryApi } from '../registry/registry-api.ts';
-import { baseUrlOf, linkToRoot } from '../request/reverse-proxy.ts';
+import { linkToRoot } from '../request/reverse-proxy.ts';
+import { sendPrepared } from '../request/send-prepared.ts';
 import { staticPage } from '../route/apis.ts';
 import { type Route, rawRoute } from '../route/route.ts';
-import { exampleServer } from './example-command.ts';
 import { createOpenApiDocument } from './openapi.ts';
-import { renderErrorsPage, renderRoutesPage } from './pages.ts';
+import { allowScript, pageScript, renderErrorsPage, renderRoutesPage } from './pages.ts';
 
-/** The pages contain no scripts, and no other page can embed them. */
+/** The pages contain one script, and no other page can embed them. */
 const contentSecurityPolicy = [
   "default-src 'none'",
+  allowScript(pageScript),
   "style-src 'self'",
   "img-src 'self'",
   "base-uri 'none'",
@@ -23,27 +25,36 @@ const contentSecurityPolicy = [
  */
 export function documentationRoutes(routes: () => readonly Route[]): Route[] {
   const document = lazy(() => createOpenApiDocument(routes()));
-  const openapi = lazy(() => JSON.stringify(document()));
+  const openapi = lazy(() => Buffer.from(JSON.stringify(document())));
   const routesPage = lazy(() =>
-    renderRoutesPage(
-      document(),
-      routes().filter(({ tag, api }) => tag === undefined && api !== registryApi),
-      routes().filter(({ api }) => api === registryApi),
+    preparePage(
+      '/docs',
+      renderRoutesPage(
+        document(),
+        routes().filter(({ tag, api }) => tag === undefined && api !== registryApi),
+        routes().filter(({ api }) => api === registryApi),
+      ),
     ),
   );
-  const errorsPage = lazy(renderErrorsPage);
+  const errorsPage = lazy(() => preparePage('/docs/errors', renderErrorsPage()));
   return [
-    rawRoute({ ...staticPage, id: 'getOpenApi', path: '/openapi.json', summary: 'The OpenAPI document', handle: async () => openapi() }),
+    rawRoute({
+      ...staticPage,
+      id: 'getOpenApi',
+      path: '/openapi.json',
+      summary: 'The OpenAPI document',
+      handle: async (_, _context, _request, reply) => sendPrepared(reply.header('content-type', jsonContentType), openapi()),
+    }),
     rawRoute({
       ...staticPage,
       id: 'getDocs',
       path: '/docs',
       summary: 'This page',
-      async handle(_, { clock }, request, reply) {
+      async handle(_, { clock }, _request, reply) {
         document();
         // Pause, so that other requests can run between the two slow steps.
         await clock.scheduler.pause();
-        return sendPage(request, reply, routesPage());
+        return sendPage(reply, routesPage());
       },
     }),
     rawRoute({
@@ -51,17 +62,21 @@ export function documentationRoutes(routes: () => readonly Route[]): Route[] {
       id: 'getErrorDocs',
       path: '/docs/errors',
       summary: 'The error codes of `/v1`',
-      handle: async (_, _context, request, reply) => sendPage(request, reply, errorsPage()),
+      handle: async (_, _context, _request, reply) => sendPage(reply, errorsPage()),
     }),
   ];
 }
 
-/** Sends a documentation page. Its example commands and links get the server address that the reader has used. */
-function sendPage(request: FastifyRequest, reply: FastifyReply, html: string): FastifyReply {
-  const server = baseUrlOf(request)?.replace(/^http:\/\//, '') ?? exampleServer;
-  return reply
-    .headers({ 'content-type': 'text/html; charset=utf-8', 'content-security-policy': contentSecurityPolicy })
-    .send(html.replaceAll(exampleServer, server).replaceAll('href="/', `href="${linkToRoot(request)}`));
+/** Makes the links of a page relative, so that they also work behind a proxy. */
+function preparePage(path: string, html: string): Buffer {
+  return Buffer.from(html.replaceAll('href="/', `href="${linkToRoot(path)}`));
+}
+
+function sendPage(reply: FastifyReply, page: Buffer): FastifyReply {
+  return sendPrepared(
+    reply.headers({ 'content-type': 'text/html; charset=utf-8', 'content-security-policy': contentSecurityPolicy }),
+    page,
+  );
 }
 
 function lazy<T>(create: () => T): () => T {

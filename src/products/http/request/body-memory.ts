@@ -5,6 +5,7 @@ import { connectionOf, type MemoryAccount } from '#transport';
 import { Semaphore } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { encodeInSteps, lengthOf } from '../json.ts';
+import { lacksLogin } from '../security/authentication.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
 import { isNdjson } from './media-type.ts';
 import { onResponseEnd } from './response-end.ts';
@@ -149,9 +150,10 @@ function waitForMemory(share: MemoryAccount, bytes: number, { clock, limits }: O
  * Returns the user whose memory share a response counts towards. Undefined on an unauthenticated connection, whose memory is counted
  * separately.
  */
-function payerOf({ route, headers, login, socket }: FastifyRequest): string | undefined {
+function payerOf(request: FastifyRequest): string | undefined {
+  const { login, socket } = request;
   const connection = connectionOf(socket);
-  const hasOwnLogin = connection === undefined || (login !== undefined && route?.needsLogin?.(headers) !== false);
+  const hasOwnLogin = connection === undefined || (login !== undefined && !lacksLogin(request));
   return hasOwnLogin ? (login?.principal.name ?? '') : connection.user;
 }
 

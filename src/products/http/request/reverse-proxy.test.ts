@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { NodeClock, silentLogger } from '#platform';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
-import { baseUrlOf, linkToRoot, pathPrefixOf } from './reverse-proxy.ts';
+import { linkToRoot, pathPrefixOf } from './reverse-proxy.ts';
 
 test.each([
   ['/kafka', '/kafka'],
@@ -26,14 +26,7 @@ test.each([
   '/console/groups/a%2Fb/',
   '/docs/errors?a=/b',
 ])('links on the page %s work behind a proxy that does not report its path prefix', (url) => {
-  expect(new URL(linkToRoot({ url, protocol: 'http', headers: {} }), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
-});
-
-test("the base URL comes from the proxy's headers, unless they contain an invalid host", () => {
-  const headers = { host: 'broker:8080', 'x-forwarded-proto': 'https', 'x-forwarded-prefix': '/kafka' };
-  const urlFor = (host: string) => baseUrlOf({ url: '/', protocol: 'http', headers: { ...headers, 'x-forwarded-host': host } });
-
-  expect([urlFor('example.org, inner'), urlFor('a;reboot')]).toEqual(['https://example.org/kafka', undefined]);
+  expect(new URL(linkToRoot(url), `http://proxy/tools/kafka${url}`).pathname).toBe('/tools/kafka/');
 });
 
 describe('behind a proxy that replaces the Host header', () => {

@@ -1,6 +1,8 @@
+import { runInNewContext } from 'node:vm';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createHttpListener, type HttpListener } from '#http';
 import { NodeClock, silentLogger } from '#platform';
+import { pageScript } from '../docs/pages.ts';
 import { routes } from '../route-table.ts';
 import { FakeBackend } from '../testing.ts';
 
@@ -33,12 +35,14 @@ describe('routes in /v1', () => {
     });
   });
 
-  test.each(['/docs', '/docs/errors'])('%s is a page without scripts', async (url) => {
+  test.each(['/docs', '/docs/errors'])('%s is a page with one fixed script', async (url) => {
     const { headers, body } = await listener.inject({ url, headers: { host: 'localhost' } });
 
     expect(headers['content-type']).toBe('text/html; charset=utf-8');
-    expect(headers['content-security-policy']).toMatch(/^default-src 'none'; style-src 'self'; img-src 'self'; base-uri/);
-    expect(body).not.toMatch(/<script| style=| on\w+=/);
+    expect(headers['content-security-policy']).toMatch(
+      /^default-src 'none'; script-src 'sha256-[^']+'; style-src 'self'; img-src 'self'; base-uri/,
+    );
+    expect(body.replace(`<script>${pageScript}</script>`, '')).not.toMatch(/<script| style=| on\w+=/);
   });
 
   test('/docs describes every route, and links each error to its description', async () => {
@@ -60,8 +64,14 @@ describe('routes in /v1', () => {
     ['[::1]:9092', 'curl [::1]:9092/v1/topics'],
     ['$(id).localhost', 'curl localhost:8080/v1/topics'],
     ['<b>.localhost', 'curl localhost:8080/v1/topics'],
-  ])('with the Host header %s, the examples in /docs start with %s', async (host, command) => {
-    expect((await listener.inject({ url: '/docs', headers: { host } })).body).toContain(`<pre>${command}</pre>`);
+  ])('at the address %s, the examples in /docs start with %s', (host, command) => {
+    const pre = { textContent: 'curl localhost:8080/v1/topics' };
+
+    runInNewContext(pageScript, {
+      document: { querySelector: () => ({ href: `http://${host}/console/` }), querySelectorAll: () => [pre] },
+    });
+
+    expect(pre.textContent).toBe(command);
   });
 
   test('/openapi.json returns the OpenAPI document', async () => {

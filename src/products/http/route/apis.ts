@@ -38,7 +38,6 @@ export const v1Api: Api = {
 export const staticPage = {
   method: 'GET',
   api: { ...v1Api, ignoresUnknownKeys: true },
-  needsLogin: () => false,
   worksWithoutController: true,
   responses: {},
 } as const;

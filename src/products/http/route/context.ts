@@ -5,6 +5,7 @@ import type { AclOperation, Resource } from '#protocol';
 import { metadata } from '#protocol/apis/metadata.ts';
 import type { CallerIdentity, MemoryAccount } from '#transport';
 import type { BrokerInfo, ClusterAccess, HttpBackend } from '../backend.ts';
+import type { WaitingProbes } from '../cluster/waiting-probes.ts';
 import type { ClusterControls } from '../cluster-controls.ts';
 import { HttpProblem, httpProblemOfErrorCode, httpProblemOfException } from '../errors/problem.ts';
 import type { MessageProducer } from '../records/message-producer.ts';
@@ -57,6 +58,8 @@ export interface RouteContext {
   readonly tickets: Tickets;
   /** Whether this port checks the passwords and tokens of clients. */
   readonly acceptsLogins: boolean;
+  /** Limits how many probes wait. Undefined if the request has a login, or needs none. */
+  readonly waitingProbes: WaitingProbes | undefined;
   /** Controls that inject faults into brokers. Undefined if the broker was started with the command `broker`. */
   readonly controls: ClusterControls | undefined;
   readonly registries: Registries;

@@ -30,8 +30,6 @@ interface RouteDescription {
   readonly isExperimental?: true;
   /** Set for a POST route that only reads, so that it also works in read-only mode. */
   readonly changesNothing?: true;
-  /** Whether this request needs a login. By default, it does if the port requires logins. */
-  needsLogin?(headers: IncomingHttpHeaders): boolean;
   /**
    * Whether `?ticket=` can replace the Authorization header. Such a route must do nothing but read the topics that its `topic` parameters
    * name.

@@ -6,6 +6,7 @@ import type { ClientLogins } from '#security';
 import { anonymous, connectionOf, expiringLogin, type HttpConnection, type LiveLogin, permanentLogin, usesSasl } from '#transport';
 import { HttpProblem, httpProblemOfErrorCode } from '../errors/problem.ts';
 import { ticketExpiryOf } from './accept-tickets.ts';
+import { checkOpenRequest, loginRuleOf } from './open-routes.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -33,26 +34,46 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
   application.decorateRequest('login');
   application.addHook('onRequest', (request, _reply, done) => {
     const connection = connectionOf(request.socket);
-    request.login = connection === undefined || connection.ownLogin !== undefined ? anonymousLogin : missingLogin;
-    if (connection === undefined || request.route?.needsLogin?.(request.headers) === false) {
-      done();
-      return;
-    }
+    const defaultLogin = connection === undefined || connection.ownLogin !== undefined ? anonymousLogin : missingLogin;
+    request.login = defaultLogin;
+    const rule = loginRuleOf(request);
+    const reject = (error: unknown): void => {
+      request.login = defaultLogin;
+      // Serve a probe even if its login fails. It must also work while the broker cannot check passwords, or has no room for a connection.
+      done(rule === 'optional' ? undefined : toProblem(error, request.headers));
+    };
     const ticketExpiresAt = ticketExpiryOf(request);
     const identify = (login: LiveLogin): void => {
       request.login = ticketExpiresAt === undefined ? login : expiringLogin(login, 'ticket', ticketExpiresAt, clock);
       const reason = request.login.whyInvalid();
-      if (reason !== undefined) done(loginRequired(reason, request.headers));
-      else done(connection.logIn(login) ? undefined : noPlaceError());
+      if (reason !== undefined) reject(loginRequired(reason, request.headers));
+      else if (connection!.logIn(login)) done();
+      else reject(noPlaceError());
     };
     try {
-      const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
-      if (login instanceof Promise) login.then(identify, (error: unknown) => done(toProblem(error, request.headers)));
-      else identify(login);
+      if (rule !== 'required' && defaultLogin === missingLogin) checkOpenRequest(request);
     } catch (error) {
       done(error as Error);
+      return;
+    }
+    const hasCredentials = request.headers.authorization !== undefined || connection?.listener.protocol === 'SSL';
+    if (connection === undefined || rule === 'ignored' || (rule === 'optional' && !hasCredentials)) {
+      done();
+      return;
+    }
+    try {
+      const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
+      if (login instanceof Promise) login.then(identify, reject);
+      else identify(login);
+    } catch (error) {
+      reject(error);
     }
   });
+}
+
+/** Whether a request for an open route has no login, although its port has logins. */
+export function lacksLogin({ login }: FastifyRequest): boolean {
+  return login === missingLogin;
 }
 
 /** Whether the port of a request checks passwords and tokens. */

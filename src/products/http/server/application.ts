@@ -116,10 +116,10 @@ function problemOf(error: Error & { code?: string }, { route, headers }: Fastify
 }
 
 /**
- * Converts Fastify's error for an invalid URL to an HTTP error. For a name that is too long, Fastify's own message would repeat the whole
- * path and omit the limit.
+ * Converts Fastify's error for an invalid URL to an HTTP error. Fastify's own messages would repeat the whole path, even before the login.
  */
 function problemOfUrl(error: Error & { code?: string }, log: Logger): HttpProblem {
+  if (error.code === 'FST_ERR_BAD_URL') return new HttpProblem(400, 'INVALID_REQUEST', 'The path is not valid percent-encoded UTF-8.');
   if (error.code !== 'FST_ERR_MAX_PARAM_LENGTH') return toHttpProblem(error, log);
   return new HttpProblem(414, 'INVALID_REQUEST', `A name in the path is longer than ${maxParamLength} characters.`);
 }

@@ -3,13 +3,11 @@ import type { Socket } from 'node:net';
 import { connectionOf } from '#transport';
 import { HttpProblem } from '../errors/problem.ts';
 import { type ProblemFormat, securityHeaders } from '../errors/problem-format.ts';
+import { headLimits } from '../request/request-head.ts';
 import { hasStreamedBody } from '../request/streamed-bodies.ts';
 import { apiOfUrl } from '../route-table.ts';
 import type { HttpLimits } from './http-limits.ts';
 import { PipelinedRequests, type PipelineOptions } from './pipelined-requests.ts';
-
-/** Maximum size of the URL and the headers, as in nginx. A login proxy may send a token of 12 KiB twice: as a header and as a cookie. */
-const maxHeaderBytes = 32 * 1024;
 
 /** Creates the HTTP server. It does not listen on a port. Pass each socket to it with `server.emit('connection', socket)`. */
 export function createHttpServer(
@@ -20,7 +18,7 @@ export function createHttpServer(
   const addRequest: RequestListener = (request, response) => pipelines.get(request.socket)!.add(request, response);
   const server = createServer(
     {
-      maxHeaderSize: maxHeaderBytes,
+      maxHeaderSize: headLimits.bytes,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.requestTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
@@ -31,7 +29,14 @@ export function createHttpServer(
     },
     addRequest,
   );
-  server.on('connection', (socket) => pipelines.set(socket, new PipelinedRequests(socket, { handle, memory, clock })));
+  // Let Node drop all further headers while it parses. The request hooks then reject the request.
+  server.maxHeadersCount = headLimits.headers + 1;
+  server.on('connection', (socket) => {
+    const pipeline = new PipelinedRequests(socket, { handle, memory, clock });
+    pipelines.set(socket, pipeline);
+    // Node reads this undocumented setting in its own listener for the event. It has no setting per connection.
+    socket.prependListener('end', () => Object.assign(server, { httpAllowHalfOpen: pipeline.outlastsHalfClose }));
+  });
   server.setTimeout(limits.sendTimeoutMs, (socket) => {
     // Close only idle connections, and connections whose client does not read. Keep busy connections open, because a request may take
     // longer than the timeout.
@@ -82,7 +87,7 @@ function malformedRequestError(code: string | undefined): [status: string, probl
       new HttpProblem(
         431,
         'INVALID_REQUEST',
-        `The URL and the headers are larger than ${maxHeaderBytes} bytes. Send fewer cookies, or a smaller token.`,
+        `The URL and the headers exceed ${headLimits.bytes} bytes or ${headLimits.headers} headers. Send fewer cookies, or a smaller token.`,
       ),
     ];
   return ['400 Bad Request', new HttpProblem(400, 'INVALID_REQUEST', 'This is not a valid HTTP request.')];

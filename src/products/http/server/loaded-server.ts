@@ -7,6 +7,7 @@ import type { Address, Clock, Logger } from '#platform';
 import { type CallerIdentity, connectionOf, type LiveLogin, MemoryBudget } from '#transport';
 import { getOrInsert, Semaphore } from '#util';
 import type { BrokerInfo } from '../backend.ts';
+import { WaitingProbes } from '../cluster/waiting-probes.ts';
 import { MessageProducer } from '../records/message-producer.ts';
 import { TopicTails } from '../records/topic-tail.ts';
 import { Registries } from '../registry/registries.ts';
@@ -15,7 +16,7 @@ import { RequestBody } from '../request/request-body.ts';
 import type { RouteContext } from '../route/context.ts';
 import type { Route } from '../route/route.ts';
 import { DecodedMemory, DecodedResults } from '../schemas/decoded-memory.ts';
-import { acceptsLogins } from '../security/authentication.ts';
+import { acceptsLogins, lacksLogin } from '../security/authentication.ts';
 import { isBrokerOrigin } from '../security/broker-addresses.ts';
 import { CrossSiteGuard } from '../security/guard.ts';
 import { createLiveCaller } from '../security/live-caller.ts';
@@ -81,6 +82,7 @@ function createContextFactory(
   const bodies = { maxBytes: limits.bodyBytes, memory: new BodyMemory({ clock, limits }), parsing: new Semaphore(1), clock };
   const { broker } = backend;
   const decodedMemory = new DecodedMemory(memory);
+  const waitingProbes = new WaitingProbes();
   const registries = new Registries(broker, options.access?.schemaRegistry);
   const metrics = createLazyMetrics(broker, { http: times, clock, log });
   /**
@@ -126,6 +128,7 @@ function createContextFactory(
       log,
       tickets,
       acceptsLogins: acceptsLogins(request),
+      waitingProbes: lacksLogin(request) ? waitingProbes : undefined,
       controls,
       registries,
       audit: audit?.log,

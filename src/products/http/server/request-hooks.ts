@@ -9,6 +9,7 @@ import type { ClusterControls } from '../cluster-controls.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { securityHeaders } from '../errors/problem-format.ts';
 import { limitBodyMemory } from '../request/body-memory.ts';
+import { checkHead } from '../request/request-head.ts';
 import type { Api } from '../route/apis.ts';
 import type { Route } from '../route/route.ts';
 import { acceptTickets } from '../security/accept-tickets.ts';
@@ -19,6 +20,7 @@ import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from './client-quota.ts';
 import type { HttpLatencies } from './http-latencies.ts';
 import type { HttpLimits } from './http-limits.ts';
+import { finishAfterHalfClose } from './pipelined-requests.ts';
 
 const readMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
@@ -69,6 +71,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
   application.addHook('onRequest', (request, _reply, done) => {
     request.route = request.routeOptions.config.route;
     request.api = request.route?.api ?? apiOfUrl(request.url);
+    if (isWriteWithoutWait(request.route)) finishAfterHalfClose(request.raw);
     done();
   });
   if (gate !== undefined) application.addHook('onRequest', gate);
@@ -82,6 +85,7 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
     reply.headers(securityHeaders);
     let foreignOrigin: string | undefined;
     try {
+      checkHead(request.raw);
       if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
       if (bypassesLogins(request, options)) throw controllerListenerError();
       foreignOrigin = checkOrigin(request, reply);
@@ -129,6 +133,11 @@ function createOriginCheck({ clock, log, guard }: ApplicationOptions) {
       throw refusal;
     }
   };
+}
+
+/** Whether a route changes something, and responds without waiting for records. */
+function isWriteWithoutWait(route: Route | undefined): boolean {
+  return route !== undefined && route.method !== 'GET' && route.query?.properties['wait'] === undefined;
 }
 
 function bypassesLogins({ route, socket }: FastifyRequest, { isOnlyForBrokers }: ApplicationOptions): boolean {

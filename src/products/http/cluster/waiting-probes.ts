@@ -1,0 +1,32 @@
+import { networkOf } from '#platform';
+
+/** Maximum number of probes without a login that wait at the same time. */
+export const maxWaitingProbes = 16;
+
+/** The place of a probe that waits. */
+interface ProbeWait {
+  /** Aborts if the probe must respond now, because a newer probe needs its place. */
+  readonly signal: AbortSignal;
+  leave(): void;
+}
+
+/**
+ * Limits the probes that wait without a login. A new probe takes the place of the oldest probe from the client address with the most
+ * probes. So a stranger cannot keep the probe of an operator or a Kubernetes hook from waiting.
+ */
+export class WaitingProbes {
+  /** The client address of each probe, oldest first. */
+  readonly #sources = new Map<AbortController, string>();
+
+  enter(host: string): ProbeWait {
+    const own = new AbortController();
+    this.#sources.set(own, networkOf(host));
+    if (this.#sources.size > maxWaitingProbes) {
+      const groups = Map.groupBy(this.#sources.keys(), (probe) => this.#sources.get(probe));
+      const [oldest] = groups.values().reduce((largest, group) => (group.length > largest.length ? group : largest));
+      this.#sources.delete(oldest!);
+      oldest!.abort();
+    }
+    return { signal: own.signal, leave: () => this.#sources.delete(own) };
+  }
+}
