@@ -19,6 +19,7 @@ export default {
     // Programs that tests and benchmarks start.
     'benchmarks/{bare-event-server,build-bundle,embedded-process,load/bare-server,services/cluster-process}.ts',
     'simulator/mutants/set-up-file.ts',
+    'test/end-to-end/security/unauthenticated/measured-broker.ts',
     'test/campaigns/chaos/dial-through-links.ts',
     'test/campaigns/explore/node/program.ts',
     'test/campaigns/fuzz/event-loop-monitor.ts',

@@ -107,19 +107,28 @@ test('every source file, class and class member that is mentioned in docs/intern
   expect(missing).toEqual([]);
 });
 
-test('every rule in docs/internals/own-rules.md names an existing test or workload', () => {
-  const folders: Readonly<Record<string, string>> = { scenarios: 'simulator', transport: 'src/base' };
+test.each([
+  { page: 'docs/internals/own-rules.md', start: '', minRows: 60, otherFolder: 'src/engine' },
+  { page: 'docs/internals/security.md', start: '## A test for each promise', minRows: 15, otherFolder: 'src' },
+])('every rule or promise in $page names an existing test or workload', ({ page, start, minRows, otherFolder }) => {
+  const folders: Readonly<Record<string, string>> = {
+    scenarios: 'simulator',
+    transport: 'src/base',
+    platform: 'src/base',
+    ...(otherFolder === 'src' && { security: 'test/end-to-end' }),
+  };
+  const text = read(page).slice(read(page).indexOf(start));
   const exists = (cell: string) => {
     const [, workload] = /^workload `([\w-]+)`$/.exec(cell) ?? [];
     if (workload !== undefined) return existsSync(join(root, `simulator/workloads/${workload}-workload.ts`));
     const [, file, titles] = /^`([\w./-]+)`: "(.+)"$/.exec(cell) ?? [];
     if (file === undefined) return cell === 'no test stages it yet';
-    const path = `${folders[file.split('/')[0]!] ?? 'src/engine'}/${file}.test.ts`;
+    const path = `${folders[file.split('/')[0]!] ?? otherFolder}/${file}.test.ts`;
     return existsSync(join(root, path)) && titles!.split('", "').every((title) => read(path).includes(title));
   };
-  const lastCells = Array.from(read('docs/internals/own-rules.md').matchAll(/\| ([^|\n]*) \|$/gm), ([, cell]) => cell!);
+  const lastCells = Array.from(text.matchAll(/\| ([^|\n]*) \|$/gm), ([, cell]) => cell!);
 
-  expect(lastCells.length).toBeGreaterThan(60);
+  expect(lastCells.length).toBeGreaterThan(minRows);
   expect(lastCells.filter((cell) => cell !== 'test' && !exists(cell))).toEqual([]);
 });
 

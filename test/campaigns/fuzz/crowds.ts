@@ -18,7 +18,11 @@ function get(path: string, headers: Record<string, Value> = {}, query: Record<st
 /** Connections that never log in. They pipeline their requests, and read no response. */
 export function crowdWithoutLogin(random: SeededRandom): Step[] {
   const cookie = text(pick(random, [1, 30_000]));
+  const parameters = Object.fromEntries(Array.from({ length: pick(random, [500, 1_199, 6_000]) }, (_, index) => [index.toString(36), '']));
   const request = pick<Step>(random, [
+    get('/v1/topics', { authorization: wrongLogin }, parameters),
+    get('/readyz/safe-to-stop', {}, { ...parameters, wait: '60s' }),
+    get('/docs', { 'x-forwarded-host': text(15_000) }),
     get('/v1/topics', { authorization: wrongLogin, cookie }),
     get('/v1/topics', { authorization: `Basic ${btoa('nobody:wrong')}`, cookie }),
     get('/healthz', { cookie }),

@@ -1,0 +1,107 @@
+/** What a client without a login can make a broker hold: the largest and the most expanding inputs that the broker accepts in each state. */
+import { headLimits } from '#http/request/request-head.ts';
+import { openRequestLimits } from '#http/security/open-routes.ts';
+import { brokerMechanism, encodeRequest } from '#protocol';
+import { apiVersions } from '#protocol/apis/api-versions.ts';
+import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
+import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
+
+const KiB = 1024;
+const header = { correlationId: 1, clientId: null };
+const repeat = (count: number, itemOf: (name: string) => string) => Array.from({ length: count }, (_, index) => itemOf(index.toString(36)));
+/** Bytes that are not UTF-8. Each becomes a character of two bytes, which needs three bytes in a response. */
+const invalidText = (length: number) => '\xff'.repeat(length);
+const bytesOf = (text: string) => Buffer.from(text, 'latin1');
+
+/** A TLS greeting that announces its length, and lacks its last bytes. */
+export function unfinishedGreeting(length: number): Buffer {
+  const message = Buffer.alloc(length - 100);
+  message.writeUInt32BE(0x0100_0000 + length);
+  const records = [];
+  for (let start = 0; start < message.length; start += 16 * KiB) {
+    const content = message.subarray(start, start + 16 * KiB);
+    records.push(Buffer.from([0x16, 3, 1, content.length >> 8, content.length & 255]), content);
+  }
+  return Buffer.concat(records);
+}
+
+function login(mechanism: string, message: string): Buffer {
+  return Buffer.concat([
+    ...encodeRequest(saslHandshake, 1, header, { mechanism }),
+    ...encodeRequest(saslAuthenticate, 1, header, { authBytes: bytesOf(message) }),
+  ]);
+}
+
+const versions = Buffer.concat(encodeRequest(apiVersions, 0, header, {}));
+const longName = 'x'.repeat(32_000);
+const identity = { brokerId: 2, secret: 's'.repeat(32), address: { host: 'localhost', port: 1 } };
+const loginsOf = (count: number) => Object.fromEntries(repeat(count, (name) => name).map((name) => [name, name]));
+
+export const kafkaInputs: Readonly<Record<string, Buffer>> = {
+  'a request that is almost complete': login('PLAIN', 'x'.repeat(500 * KiB)).subarray(0, -1),
+  'ApiVersions with long names': Buffer.concat(
+    encodeRequest(apiVersions, 3, { ...header, clientId: longName }, { clientSoftwareName: longName, clientSoftwareVersion: longName }),
+  ),
+  'a wrong password': login('PLAIN', '\0guest\0wrong'),
+  'a wrong password with requests behind it': Buffer.concat([login('PLAIN', '\0guest\0wrong'), ...Array(30_000).fill(versions)]),
+  'a password of 15 KiB': login('PLAIN', `\0guest\0${invalidText(15 * KiB)}`),
+  'a password of 500 KiB': login('PLAIN', `\0guest\0${invalidText(500 * KiB)}`),
+  'a long SCRAM user': login('SCRAM-SHA-512', `n,,n=${invalidText(500 * KiB)},r=${'r'.repeat(1_000)}`),
+  'a long SCRAM nonce': login('SCRAM-SHA-512', `n,,n=guest,r=${invalidText(500 * KiB)}`),
+  'many SCRAM extensions': login('SCRAM-SHA-512', `n,,n=guest,r=nonce${',a=b'.repeat(120 * KiB)}`),
+  'a token of 500 KiB': login('OAUTHBEARER', `n,,\x01auth=Bearer ${'x'.repeat(500 * KiB)}\x01\x01`),
+  'a broker with many logins': login(brokerMechanism, JSON.stringify({ ...identity, logins: { ...loginsOf(35_000), TLS: 'PLAIN' } })),
+};
+
+/** The head of a request with the most headers, and a cookie that fills it. */
+function head(target: string, headers: readonly string[] = []): string {
+  const padding = repeat(headLimits.headers - headers.length - 2, (name) => `x-${name}: ${invalidText(20)}`);
+  const start = [`${target} HTTP/1.1`, 'Host: localhost', ...headers, ...padding].join('\r\n');
+  return `${start}\r\nCookie: ${invalidText(headLimits.bytes - start.length - 100)}\r\n\r\n`;
+}
+
+const wrongLogin = `Authorization: Basic ${btoa('guest:wrong')}`;
+const queryOf = (count: number) => repeat(count, (name) => `_${name}`).join('&');
+
+export const httpInputs: Readonly<Record<string, Buffer>> = {
+  'an incomplete head': bytesOf(head('GET /v1/topics').slice(0, -4)),
+  'an incomplete head of tiny headers': bytesOf(
+    `GET / HTTP/1.1\r\n${repeat(headLimits.headers, (name) => `${name}:${name}\r\n`).join('')}`,
+  ),
+  'a wrong password': bytesOf(`GET /v1/topics HTTP/1.1\r\nHost: localhost\r\n${wrongLogin}\r\n\r\n`),
+  'a wrong password with the most headers': bytesOf(head('GET /v1/topics', [wrongLogin])),
+  'a wrong password with the most parameters': bytesOf(
+    `GET /v1/topics?${queryOf(headLimits.queryParameters)} HTTP/1.1\r\nHost: localhost\r\n${wrongLogin}\r\n\r\n`,
+  ),
+  'a long wrong password': bytesOf(
+    `GET /v1/topics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic ${btoa(`guest:${invalidText(23 * KiB)}`)}\r\n\r\n`,
+  ),
+  'a wrong password with a body': bytesOf(head('POST /produce', [wrongLogin, 'Content-Length: 4000000']) + 'x'.repeat(600 * KiB)),
+  'a wrong password with tiny chunks': bytesOf(
+    head('POST /produce', [wrongLogin, 'Transfer-Encoding: chunked']) + '1\r\nx\r\n'.repeat(20_000),
+  ),
+};
+
+/** The largest request for an open route, a few times in a row. @param count enough for the responses to fill the kernel's buffers */
+function open(path: string, { query = '', headers = [] as string[], count = 3 } = {}): Buffer {
+  const url = `${path}?${query}&${queryOf(headLimits.queryParameters)}`.slice(0, openRequestLimits.urlLength);
+  const forwarded = [`X-Forwarded-Host: ${'h'.repeat(8_000)}`, `X-Forwarded-Prefix: /${'p'.repeat(490)}`];
+  return bytesOf(head(`GET ${url}`, [...forwarded, ...headers]).repeat(count));
+}
+
+/** An input for each of the `openRoutes`. @param script the path of the console's largest file */
+export function routeInputs(script = ''): Readonly<Record<string, Buffer>> {
+  return {
+    '/healthz': open('/healthz'),
+    '/readyz': open('/readyz', { headers: [wrongLogin] }),
+    '/readyz/caught-up': open('/readyz/caught-up', { query: 'wait=10m' }),
+    // A single broker is never safe to stop, so this probe waits.
+    '/readyz/safe-to-stop': open('/readyz/safe-to-stop', { query: 'wait=10m', count: 1 }),
+    '/': open('/', { headers: ['Accept: text/html'] }),
+    '/console': open('/console'),
+    '/console/{path}': open(`/console/${script}`, { count: 30 }),
+    '/docs': open('/docs', { count: 40 }),
+    '/docs/errors': open('/docs/errors', { count: 10 }),
+    '/openapi.json': open('/openapi.json', { count: 30 }),
+  };
+}

@@ -1,0 +1,130 @@
+/** Measures what a broker really retains for connections without a login, and compares that with what it charges them. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import net from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import tls from 'node:tls';
+import { exportJWK, generateKeyPair } from 'jose';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { openRoutes } from '#http/security/open-routes.ts';
+import { defaultLimits } from '#transport/limits.ts';
+import { until } from '../../../support/until.ts';
+import { createCertificate, keepCertificatesUntilEndOfFile, keyStores } from '../broker-certificates.ts';
+import { httpInputs, kafkaInputs, routeInputs, unfinishedGreeting } from './inputs.ts';
+import type { Measurement } from './measured-broker.ts';
+
+/** The broker's defaults leave half of its memory for errors of this kind, and for garbage. */
+const maxRatio = 1.5;
+const connectionCount = 30;
+/** Measurements without any connection differ by up to this much, because V8 compiles and discards code. */
+const noiseBytes = 100_000;
+
+keepCertificatesUntilEndOfFile();
+const directory = mkdtempSync(join(tmpdir(), 'unauthenticated-'));
+let broker: ChildProcess;
+let ports: { tls: number; plain: number };
+let script: string;
+
+function ask(question: 'measure'): Promise<Measurement>;
+function ask(question: 'charged'): Promise<number>;
+async function ask(question: string): Promise<unknown> {
+  broker.send(question);
+  return (await once(broker, 'message'))[0];
+}
+
+async function connectPlain(port: number): Promise<net.Socket> {
+  const socket = net.connect(port, '127.0.0.1').on('error', () => {});
+  await once(socket, 'connect');
+  return socket;
+}
+
+async function connectTls(secureContext?: tls.SecureContext): Promise<net.Socket> {
+  const options = { host: '127.0.0.1', port: ports.tls, rejectUnauthorized: false, ...(secureContext && { secureContext }) };
+  const socket = tls.connect(options).on('error', () => {});
+  await new Promise((resolve) => socket.once('secureConnect', resolve).once('close', resolve));
+  return socket;
+}
+
+/** Opens connections that send the input and read nothing. Checks that closing them frees no more memory than they were charged. */
+async function expectCharged(name: string, connect: () => Promise<net.Socket>, input: Buffer = Buffer.alloc(0)): Promise<void> {
+  const sockets = await Promise.all(Array.from({ length: connectionCount }, connect));
+  for (const socket of sockets) socket.write(input);
+  // The broker counts the buffers of sockets once per second.
+  await sleep(1_200);
+  const open = await ask('measure');
+  for (const socket of sockets) socket.destroy();
+  await until(async () => (await ask('charged')) === 0);
+  const retainedBytes = open.retainedBytes - (await ask('measure')).retainedBytes;
+
+  const [retained, charged] = [retainedBytes, open.chargedBytes].map((bytes) => Math.round(bytes / connectionCount / 1024));
+  console.log(`${name}: retained ${retained} KiB, charged ${charged} KiB, ratio ${(retainedBytes / open.chargedBytes).toFixed(2)}`);
+  // Otherwise, the broker has refused the input, and nothing was measured.
+  expect(open.chargedBytes).toBeGreaterThan(0);
+  expect(retainedBytes).toBeLessThan(open.chargedBytes * maxRatio + noiseBytes);
+}
+
+test('each route that works without a login has an input', () => {
+  expect(Object.keys(routeInputs()).sort()).toEqual(Object.keys(openRoutes).sort());
+});
+
+// The measurement needs mallinfo2() of the GNU C library.
+describe.runIf(process.platform === 'linux')('a connection without a login retains about as much as it is charged', () => {
+  beforeAll(async () => {
+    const keys = join(directory, 'keys.json');
+    writeFileSync(keys, JSON.stringify({ keys: [await exportJWK((await generateKeyPair('RS256')).publicKey)] }));
+    const authority = createCertificate('/CN=authority');
+    const settings = {
+      ...keyStores(createCertificate('/CN=broker', { issuer: authority }), authority),
+      'listener.security.protocol.map': 'TLS:SASL_SSL,PLAIN:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-512,OAUTHBEARER',
+      'sasl.oauthbearer.jwks.endpoint.url': `file://${keys}`,
+      'memory.max.bytes': String(2 ** 31),
+      // Keep the requests with a wrong password in progress.
+      'connection.failed.authentication.delay.ms': '20000',
+    };
+    broker = fork(join(import.meta.dirname, 'measured-broker.ts'), [JSON.stringify(settings)], { execArgv: ['--expose-gc'] });
+    [ports] = await once(broker, 'message');
+    const page = await (await fetch(`http://127.0.0.1:${ports.plain}/console/`, { headers: { connection: 'close' } })).text();
+    script = /assets\/[^"]+\.js/.exec(page)![0];
+  }, 180_000);
+
+  afterAll(() => {
+    broker?.kill('SIGKILL');
+    rmSync(directory, { recursive: true });
+  });
+
+  test('before its first byte', () => expectCharged('silence', () => connectPlain(ports.tls)));
+
+  test.each([2_000, 32_000])('in a TLS greeting of %i bytes', (length) =>
+    expectCharged(`greeting of ${length} bytes`, () => connectPlain(ports.tls), unfinishedGreeting(length)));
+
+  test('a larger greeting closes the connection', async () => {
+    const socket = await connectPlain(ports.tls);
+    const startedAt = performance.now();
+
+    await new Promise((resolve) => socket.resume().once('close', resolve).write(unfinishedGreeting(131_000)));
+
+    expect(performance.now() - startedAt).toBeLessThan(defaultLimits.setupTimeoutMs / 2);
+  });
+
+  test('after its handshake', () => expectCharged('idle', () => connectTls()));
+
+  test.each([200, 1_200])('with an unknown certificate whose name has %i parts', (count) => {
+    const secureContext = tls.createSecureContext(createCertificate('/CN=a'.repeat(count)));
+    return expectCharged(`certificate with ${count} names`, () => connectTls(secureContext));
+  });
+
+  describe.each([
+    { transport: 'TLS', connect: () => connectTls() },
+    { transport: 'plain TCP', connect: () => connectPlain(ports.plain) },
+  ])('over $transport', ({ transport, connect }) => {
+    test.each(Object.keys(kafkaInputs))('in SASL: %s', (name) => expectCharged(`${transport}, SASL, ${name}`, connect, kafkaInputs[name]));
+
+    test.each(Object.keys(httpInputs))('in HTTP: %s', (name) => expectCharged(`${transport}, HTTP, ${name}`, connect, httpInputs[name]));
+
+    test.each(Object.keys(openRoutes))('in GET %s', (path) => expectCharged(`${transport}, ${path}`, connect, routeInputs(script)[path]));
+  });
+});
