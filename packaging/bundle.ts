@@ -114,7 +114,7 @@ const programModules = [
 /**
  * Bundles the sources with all dependencies except optional ones.
  * @param entries source file by output name
- * @param shape.isOneFile true for a single ES module; false for small ES modules that load the program from CommonJS files
+ * @param shape.isOneFile true for a single CommonJS script; false for small ES modules that load the program from CommonJS files
  * @param shape.hasNodeModules false if the optional dependencies are never installed next to the bundle. Default: true, except for one file
  */
 export async function bundle(
@@ -127,7 +127,8 @@ export async function bundle(
   const plugins = [includeConsole(licenses), includeThreadProgram(licenses), omitUnusedCode(replaced), inlineLazyModules(replaced)];
   if (!(shape.hasNodeModules ?? !shape.isOneFile)) plugins.unshift(omitOptionalPackages());
   if (shape.isOneFile) {
-    await build(configure(entries, outDir, { plugins, minify: true, output: { codeSplitting: false } }));
+    const output = { format: 'cjs', entryFileNames: '[name].cjs', strict: true, codeSplitting: false, dynamicImportInCjs: false } as const;
+    await build(configure(entries, outDir, { plugins, minify: true, output }));
   } else {
     const needsLibrary = Object.keys(entries).some((name) => name !== 'main');
     const needed = needsLibrary ? programModules : programModules.slice(0, 1);

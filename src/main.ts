@@ -15,5 +15,7 @@ if (process.env['KAFKA_LITE_LAUNCHED'] !== undefined) {
   process.channel?.unref();
 }
 
-const { run } = await import('#cli');
-process.exit(await run(process.argv.slice(2)));
+// Use no top-level await, because the single executable is a CommonJS script. A command that never returns must still fail if the event
+// loop runs empty, so preset Node's exit code for an unsettled await.
+process.exitCode = 13;
+void import('#cli').then(async ({ run }) => process.exit(await run(process.argv.slice(2))));

@@ -85,6 +85,7 @@ install_debian_programs_and_jars() {
   for program in zsh fish; do debian_package "$program" "$program"; done
   [ "$(uname)" != Linux ] || debian_package nftables nft
   [ "$(uname)" != Linux ] || debian_package tini tini
+  [ "$(uname)" != Linux ] || debian_package mmdebstrap mmdebstrap --no-install-recommends debian-archive-keyring distro-info-data
   [ "$(uname)" != Linux ] || debian_package wine wine --no-install-recommends wine64
 
   install_jars mirror-maker "MirrorMaker 2's jars"

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { run } from '../../support/processes.ts';
+import { baseSystems, inRoot, installBaseSystem } from './base-system.ts';
 import { expectedResponses, runContract } from './contract.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -37,6 +38,19 @@ describe('the single executable', { timeout: 200_000 }, () => {
     expect(readdirSync(cwd)).toEqual(['kafka-lite-data']);
     expect(existsSync(loadedFile)).toBe(false);
   });
+
+  test.runIf(process.getuid?.() === 0).each(baseSystems)(
+    'the single executable writes and reads records with only the base packages of $name',
+    { timeout: 1_200_000 },
+    async (system) => {
+      const systemRoot = await installBaseSystem(system, folder);
+      copyFileSync(executable, join(systemRoot, 'kafka-lite-cluster'));
+
+      const { port, responses } = await runContract([...inRoot(systemRoot), '/kafka-lite-cluster'], { cwd: folder });
+
+      expect(responses).toEqual(expectedResponses(port));
+    },
+  );
 
   test('KAFKA_LITE_NO_TRICKS turns off the optimizations of the single executable', async () => {
     const { stdout } = await run(executable, ['doctor'], { env: { ...env, KAFKA_LITE_NO_TRICKS: 'true' } });
