@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { readWasmCode } from '#platform/node/wasm-code.ts';
 import { checkAnnounced } from '../packaging/announce-release.ts';
 import { listAdvisories, listCrates } from '../packaging/audit-bundle.ts';
+import { checkNewestNode } from '../packaging/audit-node.ts';
 import { releaseNotes } from '../packaging/check-release.ts';
 import { listLibraries, mergeLicenses } from '../packaging/licenses.ts';
 import { invalidNpmCommands, npmScriptsIn } from './support/shown-commands.ts';
@@ -65,6 +66,24 @@ test('the audit finds the Rust crates in the WebAssembly code, and docs/dependen
   expect(crates.map(({ name }) => name)).toEqual(expect.arrayContaining(['lz4_flex', 'snap']));
   expect(crates.filter(({ name, version }) => !page.includes(`${name} ${version}`))).toEqual([]);
   expect(() => listCrates(Buffer.from('\0asm'))).toThrow('names no Rust crate');
+});
+
+const nodeReleases = JSON.stringify(['22.30.0', '24.10.1', '24.9.0', '24.10.0', '24.11.0-rc.1', '26.0.0']);
+
+test.each(['24.10.1', 'v24.10.1', '22.30.0'])('the audit accepts Node.js %s, the newest release of its major version', (version) => {
+  expect(() => checkNewestNode(version, nodeReleases)).not.toThrow();
+});
+
+test.each(['24.9.0', '24.10.0'])('the audit refuses Node.js %s, and names the newest release of its major version', (version) => {
+  expect(() => checkNewestNode(version, nodeReleases)).toThrow('Update it to 24.10.1');
+});
+
+test.each([
+  { answer: '', because: 'npm prints nothing' },
+  { answer: '{"error":{"code":"ECONNREFUSED"}}', because: 'the registry does not answer' },
+  { answer: '["24.9.0"]', because: 'the registry is out of date' },
+])('the audit of Node.js fails with "unknown" if $because', ({ answer }) => {
+  expect(() => checkNewestNode('24.10.1', answer)).toThrow('It is unknown');
 });
 
 test('the GitHub workflows call only npm scripts that exist', () => {

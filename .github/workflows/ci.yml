@@ -83,6 +83,8 @@ jobs:
       - run: npm ci
       - run: npm run prepack
       - run: node packaging/audit-bundle.ts
+      - run: node packaging/audit-node.ts
+        if: ${{ !cancelled() }}
 
   newest-node:
     if: github.event_name == 'schedule'

@@ -99,14 +99,18 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
       # The first label links the image to this repository, which lets later runs publish it.
       - name: Build the image
         run: |
-          docker build --tag candidate --provenance=false \
+          docker build --pull --tag candidate --provenance=false \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --label "org.opencontainers.image.revision=$GITHUB_SHA" \
             --label "org.opencontainers.image.version=$(jq -r .version package.json)" .
           docker save --output "$ARCHIVE" candidate
+      - name: Check that the image has the newest Node.js
+        run: node packaging/audit-node.ts "$(docker run --rm --entrypoint node candidate --version)"
       - name: Start the image
         run: |
           docker run --detach --name broker --env KAFKA_LITE_INSECURE=true candidate
