@@ -1,6 +1,8 @@
+import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { promisify } from 'node:util';
 import type { ConsoleFile, ConsoleFiles } from '#http/console/files.ts';
 import { findLicenses, licenseFile } from './licenses.ts';
 
@@ -31,7 +33,12 @@ interface BuiltConsole {
  */
 export async function buildConsole(): Promise<BuiltConsole> {
   const cached = join(cache, `console-${hashOf(inputs.flatMap(listFiles))}.json`);
-  if (existsSync(cached)) return JSON.parse(readFileSync(cached, 'utf8')) as BuiltConsole;
+  // Build in a child process. Vite would keep over 300 MB in the broker that a client has asked for the console.
+  if (!existsSync(cached)) await promisify(execFile)(process.execPath, [import.meta.filename, cached]);
+  return JSON.parse(readFileSync(cached, 'utf8')) as BuiltConsole;
+}
+
+async function buildInto(cached: string): Promise<void> {
   const { build } = await import('vite');
   const result = await build({
     configFile: false,
@@ -58,7 +65,6 @@ export async function buildConsole(): Promise<BuiltConsole> {
   mkdirSync(cache, { recursive: true });
   writeFileSync(`${cached}.${process.pid}`, JSON.stringify(built));
   renameSync(`${cached}.${process.pid}`, cached);
-  return built;
 }
 
 interface BuiltFile {
@@ -87,3 +93,5 @@ function hashOf(files: readonly string[]): string {
   for (const file of files) hash.update(file).update(readFileSync(file));
   return hash.digest('hex').slice(0, 16);
 }
+
+if (import.meta.main) await buildInto(process.argv[2]!);
