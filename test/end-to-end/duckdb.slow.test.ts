@@ -17,7 +17,7 @@ test.runIf(thirdParty.python !== undefined)('DuckDB queries the output of consum
   });
   const script = `kafka-lite-cluster() { "${process.execPath}" "${mainFile}" "$@"; }
 kafka-lite-cluster topic create orders -b localhost:8080
-printf 'tea={"price":2.5}\\ntea={"price":4}\\ncake={"price":3}\\n' | kafka-lite-cluster produce orders -K = -b localhost:8080
+printf 'tea={"price":2.5}\\ntea={"price":4}\\ncake={"price":3}\\ncake=paid\\n' | kafka-lite-cluster produce orders -K = -b localhost:8080
 ${code}`.replaceAll('localhost:8080', cluster.address(1));
   const env = { PATH: `${dirname(thirdParty.python!)}${delimiter}${process.env['PATH']}` };
 
