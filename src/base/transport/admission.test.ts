@@ -4,7 +4,7 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
-import { requestFrame, startServer } from './testing-server.ts';
+import { largeRequestFrame, requestFrame, startServer } from './testing-server.ts';
 
 const KiB = 1024;
 const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
@@ -170,6 +170,37 @@ test.each([
   await startLogins(server, 1, () => '10.0.0.1');
 
   expect(await server.isServed('10.0.0.1')).toBe(true);
+});
+
+test('a new address gets in within 3 s while strangers at hundreds of addresses stall, and connect again', async () => {
+  const server = await startWithSteps();
+  const hostOf = (index: number) => `10.1.${index >> 8}.${index & 255}`;
+  await startLogins(server, 400, hostOf);
+  await server.clock.advance(6_000);
+  await startLogins(server, 1, () => '10.0.0.1');
+  await server.clock.advance(100);
+  await startLogins(server, 390, hostOf);
+
+  await server.clock.advance(3_000);
+
+  expect(await server.isServed('10.0.0.1')).toBe(true);
+});
+
+test('connections that exceed their reservation make room after 3 s, even while they wait for the broker', async () => {
+  const { network, clock, requests, memory } = await startWithLogins();
+  for (let index = 0; memory.unauthenticated.usedBytes < memory.unauthenticated.limitBytes - 42 * KiB; index++) {
+    const freeBytes = memory.unauthenticated.limitBytes - memory.unauthenticated.usedBytes;
+    network.accept(from(`10.1.0.${index}`)).receive(largeRequestFrame(Math.min(400 * KiB, Math.floor(freeBytes / 2) - 10 * KiB)));
+    await setImmediate();
+  }
+  const count = requests.length;
+  network.accept(from('10.0.0.1')).receive(loginFrame());
+  expect(requests).toHaveLength(count);
+
+  await clock.advance(3_000);
+  await setImmediate();
+
+  expect(requests).toHaveLength(count + 1);
 });
 
 test('silent connections hold no room for logins, and the oldest are evicted for a new client', async () => {

@@ -5,7 +5,7 @@
  */
 
 import { type Address, type Clock, networkOf, queueMicrotask } from '#platform';
-import { getOrInsert } from '#util';
+import { BoundedMap, getOrInsert } from '#util';
 
 const KiB = 1024;
 
@@ -27,12 +27,13 @@ const loginBytes = 32 * KiB;
 export const pausedSocketBytes = 128 * KiB;
 /** Number of steps that count as progress. The longest login has seven: the handshake, two ApiVersions, SaslHandshake and three messages. */
 const maxLoginSteps = 8;
-/** A login has stalled if this many checks in a row found it waiting for its client. Checks run once per second. */
+/** A login has stalled if this many checks since its latest step found it waiting for its client. Checks run once per second. */
 const stalledChecks = 3;
 /** If a login from a client address has succeeded within this time, the other clients at this address are only slow. */
 const recentLoginMs = 2_000;
 /** The last quarter of the budget is for client addresses with fewer logins in progress than this, such as the address of a probe. */
 const fewLogins = 4;
+const maxStalledSources = 10_000;
 /**
  * Number of extra connections that may stay open above the connection limit, for example while they log in. A small number is enough,
  * because clients log in within milliseconds.
@@ -108,6 +109,8 @@ export class UnauthenticatedBudget {
   readonly #served = new Charges();
   readonly #waiting = new Charges();
   readonly #sources = new Map<string, Source>();
+  /** The client addresses that have had a stalled login since their latest successful one. */
+  readonly #stalledSources = new BoundedMap<string, true>(maxStalledSources);
   #isStartingLogins = false;
 
   constructor(limitBytes: number) {
@@ -157,6 +160,8 @@ export class UnauthenticatedBudget {
   remove(admission: Admission, { hasLoggedIn = false } = {}): void {
     this.#served.delete(admission);
     this.#waiting.delete(admission);
+    if (hasLoggedIn) this.#stalledSources.delete(admission.source);
+    else if (admission.hasStalled) this.#stalledSources.set(admission.source, true);
     const source = this.#sources.get(admission.source);
     if (source !== undefined) {
       if (source.inProgress.delete(admission) && hasLoggedIn) source.loggedInAt = admission.clock.monotonic();
@@ -167,11 +172,17 @@ export class UnauthenticatedBudget {
     this.startLogins();
   }
 
-  /** Returns the waiting client address with the fewest logins in progress, so that one address cannot keep the others waiting. */
+  /**
+   * Chooses the client address whose login starts next. Addresses whose logins have stalled come last. Among the others, the address with
+   * the fewest logins in progress is first, and then the one with the newest connection.
+   */
   #nextSource(): Source | undefined {
     let next: Source | undefined;
+    const hasStalled = ({ queue }: Source) => Number(this.#stalledSources.has(queue[0]!.source));
+    const compare = (a: Source, b: Source) =>
+      hasStalled(a) - hasStalled(b) || a.inProgress.size - b.inProgress.size || b.queue.at(-1)!.progressAt - a.queue.at(-1)!.progressAt;
     for (const source of this.#sources.values())
-      if (source.queue.length > 0 && (next === undefined || source.inProgress.size < next.inProgress.size)) next = source;
+      if (source.queue.length > 0 && (next === undefined || compare(source, next) <= 0)) next = source;
     return next;
   }
 
@@ -320,6 +331,10 @@ export class Admission {
     return this.#state === 'logging in';
   }
 
+  get progressAt(): number {
+    return this.#progressAt;
+  }
+
   get hasStalled(): boolean {
     return this.#silentChecks >= stalledChecks;
   }
@@ -383,11 +398,11 @@ export class Admission {
   }
 
   /**
-   * Called once per second while the broker waits for the client. Counting these calls instead of the time keeps a stall of the broker from
-   * looking like a stall of the client.
+   * Called once per second. Counting these calls instead of the time keeps a stall of the broker from looking like a stall of the client.
+   * A connection that exceeds its reservation also stalls while it waits for the broker. Otherwise, a few probes could fill the budget.
    */
-  countSilence(): void {
-    if (this.isLoggingIn) this.#silentChecks += 1;
+  checkProgress(waitsForClient: boolean): void {
+    if (this.isLoggingIn && (waitsForClient || this.exceedsReservation)) this.#silentChecks += 1;
   }
 
   /** Called when an HTTP request has ended without a login. The connection loses its reservation, and may be evicted from now on. */
@@ -395,6 +410,7 @@ export class Admission {
     if (this.isAuthenticated || this.#state === 'closed') return;
     this.#state = 'without login';
     this.#progressAt = this.clock.monotonic();
+    this.#silentChecks = 0;
     this.#places.options.budget.remove(this);
     this.#count();
   }

@@ -108,7 +108,7 @@ export class HttpConnection {
    * removed, the connection becomes unauthenticated again.
    */
   check(): void {
-    if (this.#requestCount === 0 || this.#socket.writableLength > 0) this.#admission.countSilence();
+    this.#admission.checkProgress(this.#requestCount === 0 || this.#socket.writableLength > 0);
     if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#hold();
   }
 
@@ -125,7 +125,9 @@ export class HttpConnection {
 
   #hold(): void {
     const { readableLength, writableLength } = this.#socket;
-    const unreadBytes = Math.max(readableLength, this.#socket.isPaused() ? pausedSocketBytes : 0);
+    // A socket is also paused for a moment before its first request, while it is passed to the HTTP server.
+    const isHeldBack = this.#requestCount > 0 && this.#socket.isPaused();
+    const unreadBytes = Math.max(readableLength, isHeldBack ? pausedSocketBytes : 0);
     this.#admission.holdUnauthenticated(unreadBytes + this.#headBytes + copies * (this.#parsedBytes + writableLength));
   }
 }

@@ -303,7 +303,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
     this.#request?.reconsider();
-    if (this.#responses.waitingCount === 0 && !this.#waitsForTurn && !this.#isQueued) this.admission.countSilence();
+    this.admission.checkProgress(this.#responses.waitingCount === 0 && !this.#waitsForTurn && !this.#isQueued);
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;

@@ -131,7 +131,9 @@ export class NodeConnection extends ConnectionEvents implements Connection {
     this.#finished = true;
     this.#destroyed = true;
     clearTimeout(this.#connectTimeout);
-    return this.#release(unread);
+    const socket = this.#release(unread);
+    // The new owner may try to respond to an error, but a TLS socket would buffer all further bytes meanwhile.
+    return socket.on('error', () => socket.destroy());
   }
 
   startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean {
@@ -236,6 +238,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
 
   readonly #onError = (error: Error): void => {
     this.#error ??= toNetworkError(error, this.#peer);
+    // Close the socket, because Node keeps a TLS socket open after an invalid record, and buffers all further bytes.
+    this.#socket.destroy();
   };
 
   readonly #onClose = (): void => {

@@ -64,6 +64,8 @@ export class TlsServer {
     const server = createNodeTlsServer(settings);
     server.on('secureConnection', (socket) => {
       socket.allowHalfOpen = true;
+      // Apache Kafka refuses a second handshake too. Its messages would escape the limits of the first.
+      socket.disableRenegotiation();
       const handshake = this.#takeHandshake(socket);
       const x509 = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
       if (x509 === undefined) {

@@ -51,7 +51,8 @@ async function start(limits: Partial<ServerLimits> = {}) {
     });
     const peer = network.accept({ host, port: 50_000 });
     peer.socket = Object.assign(socket, { setNoDelay() {}, setTimeout() {} }) as unknown as HttpSocket;
-    socket.push(text);
+    // A real socket is paused too when it is passed on.
+    socket.pause().push(text);
     peer.receive(Buffer.from(text));
     return { socket, peer, statuses };
   };
@@ -272,4 +273,12 @@ test.each([
   const { statusOf } = await start();
 
   expect(await statusOf(head)).toBe(status);
+});
+
+test('a small request stays within the reservation of its login, also while its socket is passed to the HTTP server', async () => {
+  const { send, memory } = await start();
+
+  send(headOf('GET /healthz'));
+
+  expect(memory.unauthenticated.usedBytes).toBeLessThan(50 * 1024);
 });

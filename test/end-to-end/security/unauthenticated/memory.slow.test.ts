@@ -5,10 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { duplexPair } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { exportJWK, generateKeyPair } from 'jose';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { openRoutes } from '#http/security/open-routes.ts';
 import { defaultLimits } from '#transport/limits.ts';
 import { until } from '../../../support/until.ts';
@@ -108,6 +109,39 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
     await new Promise((resolve) => socket.resume().once('close', resolve).write(unfinishedGreeting(131_000)));
 
     expect(performance.now() - startedAt).toBeLessThan(defaultLimits.setupTimeoutMs / 2);
+  });
+
+  test.each([
+    { state: 'before its first request', request: '' },
+    { state: 'in an HTTP request', request: 'POST /produce HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n' },
+  ])('an invalid TLS record $state closes the connection', async ({ request }) => {
+    // Connect through a relay, so that the test can send bytes beside TLS, and the client cannot close the connection.
+    const raw = await connectPlain(ports.tls);
+    onTestFinished(() => void raw.destroy());
+    const [inner, relay] = duplexPair();
+    raw.pipe(relay, { end: false }).on('data', (bytes) => raw.write(bytes));
+    const socket = tls.connect({ socket: inner, rejectUnauthorized: false }).on('error', () => {});
+    await once(socket, 'secureConnect');
+    socket.write(request);
+    if (request !== '') await once(socket, 'data');
+    await sleep(100);
+
+    raw.write(Buffer.concat([Buffer.from([0x17, 3, 3, 0, 100]), Buffer.alloc(100)]));
+
+    await until(async () => (await ask('charged')) === 0, { forMs: defaultLimits.setupSilenceMs / 2 });
+  });
+
+  test('a second handshake closes the connection', async () => {
+    const socket = await connectTls(tls.createSecureContext({ maxVersion: 'TLSv1.2' }));
+
+    const outcome = await new Promise((resolve) =>
+      socket
+        .resume()
+        .once('close', () => resolve('closed'))
+        .renegotiate({}, resolve),
+    );
+
+    expect(outcome).toBe('closed');
   });
 
   test('after its handshake', () => expectCharged('idle', () => connectTls()));
