@@ -83,9 +83,9 @@ export class Leader {
   readonly #uncleanLeaderEpoch: number;
   /**
    * The follower that should replace this leader, because the follower's log is more recent. `at` is the time of the follower's last fetch.
-   * See {@link considerReplacement}.
+   * `candidates` are the ids of all such followers so far. See {@link considerReplacement}.
    */
-  #replacement: (InSyncReplica & { readonly at: number }) | undefined;
+  #replacement: (InSyncReplica & { readonly at: number; readonly candidates: readonly number[] }) | undefined;
   /** Whether this leader may propose an ISR that excludes itself. False after the controller has rejected such a proposal. */
   #mayStepDown = true;
   /** The partition metadata that requests a handover (a planned leader change). */
@@ -129,11 +129,11 @@ export class Leader {
   }
 
   /**
-   * The id of the follower for which this leader is about to step down. The leader fails the fetches of that follower, so that the follower
-   * does not truncate its log.
+   * Whether this leader is about to step down, and this follower is one of those with a more recent log. The leader fails the fetches of all
+   * of them, so that none truncates its log. The controller may already be electing any one.
    */
-  get replacementId(): number | undefined {
-    return this.#replacement?.brokerId;
+  mayBeReplacedBy(brokerId: number): boolean {
+    return this.#replacement?.candidates.includes(brokerId) === true;
   }
 
   /** Whether this leader has decided to give up the partition, so that the controller may elect another replica at any moment. */
@@ -207,7 +207,9 @@ export class Leader {
     if (!this.#mayStepDown || lastEpoch < this.#uncleanLeaderEpoch || compareLogPositions({ lastEpoch, logEndOffset }, own) <= 0) return;
     const provesLoss = highWatermark > own.logEndOffset && highWatermark <= logEndOffset;
     const hasAllOfOwn = (fetch.commonEndOffset ?? -1n) >= own.logEndOffset;
-    if (provesLoss || hasAllOfOwn || this.#isr.isEligible(brokerId)) this.#replacement = { brokerId, brokerEpoch, at: now };
+    if (!provesLoss && !hasAllOfOwn && !this.#isr.isEligible(brokerId)) return;
+    const candidates = [...new Set(this.#replacement?.candidates).add(brokerId)];
+    this.#replacement = { brokerId, brokerEpoch, at: now, candidates };
   }
 
   /**

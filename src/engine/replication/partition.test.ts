@@ -337,6 +337,28 @@ describe('records with acks=1 on an unverified leader (P17)', () => {
     expect(waiting.errorName).toBe('NOT_LEADER_OR_FOLLOWER');
   });
 
+  test('if two followers have a longer log, neither is told to truncate it while the leader steps down', async () => {
+    const host = await Host.start();
+    const { log } = await host.replica();
+    log.append(batchOf(['before the restart']), { leaderEpoch: 1, origin: 'client' });
+    const partition = host.createPartition(log, { minInsyncReplicas: () => 2 });
+    const leadership = { partition: 0, leaderEpoch: 2, replicas: [nodeId, 2, 3], isr: [nodeId], elr: [2, 3], partitionEpoch: 1 };
+    await host.finish(partition.becomeLeader(leadership));
+    const fetch = {
+      brokerEpoch: 8n,
+      currentLeaderEpoch: 2,
+      lastFetchedEpoch: 1,
+      logStartOffset: 0n,
+      fetchOffset: 2n,
+      session: { lastUsed: 0 },
+    };
+
+    for (const replicaId of [2, 3]) errorNameOf(() => partition.handleFollowerFetch({ ...fetch, replicaId }));
+
+    expect(partition.leader!.proposal).toMatchObject({ isr: [{ brokerId: 2 }] });
+    expect([2, 3].map((id) => errorNameOf(() => partition.checkFollower(id)))).toEqual(['OFFSET_NOT_AVAILABLE', 'OFFSET_NOT_AVAILABLE']);
+  });
+
   test('a leader that has acknowledged a record does not step down when a follower returns with a longer log', async () => {
     const { partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: false });
     const { committed } = appendTo(partition, batchOf(['click']), 1, minuteMs);

@@ -520,8 +520,8 @@ export class Partition implements FlushListener {
   checkFollower(brokerId: number): void {
     this.checkLeader(-1);
     this.#assertHasReplica(brokerId);
-    if (this.#leader!.replacementId === brokerId)
-      throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${brokerId} has more records of ${this.name}, and is about to lead it`);
+    if (this.#leader!.mayBeReplacedBy(brokerId))
+      throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${brokerId} has more records of ${this.name}, and may be about to lead it`);
   }
 
   /**
