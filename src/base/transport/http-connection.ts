@@ -7,6 +7,8 @@ import type { MemoryAccount } from './memory-account.ts';
 
 /** Number of copies of a request or response that are in memory: one as bytes, and one as text or ciphertext. */
 const copies = 2;
+/** Memory of the HTTP parser and its last request, on an idle connection. */
+const idleBytes = 8 * 1024;
 
 const connections = new WeakMap<object, HttpConnection>();
 
@@ -128,6 +130,6 @@ export class HttpConnection {
     // A socket is also paused for a moment before its first request, while it is passed to the HTTP server.
     const isHeldBack = this.#requestCount > 0 && this.#socket.isPaused();
     const unreadBytes = Math.max(readableLength, isHeldBack ? pausedSocketBytes : 0);
-    this.#admission.holdUnauthenticated(unreadBytes + this.#headBytes + copies * (this.#parsedBytes + writableLength));
+    this.#admission.holdUnauthenticated(unreadBytes + (this.#headBytes || idleBytes) + copies * (this.#parsedBytes + writableLength));
   }
 }

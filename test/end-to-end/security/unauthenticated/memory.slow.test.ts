@@ -49,8 +49,9 @@ async function connectTls(secureContext?: tls.SecureContext): Promise<net.Socket
   return socket;
 }
 
-/** Opens connections that send the input and read nothing. Checks that closing them frees no more memory than they were charged. */
+/** Opens connections that send the input and read nothing. Checks that they retain no more memory than they are charged. */
 async function expectCharged(name: string, connect: () => Promise<net.Socket>, input: Buffer = Buffer.alloc(0)): Promise<void> {
+  const before = await ask('measure');
   const sockets = await Promise.all(Array.from({ length: connectionCount }, connect));
   for (const socket of sockets) socket.write(input);
   // The broker counts the buffers of sockets once per second.
@@ -58,7 +59,8 @@ async function expectCharged(name: string, connect: () => Promise<net.Socket>, i
   const open = await ask('measure');
   for (const socket of sockets) socket.destroy();
   await until(async () => (await ask('charged')) === 0);
-  const retainedBytes = open.retainedBytes - (await ask('measure')).retainedBytes;
+  // Compare with both ends, because V8 may load or discard megabytes of code at any time.
+  const retainedBytes = open.retainedBytes - Math.max(before.retainedBytes, (await ask('measure')).retainedBytes);
 
   const [retained, charged] = [retainedBytes, open.chargedBytes].map((bytes) => Math.round(bytes / connectionCount / 1024));
   console.log(`${name}: retained ${retained} KiB, charged ${charged} KiB, ratio ${(retainedBytes / open.chargedBytes).toFixed(2)}`);
@@ -84,7 +86,7 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
       'sasl.oauthbearer.jwks.endpoint.url': `file://${keys}`,
       'memory.max.bytes': String(2 ** 31),
       // Keep the requests with a wrong password in progress.
-      'connection.failed.authentication.delay.ms': '20000',
+      'connection.failed.authentication.delay.ms': '6000',
     };
     broker = fork(join(import.meta.dirname, 'measured-broker.ts'), [JSON.stringify(settings)], { execArgv: ['--expose-gc'] });
     [ports] = await once(broker, 'message');
