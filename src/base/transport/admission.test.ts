@@ -143,7 +143,8 @@ test('silent logins stay open while other logins from their address succeed', as
 test.each([
   { how: 'stay silent', send: () => Buffer.alloc(0), seconds: 3 },
   { how: 'send single bytes', send: (second: number) => partOfLargeRequest(100).subarray(second, second + 1), seconds: 3 },
-  { how: 'repeat a request', send: () => loginFrame(), seconds: 10 },
+  { how: 'repeat a request', send: () => loginFrame(), seconds: 8 },
+  { how: 'pipeline requests', send: () => Buffer.concat(Array(10).fill(loginFrame())), seconds: 1 },
 ])('if strangers at the same address $how, a new client is served after $seconds s', async ({ send, seconds }) => {
   const server = await startWithSteps();
   const strangers = await startLogins(server, 600);
@@ -184,6 +185,30 @@ test('a new address gets in within 3 s while strangers at hundreds of addresses 
   await server.clock.advance(3_000);
 
   expect(await server.isServed('10.0.0.1')).toBe(true);
+});
+
+test('a client of another program starts first, even if a crowd from its address arrives after it', async () => {
+  const server = await startWithLogins();
+  await startLogins(server, 200);
+  server.network.accept({ host: '10.0.0.9', port: 1 }).receive(largeRequestFrame(100));
+  await startLogins(server, 300);
+
+  server.requests[0]!.connection.hasLoggedIn = true;
+  await setImmediate();
+
+  expect(server.requests.at(-1)!.connection.remote.port).toBe(1);
+});
+
+test('a failed login makes room at once, even if its client leaves the connection open', async () => {
+  const server = await startWithLogins();
+  const peers = await startLogins(server, 147);
+  peers[0]!.peerReads = false;
+
+  server.requests[0]!.connection.closeAfterResponses();
+  server.requests[0]!.respond([Buffer.from('error')]);
+  await setImmediate();
+
+  expect(server.requests).toHaveLength(147);
 });
 
 test('connections that exceed their reservation make room after 3 s, even while they wait for the broker', async () => {

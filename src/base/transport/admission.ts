@@ -25,7 +25,7 @@ const minPartOfHandshake = 1 / 64;
 const loginBytes = 32 * KiB;
 /** The most that a paused socket of Node holds: it reads up to 64 KiB at a time, until it has 64 KiB. */
 export const pausedSocketBytes = 128 * KiB;
-/** Number of steps that count as progress. The longest login has seven: the handshake, two ApiVersions, SaslHandshake and three messages. */
+/** A client with more steps is not logging in. The longest login has seven: the handshake, two ApiVersions, SaslHandshake and three messages. */
 const maxLoginSteps = 8;
 /** A login has stalled if this many checks since its latest step found it waiting for its client. Checks run once per second. */
 const stalledChecks = 3;
@@ -93,10 +93,31 @@ class Charges {
 /** The logins from one client address. */
 class Source {
   readonly inProgress = new Set<Admission>();
-  /** The newest login is last, and starts first. Its client is the least likely to have given up, and a probe need not wait for a crowd. */
-  readonly queue: Admission[] = [];
   /** Monotonic time of the latest successful login. */
   loggedInAt = Number.NEGATIVE_INFINITY;
+  /** The waiting logins, oldest first, by the length of their first bytes. The clients of one program usually have the same length. */
+  readonly #queues = new Map<number, Admission[]>();
+
+  /**
+   * The login that starts next: the newest one in the shortest queue. So a probe does not wait for a crowd behind the same proxy, and the
+   * client that starts is the least likely to have given up.
+   */
+  get next(): Admission | undefined {
+    let shortest: Admission[] | undefined;
+    for (const queue of this.#queues.values()) if (shortest === undefined || queue.length <= shortest.length) shortest = queue;
+    return shortest?.at(-1);
+  }
+
+  enqueue(admission: Admission): void {
+    getOrInsert(this.#queues, admission.firstBytesLength, () => []).push(admission);
+  }
+
+  dequeue(admission: Admission): void {
+    const queue = this.#queues.get(admission.firstBytesLength);
+    const index = queue?.lastIndexOf(admission) ?? -1;
+    if (index >= 0) queue!.splice(index, 1);
+    if (queue?.length === 0) this.#queues.delete(admission.firstBytesLength);
+  }
 }
 
 /**
@@ -132,7 +153,7 @@ export class UnauthenticatedBudget {
 
   /** Adds a waiting connection to the queue of logins. */
   enqueue(admission: Admission): void {
-    getOrInsert(this.#sources, admission.source, () => new Source()).queue.push(admission);
+    getOrInsert(this.#sources, admission.source, () => new Source()).enqueue(admission);
     this.startLogins();
   }
 
@@ -141,7 +162,8 @@ export class UnauthenticatedBudget {
     if (this.#isStartingLogins) return;
     this.#isStartingLogins = true;
     for (let source = this.#nextSource(); source !== undefined && this.#makeRoom(source); source = this.#nextSource()) {
-      const admission = source.queue.pop()!;
+      const admission = source.next!;
+      source.dequeue(admission);
       source.inProgress.add(admission);
       this.#waiting.delete(admission);
       admission.admit();
@@ -165,9 +187,8 @@ export class UnauthenticatedBudget {
     const source = this.#sources.get(admission.source);
     if (source !== undefined) {
       if (source.inProgress.delete(admission) && hasLoggedIn) source.loggedInAt = admission.clock.monotonic();
-      const index = source.queue.indexOf(admission);
-      if (index >= 0) source.queue.splice(index, 1);
-      if (source.inProgress.size + source.queue.length === 0) this.#sources.delete(admission.source);
+      source.dequeue(admission);
+      if (source.inProgress.size === 0 && source.next === undefined) this.#sources.delete(admission.source);
     }
     this.startLogins();
   }
@@ -178,18 +199,18 @@ export class UnauthenticatedBudget {
    */
   #nextSource(): Source | undefined {
     let next: Source | undefined;
-    const hasStalled = ({ queue }: Source) => Number(this.#stalledSources.has(queue[0]!.source));
+    const hasStalled = (source: Source) => Number(this.#stalledSources.has(source.next!.source));
     const compare = (a: Source, b: Source) =>
-      hasStalled(a) - hasStalled(b) || a.inProgress.size - b.inProgress.size || b.queue.at(-1)!.progressAt - a.queue.at(-1)!.progressAt;
+      hasStalled(a) - hasStalled(b) || a.inProgress.size - b.inProgress.size || b.next!.progressAt - a.next!.progressAt;
     for (const source of this.#sources.values())
-      if (source.queue.length > 0 && (next === undefined || compare(source, next) <= 0)) next = source;
+      if (source.next !== undefined && (next === undefined || compare(source, next) <= 0)) next = source;
     return next;
   }
 
   /** Evicts connections until the next login from this address fits. Returns false if that login must wait. */
   #makeRoom(source: Source): boolean {
     const limitBytes = () => (source.inProgress.size < fewLogins ? this.limitBytes : this.limitBytes * 0.75);
-    while (this.#served.totalBytes + source.queue.at(-1)!.reservationBytes > limitBytes()) {
+    while (this.#served.totalBytes + source.next!.reservationBytes > limitBytes()) {
       const chosen = chooseEviction(this.#served.connections.filter((each) => this.mayEvict(each)));
       if (chosen === undefined) return false;
       this.#evict(chosen);
@@ -282,7 +303,7 @@ export class ListenerPlaces {
  * Admission state of a connection. The connection is unauthenticated in the states from 'waiting' to 'without login'.
  * - 'waiting': the broker has not started the handshake or the login, because the client has sent nothing, or because there is no room.
  * - 'logging in': the handshake or the login is in progress.
- * - 'without login': an HTTP connection that was served without a login, or whose login has ended.
+ * - 'without login': the login has failed or ended, or an HTTP request was served without one.
  * - 'surplus': the client needs no further login, but the connection limit is reached. Such a client may still prove that it is a broker.
  * - 'placed': the connection counts towards the connection limit.
  */
@@ -294,6 +315,8 @@ export class Admission {
   transport: keyof typeof connectionBytes = 'plain';
   /** Memory of the client's certificates that are not trusted. */
   certificateBytes = 0;
+  /** Length of the first bytes from the client, such as its TLS greeting. It only orders the waiting logins. */
+  firstBytesLength = 0;
   readonly source: string;
   readonly clock: Clock;
   readonly #places: ListenerPlaces;
@@ -374,7 +397,8 @@ export class Admission {
   /**
    * Reserves the memory for the handshake or the login. Returns false if the connection must wait until `onAdmitted` is called.
    */
-  startLogin(onAdmitted: () => void): boolean {
+  startLogin(firstBytesLength: number, onAdmitted: () => void): boolean {
+    this.firstBytesLength = firstBytesLength;
     if (this.isAuthenticated) this.#becomeUnauthenticated('waiting');
     if (this.isWaiting) this.#places.options.budget.enqueue(this);
     if (this.isWaiting) this.#onAdmitted = onAdmitted;
@@ -392,9 +416,10 @@ export class Admission {
 
   /** Called when the client has completed a step of its login: the handshake, or a request. Single bytes are no progress. */
   advance(): void {
-    if (!this.isLoggingIn || ++this.#stepCount > maxLoginSteps) return;
+    if (!this.isLoggingIn) return;
     this.#silentChecks = 0;
     this.#progressAt = this.clock.monotonic();
+    if (++this.#stepCount > maxLoginSteps) this.endWithoutLogin();
   }
 
   /**
@@ -405,9 +430,9 @@ export class Admission {
     if (this.isLoggingIn && (waitsForClient || this.exceedsReservation)) this.#silentChecks += 1;
   }
 
-  /** Called when an HTTP request has ended without a login. The connection loses its reservation, and may be evicted from now on. */
+  /** Called when a login has failed, or an HTTP request has ended without one. The connection loses its reservation, and may be evicted from now on. */
   endWithoutLogin(): void {
-    if (this.isAuthenticated || this.#state === 'closed') return;
+    if (this.isAuthenticated || this.isWaiting || this.#state === 'closed') return;
     this.#state = 'without login';
     this.#progressAt = this.clock.monotonic();
     this.#silentChecks = 0;

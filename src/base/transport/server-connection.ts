@@ -404,7 +404,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     const startsTls = protocol === 'tls' && this.#owner.tls !== undefined;
     if (!startsTls && (usesTls(this.listener) || !requiresLogin(this.listener))) return true;
     if (startsTls) this.admission.transport = 'TLS handshake';
-    this.#isQueued = !this.admission.startLogin(() => {
+    this.#isQueued = !this.admission.startLogin(this.#firstBytes!.length, () => {
       const start = () => {
         this.#isQueued = false;
         this.#handleFirstBytes();
@@ -700,6 +700,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     // Keep reading, to detect when the client closes the connection.
     this.#setPaused(false);
     this.#connection.end();
+    this.admission.endWithoutLogin();
   }
 
   #handleClose(error: Error | undefined): void {
