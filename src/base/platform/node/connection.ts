@@ -149,7 +149,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
         onSecure?.();
       },
       onFailed: (error) => {
-        this.#onError(error);
+        // Leave the plain socket to the TLS server. Destroying it while OpenSSL reports an error crashes Node.
+        this.#error ??= toNetworkError(error, this.#peer);
         this.#onClose();
       },
     });
