@@ -5,7 +5,6 @@ import { connectionOf, type MemoryAccount } from '#transport';
 import { Semaphore } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { encodeInSteps, lengthOf } from '../json.ts';
-import { lacksLogin } from '../security/authentication.ts';
 import type { HttpLimits } from '../server/http-limits.ts';
 import { isNdjson } from './media-type.ts';
 import { onResponseEnd } from './response-end.ts';
@@ -150,10 +149,9 @@ function waitForMemory(share: MemoryAccount, bytes: number, { clock, limits }: O
  * Returns the user whose memory share a response counts towards. Undefined on an unauthenticated connection, whose memory is counted
  * separately.
  */
-function payerOf(request: FastifyRequest): string | undefined {
-  const { login, socket } = request;
+function payerOf({ login, socket }: FastifyRequest): string | undefined {
   const connection = connectionOf(socket);
-  const hasOwnLogin = connection === undefined || (login !== undefined && !lacksLogin(request));
+  const hasOwnLogin = connection === undefined || (login !== undefined && login.whyInvalid() === undefined);
   return hasOwnLogin ? (login?.principal.name ?? '') : connection.user;
 }
 

@@ -42,7 +42,7 @@ async function connectPlain(port: number): Promise<net.Socket> {
   return socket;
 }
 
-async function connectTls(secureContext?: tls.SecureContext): Promise<net.Socket> {
+async function connectTls(secureContext?: tls.SecureContext): Promise<tls.TLSSocket> {
   const options = { host: '127.0.0.1', port: ports.tls, rejectUnauthorized: false, ...(secureContext && { secureContext }) };
   const socket = tls.connect(options).on('error', () => {});
   await new Promise((resolve) => socket.once('secureConnect', resolve).once('close', resolve));
