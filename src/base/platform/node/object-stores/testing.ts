@@ -20,7 +20,10 @@ export async function fakeEndpoint(respond: (response: http.ServerResponse, requ
   const requests: ReceivedRequest[] = [];
   const server = http.createServer(async (incoming, response) => {
     const { method = '', url = '', headers, socket } = incoming;
-    const body = String(Buffer.concat(await incoming.toArray()));
+    const parts = await incoming.toArray().catch(() => undefined);
+    // Ignore a request whose connection was closed before its body was read.
+    if (parts === undefined) return;
+    const body = String(Buffer.concat(parts));
     requests.push({ method, url: new URL(url, 'http://host'), headers, body, clientPort: socket.remotePort });
     respond(response, requests.at(-1)!);
   });
