@@ -10,8 +10,8 @@ import { BoundedMap, getOrInsert } from '#util';
 const KiB = 1024;
 
 /**
- * Memory of a connection without its requests. A handshake is charged for the largest greeting that OpenSSL accepts, because its bytes are
- * not visible here. test/end-to-end/security/unauthenticated/ measures these values.
+ * Memory of a connection without its requests. A handshake is charged for the largest ClientHello that OpenSSL accepts, because Node
+ * hides the bytes of a handshake. test/end-to-end/security/unauthenticated/ measures these values.
  */
 const connectionBytes = { plain: 10 * KiB, 'TLS handshake': 160 * KiB, TLS: 80 * KiB };
 /** A parsed certificate needs up to this many times its size. */
@@ -315,7 +315,7 @@ export class Admission {
   transport: keyof typeof connectionBytes = 'plain';
   /** Memory of the client's certificates that are not trusted. */
   certificateBytes = 0;
-  /** Length of the first bytes from the client, such as its TLS greeting. It only orders the waiting logins. */
+  /** Length of the first bytes from the client, such as its ClientHello. It only orders the waiting logins. */
   firstBytesLength = 0;
   readonly source: string;
   readonly clock: Clock;
@@ -372,7 +372,7 @@ export class Admission {
     return this.certificateBytes + this.#messageBytes > loginBytes;
   }
 
-  /** The memory that this connection is charged while it is unauthenticated. */
+  /** The bytes that this connection counts towards the budget until its login. */
   get heldBytes(): number {
     const bytes = connectionBytes[this.isWaiting ? 'plain' : this.transport] + this.certificateBytes + this.#messageBytes;
     return this.isLoggingIn ? Math.max(bytes, this.reservationBytes) : bytes;

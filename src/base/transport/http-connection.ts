@@ -35,7 +35,7 @@ export class HttpConnection {
   #requestCount = 0;
   /** Memory of the requests in progress, without their bodies. */
   #headBytes = 0;
-  /** Other bytes that the parser has received: bodies, and the incomplete head of the next request. */
+  /** Size of the request bodies and of any incomplete headers that the parser has received. */
   #parsedBytes = 0;
   readonly #waiting: MemoryAccount;
   /** The share of `#waiting` that has been charged for the requests in progress. */

@@ -129,8 +129,8 @@ export class Leader {
   }
 
   /**
-   * Whether this leader is about to step down, and this follower is one of those with a more recent log. The leader fails the fetches of all
-   * of them, so that none truncates its log. The controller may already be electing any one.
+   * Whether this leader is about to step down, and this follower is one of those with a more recent log. Fetches from these followers
+   * fail, so that they do not truncate. The controller may be about to elect any of them.
    */
   mayBeReplacedBy(brokerId: number): boolean {
     return this.#replacement?.candidates.includes(brokerId) === true;

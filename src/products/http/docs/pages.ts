@@ -19,8 +19,8 @@ export interface UnversionedRoute {
 const methodClasses: Readonly<Record<string, string>> = { POST: 'good', PUT: 'warning', PATCH: 'warning', DELETE: 'bad' };
 
 /**
- * Puts the address that the reader has used into the example commands, if it is safe to paste into a shell. The server cannot do that,
- * because all readers get the same page.
+ * Inserts the page's own URL into the example commands, if it is safe to paste into a shell. This runs in the browser, because the page
+ * is static.
  */
 export const pageScript = String.raw`
 const server = document.querySelector('.brand').href.replace(/^http:\/\/|\/console\/$/g, '');
