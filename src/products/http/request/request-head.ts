@@ -37,6 +37,13 @@ export function measureHead({ url = '', rawHeaders }: RequestHead): { length: nu
   return { length, memoryBytes: requestObjectBytes + 2 * length + partBytes * (rawHeaders.length / 2 + countParameters(url)) };
 }
 
+/** Cuts a query after the first parameter that is too many. The router parses the query before {@link checkHead} refuses it. */
+export function cutExcessParameters(url: string): string {
+  let at = url.indexOf('?');
+  for (let count = 0; at >= 0 && count <= headLimits.queryParameters; count += 1) at = url.indexOf('&', at + 1);
+  return at < 0 ? url : url.slice(0, at);
+}
+
 function countParameters(url: string): number {
   let count = 0;
   for (let at = url.indexOf('?'); at >= 0; at = url.indexOf('&', at + 1)) count += 1;

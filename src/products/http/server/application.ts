@@ -4,6 +4,7 @@ import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/pr
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
 import { toJsonInSteps } from '../json.ts';
 import { normalizeRegistryUrl } from '../registry/registry-url.ts';
+import { cutExcessParameters } from '../request/request-head.ts';
 import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import type { RouteContext } from '../route/context.ts';
 import { waitUntilReady } from '../route/context.ts';
@@ -33,7 +34,7 @@ export async function buildApplication(
   const application = fastify({
     // Disable the plugin timeout, because on a busy machine loading may take longer than the default of 10 s.
     pluginTimeout: 0,
-    rewriteUrl: ({ method, url = '' }) => normalizeRegistryUrl(method, translateFormerPath(url)),
+    rewriteUrl: ({ method, url = '' }) => normalizeRegistryUrl(method, translateFormerPath(cutExcessParameters(url))),
     routerOptions: { maxParamLength },
     frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, problemOfUrl(error, log), apiOfUrl(url).problems),
   });
