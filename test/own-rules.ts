@@ -76,6 +76,20 @@ const cluster: readonly Row[] = [
   ],
 ];
 
+const security: readonly Row[] = [
+  [
+    'Many clients log in at once',
+    'Further clients [wait before their handshake](limits.md). Logins that have stalled are closed to make room.',
+    'Only `max.connections` limits them.',
+  ],
+  [
+    'A TLS handshake exceeds 32 KiB, a client renegotiates TLS, or a SCRAM nonce exceeds 1,024 characters',
+    'The connection is closed.',
+    "Java's limits for TLS and `sasl.server.max.receive.size` apply.",
+  ],
+  ['The data directory belongs to another account', 'The broker does not start.', 'It starts if it may write there.'],
+];
+
 function renderTable(title: string, rows: readonly Row[]): string[] {
   return ['', `### ${title}`, '', '| when | here | Apache Kafka |', '|---|---|---|', ...rows.map((row) => `| ${row.join(' | ')} |`)];
 }
@@ -88,4 +102,5 @@ export const ownRules = [
   ...renderTable('Leaders', leaders),
   ...renderTable('Disks and logs', disks),
   ...renderTable('The cluster', cluster),
+  ...renderTable('Security', security),
 ];

@@ -53,7 +53,7 @@ export class TlsServer {
       if (!this.#handshakes.has(socket) || socket.destroyed) return;
       if (socket.bytesRead <= maxHandshakeBytes) return void setTimeout(checkSize, sizeCheckIntervalMs).unref();
       this.#handshakes.delete(socket);
-      handshake.onFailed(new NetworkError('EPROTO', `the client's greeting and certificates exceed ${maxHandshakeBytes} bytes`));
+      handshake.onFailed(new NetworkError('EPROTO', `the ClientHello and the client's certificates exceed ${maxHandshakeBytes} bytes`));
       socket.destroy();
     };
     checkSize();

@@ -13,8 +13,8 @@ const repeat = (count: number, itemOf: (name: string) => string) => Array.from({
 const invalidText = (length: number) => '\xff'.repeat(length);
 const bytesOf = (text: string) => Buffer.from(text, 'latin1');
 
-/** A TLS greeting that announces its length, and lacks its last bytes. */
-export function unfinishedGreeting(length: number): Buffer {
+/** A TLS ClientHello that announces its length, and lacks its last bytes. */
+export function unfinishedClientHello(length: number): Buffer {
   const message = Buffer.alloc(length - 100);
   message.writeUInt32BE(0x0100_0000 + length);
   const records = [];

@@ -14,7 +14,7 @@ import { openRoutes } from '#http/security/open-routes.ts';
 import { defaultLimits } from '#transport/limits.ts';
 import { until } from '../../../support/until.ts';
 import { createCertificate, keepCertificatesUntilEndOfFile, keyStores } from '../broker-certificates.ts';
-import { httpInputs, kafkaInputs, routeInputs, unfinishedGreeting } from './inputs.ts';
+import { httpInputs, kafkaInputs, routeInputs, unfinishedClientHello } from './inputs.ts';
 import type { Measurement } from './measured-broker.ts';
 
 /** The broker's defaults leave half of its memory for errors of this kind, and for garbage. */
@@ -101,14 +101,14 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
 
   test('before its first byte', () => expectCharged('silence', () => connectPlain(ports.tls)));
 
-  test.each([2_000, 32_000])('in a TLS greeting of %i bytes', (length) =>
-    expectCharged(`greeting of ${length} bytes`, () => connectPlain(ports.tls), unfinishedGreeting(length)));
+  test.each([2_000, 32_000])('in a TLS ClientHello of %i bytes', (length) =>
+    expectCharged(`ClientHello of ${length} bytes`, () => connectPlain(ports.tls), unfinishedClientHello(length)));
 
-  test('a larger greeting closes the connection', async () => {
+  test('a larger ClientHello closes the connection', async () => {
     const socket = await connectPlain(ports.tls);
     const startedAt = performance.now();
 
-    await new Promise((resolve) => socket.resume().once('close', resolve).write(unfinishedGreeting(131_000)));
+    await new Promise((resolve) => socket.resume().once('close', resolve).write(unfinishedClientHello(131_000)));
 
     expect(performance.now() - startedAt).toBeLessThan(defaultLimits.setupTimeoutMs / 2);
   });
