@@ -60,7 +60,7 @@ const projects: Project[] = [
     name: 'isolated',
     files: [
       'simulator/preload-http-server.integration.test.ts',
-      'src/engine/broker/produce/batch-validator.integration.test.ts',
+      'src/engine/broker/apis/produce/batch-validator.integration.test.ts',
       'src/base/platform/node/optimizations/libc-fallback.integration.test.ts',
       'src/engine/security/sasl/password-verifier.integration.test.ts',
       'test/end-to-end/security/cves.test.ts',

@@ -8,7 +8,7 @@ import { buildRecordBatch, type Codec, loadCrc32c } from '#protocol';
 import { defaultLogConfig } from '#storage';
 import { MemoryBudget } from '#transport';
 import { finishSteps, type Steps } from '#util';
-import { BatchValidator } from '../src/engine/broker/produce/batch-validator.ts';
+import { BatchValidator } from '../src/engine/broker/apis/produce/batch-validator.ts';
 import { jsonRecord } from './json-record.ts';
 
 const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];

@@ -8,5 +8,5 @@ export async function preloadHttpServer(): Promise<void> {
 
 /** The same for the first use of the schema registry. */
 export async function preloadRegistry(): Promise<void> {
-  await Promise.all([import('#schemas'), import('../src/engine/broker/schemas/schemas-topic.ts')]);
+  await Promise.all([import('#schemas'), import('../src/engine/broker/services/schemas/schemas-topic.ts')]);
 }

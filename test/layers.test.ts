@@ -71,13 +71,13 @@ test('each folder of storage/ imports only from the folders before it', () => {
 test.each([
   {
     rule: 'only the partition reader builds Fetch requests, apart from the folders that replicate logs or serve these requests',
-    files: /^(?!(raft|replication|broker\/(bucket|fetch|replicas|requests))\/)/,
+    files: /^(?!(raft|replication|broker\/(services\/(bucket|replicas)|apis\/fetch|requests))\/)/,
     statement: /^import \{.*'#protocol\/apis\/fetch\.ts'/s,
     user: 'client/reader/partition-reader.ts',
   },
   {
     rule: 'only the link of the partition writer builds Produce requests',
-    files: /^(?!broker\/(produce\/|requests\/|quotas\/|broker-parts\.ts))/,
+    files: /^(?!broker\/(apis\/produce\/|requests\/|assembly\/open-parts\.ts))/,
     statement: /^import \{.*'#protocol\/apis\/produce\.ts'/s,
     user: 'client/leader-link.ts',
   },
@@ -85,7 +85,7 @@ test.each([
     rule: 'brokers use PeerClient instead of BrokerClient, so that each request names the broker that must answer (M8)',
     files: /^(raft|metadata|replication|coordinators|broker)\//,
     statement: /^import .*\bBrokerClient\b/s,
-    user: 'broker/broker-parts.ts',
+    user: 'broker/assembly/open-parts.ts',
   },
 ])('$rule', ({ files, statement, user }) => {
   expect(programImports.filter(({ from, text }) => files.test(from) && statement.test(text)).map(({ from }) => from)).toEqual([user]);

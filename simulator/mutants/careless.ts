@@ -1,6 +1,6 @@
-import { VoterKeeper } from '#broker/goals/voter-keeper.ts';
-import { BrokerStatus } from '#broker/membership/broker-status.ts';
-import { Startup } from '#broker/membership/startup/startup.ts';
+import { VoterKeeper } from '#broker/services/goals/voter-keeper.ts';
+import { BrokerStatus } from '#broker/services/membership/broker-status.ts';
+import { Startup } from '#broker/services/membership/startup/startup.ts';
 import { Raft } from '#raft';
 import { defaultRaftConfig } from '#raft/types.ts';
 import { Partition, ReplicaManager } from '#replication';

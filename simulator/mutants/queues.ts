@@ -1,5 +1,5 @@
 import { type DeliveryBatch, type DeliveryConfig, ShareCoordinator, SharePartition, type StoredShareState } from '#coordinators';
-import { DeadLetterTopics } from '../../src/engine/broker/share/dead-letter-topics.ts';
+import { DeadLetterTopics } from '../../src/engine/broker/apis/share/dead-letter-topics.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 
 /** Bugs in share groups. */

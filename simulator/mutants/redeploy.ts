@@ -1,5 +1,5 @@
-import { BucketProof } from '#broker/bucket/bucket-proof.ts';
-import { LeaseKeeper } from '#broker/bucket/lease-keeper.ts';
+import { BucketProof } from '#broker/services/bucket/bucket-proof.ts';
+import { LeaseKeeper } from '#broker/services/bucket/lease-keeper.ts';
 import { Bucket, Catalog, OwnerLease, type OwnerState, SuccessorWait, takeOverDelayMs } from '#bucket';
 import type { Entry } from '#bucket/format.ts';
 import { Silence, successorId } from '#bucket/ownership.ts';

@@ -3,7 +3,7 @@ import { batchesIn, crc32c } from '#protocol';
 import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
 import type { Waiter } from '#util';
-import { CachedPartition, CachedPartitions } from '../../src/engine/broker/fetch/cached-partitions.ts';
+import { CachedPartition, CachedPartitions } from '../../src/engine/broker/apis/fetch/cached-partitions.ts';
 import { FetchSession } from '../../src/engine/replication/fetch-session.ts';
 import { Follower } from '../../src/engine/replication/follower.ts';
 import { Handover, type HandoverFacts } from '../../src/engine/replication/handover.ts';

@@ -1,7 +1,7 @@
 import { PartitionWriter } from '#client';
 import type { RegistryRecord } from '../../src/base/schemas/registry/records.ts';
 import { RegistryState } from '../../src/base/schemas/registry/state.ts';
-import { SchemasTopicLog } from '../../src/engine/broker/schemas/schemas-topic.ts';
+import { SchemasTopicLog } from '../../src/engine/broker/services/schemas/schemas-topic.ts';
 import { type Mutant, replaceMethod } from './mutant.ts';
 
 export const schemasMutants: Readonly<Record<string, Mutant>> = {

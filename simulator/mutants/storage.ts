@@ -3,7 +3,7 @@ import { type DiskFile, SimulatedDisk, ThreadPool } from '#platform';
 import { crc32c, RecordBatch } from '#protocol';
 import { LogDirectory, PartitionLog } from '#storage';
 import type { Waiter } from '#util';
-import { DiskReport } from '../../src/engine/broker/membership/disk-report.ts';
+import { DiskReport } from '../../src/engine/broker/services/membership/disk-report.ts';
 import { DiskComparison } from '../../src/engine/metadata/controller/disk-comparison.ts';
 import { SyncSampler } from '../../src/engine/storage/disk/sync-sampler.ts';
 import { Journal } from '../../src/engine/storage/journal/journal.ts';

@@ -3,7 +3,7 @@ import { Bucket, defaultBucketLimits, type PointChoice, RestoreSource } from '#b
 import { ObjectStoreError } from '#platform';
 import { batchesIn } from '#protocol';
 import { cutSteps } from '#protocol/extensions/backup.ts';
-import { CutParticipant } from '../../src/engine/broker/bucket/cut-participant.ts';
+import { CutParticipant } from '../../src/engine/broker/services/bucket/cut-participant.ts';
 import { scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { Kafka, logLevel, Partitioners, type Transaction } from 'kafkajs';
 import { expect, onTestFinished, vi } from 'vitest';
-import { TransactionVerifier } from '#broker/transactions/transaction-verifier.ts';
+import { TransactionVerifier } from '#broker/apis/transactions/transaction-verifier.ts';
 import { buildRecordBatch } from '#protocol';
 import { produce } from '#protocol/apis/produce.ts';
 import type { BrokersInProcess } from './brokers-in-process.ts';

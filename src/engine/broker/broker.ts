@@ -3,9 +3,7 @@ import { loadCrc32c } from '#protocol';
 import type { Raft } from '#raft';
 import type { LocalPartitions, ReplicaManager } from '#replication';
 import { awaitLater } from '#util';
-import type { BrokerOptions } from './broker-options.ts';
-import { type BrokerParts, closeBrokerParts, openBrokerParts } from './broker-parts.ts';
-import type { BackupService } from './bucket/backup-service.ts';
+import type { BrokerOptions } from './assembly/broker-options.ts';
 import {
   type AllParts,
   addBackupAndHealth,
@@ -16,16 +14,18 @@ import {
   addMetricsAndHttp,
   addReplicas,
   type LaterParts,
-} from './construction-steps.ts';
-import type { LocalHealth } from './health/local-health.ts';
-import { joinQuorum } from './membership/auto-join-quorum.ts';
-import type { BrokerStatus } from './membership/broker-status.ts';
-import { listenToMetadataLog } from './metadata-listeners.ts';
+} from './assembly/create-parts.ts';
+import { listenToMetadataLog } from './assembly/metadata-listeners.ts';
+import { type BrokerParts, closeBrokerParts, openBrokerParts } from './assembly/open-parts.ts';
+import { explainShadowedSettings } from './assembly/shadowed-settings.ts';
+import { readCleanerSettings } from './config/settings.ts';
+import type { LocalHealth } from './monitoring/health/local-health.ts';
+import type { Telemetry } from './monitoring/telemetry.ts';
 import type { LocalCluster } from './requests/local-cluster.ts';
-import type { SchemaService } from './schemas/schema-service.ts';
-import { readCleanerSettings } from './settings.ts';
-import { explainShadowedSettings } from './shadowed-settings.ts';
-import type { Telemetry } from './telemetry.ts';
+import type { BackupService } from './services/bucket/backup-service.ts';
+import { joinQuorum } from './services/membership/auto-join-quorum.ts';
+import type { BrokerStatus } from './services/membership/broker-status.ts';
+import type { SchemaService } from './services/schemas/schema-service.ts';
 
 /**
  * Maximum time that a stopping controller waits for its pending requests. Some requests never complete if the other brokers are stopping

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { NetworkError, SimulatedWorld, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
-import { BrokerLifecycle } from './membership/lifecycle.ts';
 import type { ControllerChannel } from './requests/controller-channel.ts';
+import { BrokerLifecycle } from './services/membership/lifecycle.ts';
 
 const heartbeatIntervalMs = 2000;
 

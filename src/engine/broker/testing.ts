@@ -44,27 +44,27 @@ import {
   type RequestCounts,
   type ResponseOrPromise,
 } from '#transport';
-import type { ReportSource } from './activity/activity.ts';
-import { GroupHistories } from './activity/group-histories.ts';
-import { BackupMonitor } from './bucket/backup-monitor.ts';
-import { CutParticipant } from './bucket/cut-participant.ts';
-import { CoordinatorPartition } from './coordination/coordinator-partition.ts';
-import { offsetsTopic } from './coordination/internal-topics.ts';
-import { createFeatures, type Features } from './features.ts';
-import type { GroupService } from './groups/group-service.ts';
-import { createAuditLog, createAuthorizer } from './logins/create-authorizer.ts';
-import { createClientLogins } from './logins/create-client-logins.ts';
-import { ClientQuotas } from './quotas/client-quotas.ts';
-import { createReplicaManager } from './replicas/create-replica-manager.ts';
+import { CoordinatorPartition } from './apis/coordination/coordinator-partition.ts';
+import { offsetsTopic } from './apis/coordination/internal-topics.ts';
+import type { GroupService } from './apis/groups/group-service.ts';
+import { createAuditLog, createAuthorizer } from './apis/logins/create-authorizer.ts';
+import { createClientLogins } from './apis/logins/create-client-logins.ts';
+import { NewTopics } from './apis/topics/new-topics.ts';
+import type { TransactionCheck } from './apis/transactions/transaction-verifier.ts';
+import { createFeatures, type Features } from './assembly/features.ts';
+import { rolesOf } from './config/roles.ts';
+import { readStartupSettings } from './config/settings.ts';
+import type { ReportSource } from './monitoring/activity/activity.ts';
+import { GroupHistories } from './monitoring/activity/group-histories.ts';
 import { Caller } from './requests/caller.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
 import { ClientProblems } from './requests/client-problems.ts';
 import { Dispatcher, type DispatcherOptions } from './requests/dispatcher.ts';
 import type { Handler } from './requests/handler.ts';
-import { rolesOf } from './roles.ts';
-import { readStartupSettings } from './settings.ts';
-import { NewTopics } from './topics/new-topics.ts';
-import type { TransactionCheck } from './transactions/transaction-verifier.ts';
+import { ClientQuotas } from './requests/quotas/client-quotas.ts';
+import { BackupMonitor } from './services/bucket/backup-monitor.ts';
+import { CutParticipant } from './services/bucket/cut-participant.ts';
+import { createReplicaManager } from './services/replicas/create-replica-manager.ts';
 
 export const nodeId = 1;
 export const clusterId = 'the-cluster-the-cluste';

@@ -1,4 +1,4 @@
-/** The uploader's interface to its cluster. `broker/bucket/` implements it. */
+/** The uploader's interface to its cluster. `broker/services/bucket/` implements it. */
 import type { MetadataImage } from '#metadata';
 import type { ErrorName } from '#protocol';
 import type { EntryHead } from './format.ts';

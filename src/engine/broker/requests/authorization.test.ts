@@ -16,7 +16,7 @@ import { fetch } from '#protocol/apis/fetch.ts';
 import { metadata } from '#protocol/apis/metadata.ts';
 import { produce } from '#protocol/apis/produce.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { offsetsTopic } from '../coordination/internal-topics.ts';
+import { offsetsTopic } from '../apis/coordination/internal-topics.ts';
 import { billsId, buildBatch, decodeFrame, FakeClient, ordersId, TestBroker } from '../testing.ts';
 import { CatchUpGate } from './catch-up-gate.ts';
 

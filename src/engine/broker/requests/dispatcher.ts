@@ -21,7 +21,7 @@ import type { Authorizer, ClientLogins } from '#security';
 import { type ClientConnection, type RawResponse, RequestCounts, type RequestHold, type ResponseOrPromise } from '#transport';
 import type { Steps } from '#util';
 import { andThen } from '#util';
-import { adviseMemory } from '../memory-limits.ts';
+import { adviseMemory } from '../config/memory-limits.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';
 import type { ClientProblems } from './client-problems.ts';

@@ -4,12 +4,12 @@ import { type Clock, type Logger, NetworkError } from '#platform';
 import { type Api, asKafkaError, decodeResponse, encodeRequest, isTooLargeError, KafkaError } from '#protocol';
 import type { AuditLog, Authorizer } from '#security';
 import { andThen, orElse } from '#util';
-import type { ClientQuotas } from '../quotas/client-quotas.ts';
 import { auditResponse, isAudited } from './audited-changes.ts';
 import type { Caller } from './caller.ts';
 import type { CatchUpGate } from './catch-up-gate.ts';
 import type { Handler, HandlerResult } from './handler.ts';
 import type { Interceptor } from './interceptor.ts';
+import type { ClientQuotas } from './quotas/client-quotas.ts';
 import { errorResponseTo, type Outcome, type Request, type Serve } from './request.ts';
 
 export interface StageDependencies {

@@ -3,7 +3,7 @@ import { EffectiveConfigs, encodeRecord, imageToRecords, type MetadataImage, met
 import { background, type Platform } from '#platform';
 import { metadataLogConfig, metadataTopicName, writeNewQuorum } from '#raft';
 import { checkDataFormat, LogDirectory, type PartitionLog, readCleanShutdownMarker, writeMetaProperties } from '#storage';
-import { transactionsTopic } from '../coordination/internal-topics.ts';
+import { transactionsTopic } from '../apis/coordination/internal-topics.ts';
 import { clusterIdOf, newOrigin, originOf, randomOf } from './cluster-id.ts';
 import { fenceProducers } from './fence-producers.ts';
 import { type ClusterShape, createMetadata, initialBrokerEpoch } from './new-metadata.ts';

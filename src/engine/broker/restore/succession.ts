@@ -17,7 +17,7 @@ import { ignoreError, ObjectStoreError, sleep } from '#platform';
 import { readMetaProperties } from '#storage';
 import { formatDuration } from '#text';
 import { SingleFlight } from '#util';
-import { readStoredLease, type StoredLease, saveStoredLease } from '../bucket/stored-ownership.ts';
+import { readStoredLease, type StoredLease, saveStoredLease } from '../services/bucket/stored-ownership.ts';
 import type { RestoreOptions } from './restore-directories.ts';
 import { RestoreError } from './restore-error.ts';
 import { type RestoreTarget, readMarker } from './targets.ts';

@@ -167,7 +167,7 @@ export const operations: readonly Operation[] = [
 /** Routes that wait only for a leader. A test cannot delay a real one, so src/products/http/security/live-caller.integration.test.ts tests them. */
 export const readsThatWaitForLeader: readonly string[] = ['GET /consume', 'readRecord'];
 
-/** These APIs need ALTER on the cluster, which the users here lack. src/engine/broker/produce/restore-records.test.ts tests their access. */
+/** These APIs need ALTER on the cluster, which the users here lack. src/engine/broker/apis/produce/restore-records.test.ts tests their access. */
 export const writesOfAdmins: readonly string[] = ['RestoreRecords'];
 
 /** Routes and Kafka APIs without records in their requests and responses. Some of them wait, such as JoinGroup. */

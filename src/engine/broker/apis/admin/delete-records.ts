@@ -1,0 +1,56 @@
+import { isInternalTopic } from '#metadata';
+import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
+import { deleteRecords } from '#protocol/apis/delete-records.ts';
+import type { AdminDependencies } from '../../assembly/services.ts';
+import { type Context, handler } from '../../requests/handler.ts';
+
+type PartitionResponse = ResponseInput<typeof deleteRecords>['topics'][number]['partitions'][number];
+
+/** DeleteRecords: deletes the records before the given offsets. */
+export const handleDeleteRecords = handler(
+  deleteRecords,
+  {
+    versions: '0-2',
+    access: 'per resource',
+    failed: (request, error) => ({
+      throttleTimeMs: 0,
+      topics: request.topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex }) => partitionErrorResponse(partitionIndex, error)),
+      })),
+    }),
+  },
+  async (request, context, dependencies: AdminDependencies) => {
+    const { scheduler } = dependencies.clock;
+    const topics = await scheduler.map(request.topics, async ({ name, partitions }) => ({
+      name,
+      partitions: await scheduler.map(partitions, ({ partitionIndex, offset }) =>
+        deletePartitionRecords(name, partitionIndex, offset, request.timeoutMs, context, dependencies),
+      ),
+    }));
+    return { throttleTimeMs: 0, topics };
+  },
+);
+
+async function deletePartitionRecords(
+  topic: string,
+  index: number,
+  offset: bigint,
+  timeoutMs: number,
+  { caller }: Context,
+  { partitions }: AdminDependencies,
+): Promise<PartitionResponse> {
+  try {
+    caller.authorize('delete', { topic });
+    if (isInternalTopic(topic))
+      throw new KafkaError('INVALID_TOPIC_EXCEPTION', `clients cannot delete records of the internal topic ${topic}`);
+    const lowWatermark = await partitions.leader(topic, index).deleteRecordsBefore(offset, timeoutMs);
+    return { partitionIndex: index, lowWatermark, errorCode: 'NONE' };
+  } catch (error) {
+    return partitionErrorResponse(index, error);
+  }
+}
+
+function partitionErrorResponse(index: number, error: unknown): PartitionResponse {
+  return { partitionIndex: index, lowWatermark: -1n, errorCode: asKafkaError(error).errorName };
+}

@@ -1,0 +1,47 @@
+import type { Socket } from 'node:net';
+import type { Address, Platform } from '#platform';
+import type { ClusterCertificates } from '#security';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import type { Interceptor } from '../requests/interceptor.ts';
+import type { BucketOptions } from '../services/bucket/backup-service.ts';
+import type { BrokerBackend } from './http-backend.ts';
+
+/** Serves the HTTP connections that arrive on the Kafka port. */
+export interface HttpListener {
+  handle(socket: Socket): void;
+  close(): Promise<void>;
+}
+
+export interface BrokerOptions {
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  /** The certificates of a cluster that has its own CA (`--secure`). */
+  readonly certificates?: ClusterCertificates | undefined;
+  /**
+   * The bucket for the backup and for tiered records. All brokers of a cluster must use the same bucket. The caller must close the bucket's
+   * object store.
+   */
+  readonly bucket?: BucketOptions | undefined;
+  /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
+  readonly http?: (backend: BrokerBackend) => HttpListener;
+  /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */
+  readonly intercept?: Interceptor;
+  /** Called with a message for each error that a client receives, and for each refused connection. */
+  readonly onClientProblem?: (text: string) => void;
+  /**
+   * Returns the lowest offset that consumers read. A fetch of an earlier offset continues at this offset. Test clusters use this to skip
+   * the records that a cluster reset has deleted.
+   */
+  readonly firstOffsetOf?: (topicId: string, partition: number) => bigint;
+  /**
+   * Maps broker addresses in the metadata log to the current addresses. Needed if brokers start from copied data directories and use other
+   * ports than the original brokers.
+   */
+  readonly addressNow?: (address: Address) => Address;
+  /** If true, the broker is not ready and makes its clients wait until `admitClients` is called. */
+  readonly awaitsInit?: boolean;
+  /** While this returns true, the broker does not log why it is not ready, because the `up` command prints the reason. */
+  readonly isStartReported?: (() => boolean) | undefined;
+  /** Called when this broker must stop, because its disk failed or it detected corrupt state. */
+  readonly onFatal?: (error: unknown) => void;
+}
