@@ -9,7 +9,14 @@ const layers = Object.values(tiers).flat();
 const rootFiles: Record<string, string[]> = { 'main.ts': ['cli', 'platform'], 'index.ts': ['embed'] };
 /** Small files of platform/ that protocol/ needs for its fast checksums and codecs. They import no other file of ours. */
 const importedByAll = ['#platform/node/wasm-code.ts', '#platform/node/optimizations/optimization.ts'];
-const storageLayers = 'format disk segment producers journal durability read recovery log cleaner repair directory'.split(' ');
+/** The entries of these folders, from the bottom up. An entry imports only from the entries before it, also types. */
+const innerLayers = {
+  storage: 'format disk segment producers journal durability read recovery log cleaner repair directory index.ts testing.ts',
+  broker: 'config requests services apis monitoring assembly broker.ts restore index.ts testing.ts',
+  'broker/services': 'listeners replicas schemas bucket goals membership',
+  'broker/apis': 'coordination topics groups transactions fetch share produce admin logins client-metrics',
+  'broker/monitoring': 'report-request.ts health telemetry.ts activity',
+};
 
 const root = join(import.meta.dirname, '..', 'src');
 const pathsWithTier = globSync('**/*.{ts,tsx}', { cwd: root }).map((path) => path.replaceAll('\\', '/'));
@@ -60,12 +67,14 @@ test('in the engine, only broker/ imports client/ and schemas/', () => {
   expect(imports.filter(({ from, to }) => belowBroker.includes(folderOf(from)) && /^#(client|schemas)\b/.test(to))).toEqual([]);
 });
 
-test('each folder of storage/ imports only from the folders before it', () => {
-  const rank = (path: string) => [...storageLayers, 'index.ts', 'testing.ts'].indexOf(path.split('/')[1]!);
-  const inStorage = programImports.filter(({ to }) => to.startsWith('storage/'));
+test.each(Object.entries(innerLayers))('each entry of %s/ imports only from the entries before it', (folder, order) => {
+  const entries = order.split(' ');
+  const rank = (path: string) => entries.indexOf(path.slice(folder.length + 1).split('/')[0]!);
+  const inside = localImports.filter(({ from, to }) => from.startsWith(`${folder}/`) && to.startsWith(`${folder}/`));
+  const present = readdirSync(join(root, addTier(folder))).filter((name) => !name.endsWith('.test.ts'));
 
-  expect(readdirSync(join(root, addTier('storage'))).sort()).toEqual([...storageLayers, 'index.ts', 'testing.ts'].sort());
-  expect(inStorage.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
+  expect(present.sort()).toEqual(entries.toSorted());
+  expect(inside.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
 });
 
 test.each([

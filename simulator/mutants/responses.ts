@@ -1,4 +1,4 @@
-import { featureHandlers } from '#broker/assembly/features.ts';
+import { featureHandlers } from '#broker/assembly/handlers.ts';
 import type { Context, Handler } from '#broker/requests/handler.ts';
 import { type Api, KafkaError, type ResponseOf } from '#protocol';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';

@@ -1,22 +1,23 @@
 import { channel } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
 import { loadCrc32c } from '#protocol';
 import type { Raft } from '#raft';
 import type { LocalPartitions, ReplicaManager } from '#replication';
 import { awaitLater } from '#util';
 import type { BrokerOptions } from './assembly/broker-options.ts';
 import {
-  type AllParts,
-  addBackupAndHealth,
-  addClientAccess,
-  addDispatcher,
-  addFeatures,
-  addMetadata,
-  addMetricsAndHttp,
-  addReplicas,
+  type BrokerParts,
+  createAccess,
+  createApis,
+  createBackup,
+  createMetadata,
+  createMonitoring,
+  createReplicas,
   type LaterParts,
 } from './assembly/create-parts.ts';
+import { type BrokerBackend, createHttpBackend } from './assembly/http-backend.ts';
 import { listenToMetadataLog } from './assembly/metadata-listeners.ts';
-import { type BrokerParts, closeBrokerParts, openBrokerParts } from './assembly/open-parts.ts';
+import { closeParts, type OpenedParts, openParts } from './assembly/open-parts.ts';
 import { explainShadowedSettings } from './assembly/shadowed-settings.ts';
 import { readCleanerSettings } from './config/settings.ts';
 import type { LocalHealth } from './monitoring/health/local-health.ts';
@@ -38,7 +39,15 @@ const controllerShutdownTimeoutMs = 1000;
  */
 const checksumLoadDelayMs = 1000;
 
+/** Serves the HTTP connections that arrive on the Kafka port. */
+interface HttpListener {
+  handle(socket: Socket): void;
+  close(): Promise<void>;
+}
+
 export interface StartOptions extends BrokerOptions {
+  /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
+  readonly http?: (backend: BrokerBackend) => HttpListener;
   /** Called after the broker has opened its data directory, before it contacts other brokers. */
   readonly onOpened?: (broker: Broker) => void;
 }
@@ -63,7 +72,8 @@ export class Broker {
   /** Public for tests. */
   readonly partitions: LocalPartitions;
   readonly #options: BrokerOptions;
-  readonly #parts: AllParts;
+  readonly #parts: BrokerParts;
+  readonly #http: HttpListener | undefined;
   #stopping: Promise<void> | undefined;
 
   /**
@@ -74,80 +84,76 @@ export class Broker {
   static async start(options: StartOptions): Promise<Broker> {
     let broker: Broker | undefined;
     // Requests that arrive while the broker is starting wait for this promise.
-    const opened = Promise.withResolvers<Broker>();
-    awaitLater(opened.promise);
-    let parts: BrokerParts | undefined;
+    const started = Promise.withResolvers<Broker>();
+    awaitLater(started.promise);
+    let opened: OpenedParts | undefined;
     try {
-      parts = await openBrokerParts(options, {
+      opened = await openParts(options, {
         onRequest: (frame, connection, hold) =>
           broker === undefined
-            ? opened.promise.then((ready) => ready.#parts.dispatcher.dispatch(frame, connection, hold))
-            : broker.#parts.dispatcher.dispatch(frame, connection, hold),
+            ? started.promise.then((ready) => ready.#parts.apis.dispatcher.dispatch(frame, connection, hold))
+            : broker.#parts.apis.dispatcher.dispatch(frame, connection, hold),
         onHttp: (socket) => {
-          opened.promise.then(
-            (ready) => (ready.#parts.http === undefined ? socket.destroy() : ready.#parts.http.handle(socket)),
+          started.promise.then(
+            (ready) => (ready.#http === undefined ? socket.destroy() : ready.#http.handle(socket)),
             () => socket.destroy(),
           );
         },
         onClusterId: () => {
-          if (broker !== undefined) broker.#parts.membership.lifecycle.retryNow();
+          if (broker !== undefined) broker.#parts.replicas.membership.lifecycle.retryNow();
         },
       });
-      broker = new Broker(options, parts);
+      broker = new Broker(options, opened);
       options.onOpened?.(broker);
       broker.#start();
-      opened.resolve(broker);
+      started.resolve(broker);
       return broker;
     } catch (error) {
-      opened.reject(error);
-      if (parts !== undefined) await closeBrokerParts(parts);
+      started.reject(error);
+      if (opened !== undefined) await closeParts(opened);
       throw error;
     }
   }
 
-  /**
-   * Creates the parts of the broker in dependency order. If a part depends on a part that is created later, it gets a getter for that part.
-   */
-  private constructor(options: BrokerOptions, opened: BrokerParts) {
+  private constructor(options: StartOptions, opened: OpenedParts) {
     const later: LaterParts = {
-      membership: () => withReplicas.membership,
-      backup: () => withBackup.backup,
-      features: () => withFeatures.features,
-      dispatcher: () => withDispatcher.dispatcher,
-      cluster: () => withDispatcher.cluster,
-      activity: () => parts.activity,
+      membership: () => replicas.membership,
+      backup: () => backup,
+      cluster: () => apis.cluster,
+      monitoring: () => monitoring,
     };
-    const withMetadata = addMetadata(options, opened, later);
-    const withReplicas = addReplicas(options, withMetadata, later);
-    const withAccess = addClientAccess(options, withReplicas);
-    const withBackup = addBackupAndHealth(options, withAccess, later);
-    const withFeatures = addFeatures(options, withBackup, later);
-    const withDispatcher = addDispatcher(options, withFeatures);
-    const parts = addMetricsAndHttp(options, withDispatcher);
-    listenToMetadataLog(parts);
-    if (options.onFatal !== undefined) parts.logDirectory.onOffline(options.onFatal);
-
+    const metadata = createMetadata(options, opened, later);
+    const replicas = createReplicas(options, opened, metadata, later);
+    const access = createAccess(options, opened, metadata, replicas);
+    const backup = createBackup(options, opened, metadata, replicas, later);
+    const apis = createApis(options, { opened, metadata, replicas, access, backup }, later);
+    const monitoring = createMonitoring(options, { opened, metadata, replicas, access, backup, apis });
     this.#options = options;
-    this.#parts = parts;
-    this.cluster = parts.cluster;
-    this.telemetry = parts.telemetry;
-    this.schemas = parts.features.schemas;
-    this.backup = parts.backup;
-    this.status = parts.status;
-    this.health = parts.localHealth;
-    this.raft = parts.raft;
-    this.replicaManager = parts.replicaManager;
-    this.partitions = parts.replicaManager.partitions;
+    this.#parts = { opened, metadata, replicas, access, backup, apis, monitoring };
+    this.#http = options.http?.(createHttpBackend(this.#parts));
+    listenToMetadataLog(this.#parts);
+    if (options.onFatal !== undefined) opened.logDirectory.onOffline(options.onFatal);
+
+    this.cluster = apis.cluster;
+    this.telemetry = monitoring.telemetry;
+    this.schemas = apis.features.schemas;
+    this.backup = backup;
+    this.status = replicas.membership.status;
+    this.health = monitoring.localHealth;
+    this.raft = opened.raft;
+    this.replicaManager = replicas.replicaManager;
+    this.partitions = replicas.replicaManager.partitions;
   }
 
   #start(): void {
-    const { platform, config } = this.#options;
-    const { clock } = platform;
-    const { log, configs, settings, logDirectory, roles, image, membership, activity, catchUpGate } = this.#parts;
+    const { opened, metadata, replicas, access, monitoring } = this.#parts;
+    const { settings, logDirectory } = opened;
+    const { clock, log, configs, image } = metadata.common;
+    const { membership } = replicas;
     clock.after(checksumLoadDelayMs, () => void loadCrc32c());
     this.raft.start();
     membership.start(() => this.health.trouble);
-    activity.sampler.start();
+    monitoring.sampler.start();
     this.backup.monitor.start();
     logDirectory.startHousekeeping({
       retentionCheckMs: settings.retentionCheckMs,
@@ -156,17 +162,17 @@ export class Broker {
     });
     void membership.whenRunning().then(() => {
       // This event tells packaging/load-program.ts to save the compiled code of this program.
-      channel('kafka-lite-cluster.broker-running').publish({ brokers: config.peers.length + 1 });
-      if (roles.isController && configs.broker(image(), 'controller.quorum.auto.join.enable'))
-        void joinQuorum(this, { address: this.#parts.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
+      channel('kafka-lite-cluster.broker-running').publish({ brokers: this.#options.config.peers.length + 1 });
+      if (metadata.roles.isController && configs.broker(image(), 'controller.quorum.auto.join.enable'))
+        void joinQuorum(this, { address: opened.endpoints[0]!, clock, log, isStopping: () => this.#stopping !== undefined });
       for (const warning of explainShadowedSettings(image(), configs)) log.warn({}, warning);
-      catchUpGate.open();
-      return roles.isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
+      access.catchUpGate.open();
+      return metadata.roles.isBroker ? this.replicaManager.removeDeletedTopics() : undefined;
     });
   }
 
   get port(): number {
-    return this.#parts.servers[0]!.port;
+    return this.#parts.opened.servers[0]!.port;
   }
 
   /**
@@ -174,13 +180,13 @@ export class Broker {
    * to apply an init file.
    */
   whenRunning(): Promise<void> {
-    return this.#parts.membership.whenRunning();
+    return this.#parts.replicas.membership.whenRunning();
   }
 
   /** Lets in the clients that were waiting because of {@link BrokerOptions.awaitsInit}. */
   admitClients(): void {
     this.status.awaitsInit = false;
-    this.#parts.initGate?.open();
+    this.#parts.access.initGate?.open();
   }
 
   whenReady(timeoutMs: number): Promise<boolean> {
@@ -192,20 +198,21 @@ export class Broker {
    * this method after they have advanced their clock.
    */
   async runMaintenance(): Promise<void> {
-    const { configs, settings, logDirectory, image, features } = this.#parts;
+    const { configs, settings, logDirectory } = this.#parts.opened;
+    const { image } = this.#parts.metadata.common;
     await logDirectory.applyRetention();
     if (configs.broker(image(), 'log.cleaner.enable')) await logDirectory.clean(readCleanerSettings(configs, image(), settings.memory));
-    features.expireNow();
+    this.#parts.apis.features.expireNow();
   }
 
   /** Aborts the open transactions that this broker coordinates, without fencing their producers. */
   abortOpenTransactions(): Promise<void> {
-    return this.#parts.features.transactions.abortOpenTransactions();
+    return this.#parts.apis.features.transactions.abortOpenTransactions();
   }
 
   /** Writes recovery points and high watermarks to disk, so that a copy of the data directory contains the latest ones. */
   checkpoint(): Promise<void> {
-    return this.#parts.logDirectory.checkpoint();
+    return this.#parts.opened.logDirectory.checkpoint();
   }
 
   /** Controlled shutdown: moves partition leadership to other brokers, completes pending requests and closes the logs cleanly. */
@@ -215,9 +222,11 @@ export class Broker {
   }
 
   async #stop(): Promise<void> {
-    const { log, audit, servers, client, logDirectory, controller, goals, membership, features, activity, http } = this.#parts;
+    const { log, audit, servers, client, logDirectory } = this.#parts.opened;
+    const { controller, goals } = this.#parts.metadata;
+    const { membership } = this.#parts.replicas;
     log.info({}, 'broker is shutting down');
-    activity.sampler.close();
+    this.#parts.monitoring.sampler.close();
     await this.backup.close();
     await membership.leave();
     goals.close();
@@ -225,12 +234,12 @@ export class Broker {
     // Hand over the leadership of the metadata log first, so that the cluster has a controller while clients of this broker complete their
     // requests.
     await this.raft.shutdown();
-    await http?.close();
+    await this.#http?.close();
     await Promise.all(servers.map((server) => server.close({ graceMs: 1000 })));
     audit.flush();
     controller.close();
     goals.close();
-    features.close();
+    this.#parts.apis.features.close();
     await this.replicaManager.close();
     this.backup.tieredStorage.close();
     client.close();

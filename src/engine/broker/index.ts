@@ -1,6 +1,6 @@
 /**
- * A Kafka broker: connects transport, storage, Raft, metadata, replication and coordinators. Each feature has a folder with its
- * request handlers; features.ts lists them.
+ * A Kafka broker: connects transport, storage, Raft, metadata, replication and coordinators.
+ * docs/internals/broker.md explains its folders.
  */
 
 export { type CommittedPartition, listCommittedOffsets } from './apis/groups/committed-offsets.ts';

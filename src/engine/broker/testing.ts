@@ -2,6 +2,7 @@
  * Test utilities for request handlers. TestBroker has all handlers and real partitions on a simulated disk, but a fake controller and fake
  * Raft. Tests commit metadata records themselves.
  */
+
 import { StateMemory } from '#coordinators';
 import {
   type ControllerService,
@@ -52,10 +53,11 @@ import { createClientLogins } from './apis/logins/create-client-logins.ts';
 import { NewTopics } from './apis/topics/new-topics.ts';
 import type { TransactionCheck } from './apis/transactions/transaction-verifier.ts';
 import { createFeatures, type Features } from './assembly/features.ts';
+import { bindHandlers } from './assembly/handlers.ts';
 import { rolesOf } from './config/roles.ts';
 import { readStartupSettings } from './config/settings.ts';
-import type { ReportSource } from './monitoring/activity/activity.ts';
 import { GroupHistories } from './monitoring/activity/group-histories.ts';
+import type { ReportSource } from './monitoring/report-request.ts';
 import { Caller } from './requests/caller.ts';
 import { CatchUpGate } from './requests/catch-up-gate.ts';
 import { ClientProblems } from './requests/client-problems.ts';
@@ -205,6 +207,7 @@ export class TestBroker {
   controller: Pick<ControllerService, 'isActive' | 'handle'>;
   readonly activity = {} as ReportSource;
   readonly features: Features;
+  readonly handlers: readonly Handler[];
   readonly groupHistories: GroupHistories;
   readonly dispatcher: Dispatcher;
   readonly #dispatcherOptions: Omit<DispatcherOptions, 'handlers'>;
@@ -267,15 +270,40 @@ export class TestBroker {
       this.replicaManager.apply(applied, delta);
       this.features.apply(applied, delta);
     });
+    const common = { nodeId, clock, log, configs, image };
     this.features = createFeatures({
+      common,
+      opened: { settings, memory: this.memory, quotas: this.quotas, audit },
+      random,
+      replicaManager: this.replicaManager,
+      authorizer: this.authorizer,
+      newTopics: this.newTopics,
+      stateMemory: options.memory ?? new StateMemory(),
+      hasBrokerSession: () => this.hasBrokerSession,
+      allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),
+      schemaCodecs: options.schemaCodecs?.bind(undefined, clock),
+      client: () => ({
+        clock: this.clock,
+        retryTimeoutMs: 5_000,
+        get metadata() {
+          return image();
+        },
+        hasLiveMetadata: true,
+        decompression: this.memory.decompression,
+        refresh: async () => {},
+        send: (to, api, request) => this.#sendAsBroker(api, request, to === 'anyone' ? nodeId : to),
+      }),
+      onFatalError: (error) => {
+        throw error;
+      },
+    });
+    this.handlers = bindHandlers(() => this.dispatcher, {
+      ...common,
       ...shared,
+      ...this.features,
       startup: { respond: noResponse },
       random,
-      configs,
       roles: rolesOf(new Map(Object.entries(options.properties ?? {}))),
-      settings,
-      nodeId,
-      image,
       clusterId: () => ('clusterId' in options ? options.clusterId : clusterId),
       controllerId: () => this.controllerId,
       addressOf: (id) => this.addressOf(id),
@@ -315,33 +343,11 @@ export class TestBroker {
           retentionNow: () => clock.now(),
         }),
       },
-      replicaManager: this.replicaManager,
       deadBrokerDetector: { heartbeatReceived() {} },
-      newTopics: this.newTopics,
-      memory: this.memory,
-      stateMemory: options.memory ?? new StateMemory(),
       brokerAuthenticator: brokers,
       activity: this.activity,
       health: { read: async () => ({ controllerId: null, problems: [] }) },
       groupHistories: this.groupHistories,
-      hasBrokerSession: () => this.hasBrokerSession,
-      allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),
-      schemaCodecs: options.schemaCodecs?.bind(undefined, clock),
-      dispatcher: () => this.dispatcher,
-      client: () => ({
-        clock: this.clock,
-        retryTimeoutMs: 5_000,
-        get metadata() {
-          return image();
-        },
-        hasLiveMetadata: true,
-        decompression: this.memory.decompression,
-        refresh: async () => {},
-        send: (to, api, request) => this.#sendAsBroker(api, request, to === 'anyone' ? nodeId : to),
-      }),
-      onFatalError: (error) => {
-        throw error;
-      },
     });
     this.features.transactionVerifier.verify = (check) => this.onTransaction(check);
     this.groups = this.features.groups;
@@ -357,7 +363,7 @@ export class TestBroker {
         return this.onForward(frame);
       },
     };
-    this.dispatcher = this.createDispatcher(this.features.handlers);
+    this.dispatcher = this.createDispatcher(this.handlers);
   }
 
   /** This broker coordinates all groups and transactions, and leads all partitions. So it handles all requests except the controller's. */
@@ -504,7 +510,7 @@ export function decodeFrame<A extends Api>(api: A, version: number, result: Awai
 
 /** The handlers of all supported APIs, for tests that need their versions and options. */
 export async function listHandlers(): Promise<readonly Handler[]> {
-  return (await TestBroker.start()).features.handlers;
+  return (await TestBroker.start()).handlers;
 }
 
 export function supportedVersionsOf(handler: Pick<Handler, 'versions'>): number[] {

@@ -1,16 +1,8 @@
-import type { Socket } from 'node:net';
 import type { Address, Platform } from '#platform';
 import type { ClusterCertificates } from '#security';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Interceptor } from '../requests/interceptor.ts';
 import type { BucketOptions } from '../services/bucket/backup-service.ts';
-import type { BrokerBackend } from './http-backend.ts';
-
-/** Serves the HTTP connections that arrive on the Kafka port. */
-export interface HttpListener {
-  handle(socket: Socket): void;
-  close(): Promise<void>;
-}
 
 export interface BrokerOptions {
   readonly platform: Platform;
@@ -22,8 +14,6 @@ export interface BrokerOptions {
    * object store.
    */
   readonly bucket?: BucketOptions | undefined;
-  /** Creates the HTTP listener. If undefined, the broker closes HTTP connections. */
-  readonly http?: (backend: BrokerBackend) => HttpListener;
   /** Intercepts each client request before its handler runs, and decides how to respond. Used to inject faults in tests. */
   readonly intercept?: Interceptor;
   /** Called with a message for each error that a client receives, and for each refused connection. */

@@ -1,60 +1,116 @@
-/**
- * The steps of the constructor of `Broker`, in order. Each step receives the parts that exist so far, and returns them together with the
- * parts that it creates.
- */
+/** Creates the parts of a broker in groups. The constructor of `Broker` calls these functions in the order of this file. */
 
-import { ControllerService, MetadataLoader } from '#metadata';
+import { ControllerService, emptyImage, MetadataLoader } from '#metadata';
+import { resolveBrokerMemory } from '#platform';
 import { awaitTopics } from '#protocol/extensions/await-topics.ts';
-import { createLogins } from '../apis/logins/index.ts';
+import type { ReplicaManager } from '#replication';
+import type { Authorizer, BrokerAuthenticator, ClientLogins } from '#security';
+import { createAuthorizer } from '../apis/logins/create-authorizer.ts';
+import { createClientLogins } from '../apis/logins/create-client-logins.ts';
 import { NewTopics } from '../apis/topics/new-topics.ts';
-import { rolesOf } from '../config/roles.ts';
+import { type Roles, rolesOf } from '../config/roles.ts';
+import { BrokerActivity } from '../monitoring/activity/activity.ts';
+import { BrokerHistory } from '../monitoring/activity/broker-history.ts';
+import { readBrokerCounters } from '../monitoring/activity/broker-metrics.ts';
 import { EventLog } from '../monitoring/activity/event-log.ts';
 import { GroupHistories } from '../monitoring/activity/group-histories.ts';
-import { type Activity, createActivity } from '../monitoring/activity/index.ts';
+import { HistorySampler } from '../monitoring/activity/history.ts';
 import { ClusterHealth } from '../monitoring/health/cluster-health.ts';
 import { LocalHealth } from '../monitoring/health/local-health.ts';
-import { createTelemetry } from '../monitoring/telemetry.ts';
+import { createReportReader, type ReportReader } from '../monitoring/report-request.ts';
+import { createTelemetry, type Telemetry } from '../monitoring/telemetry.ts';
 import { CatchUpGate } from '../requests/catch-up-gate.ts';
 import { ControllerChannel } from '../requests/controller-channel.ts';
 import { allocateProducerIdBlock, forwardToController } from '../requests/controller-requests.ts';
 import { Dispatcher } from '../requests/dispatcher.ts';
+import type { CommonDependencies } from '../requests/handler.ts';
 import { LocalCluster } from '../requests/local-cluster.ts';
-import type { BackupService } from '../services/bucket/backup-service.ts';
-import { createBackup } from '../services/bucket/index.ts';
+import { BackupService } from '../services/bucket/backup-service.ts';
+import { readStoredLease } from '../services/bucket/stored-ownership.ts';
 import { sendTieredStart } from '../services/bucket/tiering.ts';
 import { GoalService } from '../services/goals/goal-runner.ts';
 import { ClientAddresses } from '../services/listeners/client-addresses.ts';
 import { findListenersOnlyForBrokers } from '../services/listeners/listeners.ts';
 import type { AdvertisedCluster } from '../services/membership/advertised-controller.ts';
+import { createBrokerAuthenticator } from '../services/membership/broker-authentication.ts';
 import { Membership } from '../services/membership/membership.ts';
-import { SafeToStop } from '../services/membership/safe-to-stop.ts';
 import { createReplicaManager } from '../services/replicas/create-replica-manager.ts';
 import { createCopySources } from '../services/replicas/damaged-ranges.ts';
 import { MetadataChangeCounter } from '../services/replicas/metadata-change-counter.ts';
 import { createReplicationPeers } from '../services/replicas/replication-peers.ts';
 import type { BrokerOptions } from './broker-options.ts';
 import { createFeatures, type Features } from './features.ts';
-import { createHttpBackend } from './http-backend.ts';
-import type { BrokerParts } from './open-parts.ts';
+import { bindHandlers } from './handlers.ts';
+import type { OpenedParts } from './open-parts.ts';
 
-/**
- * Getters for broker components that are created in a later construction step. Earlier steps can keep a getter, but must not call it until
- * the component exists.
- */
+/** The parts that are created after their users. An earlier part may keep a getter, but must not call it during its construction. */
 export interface LaterParts {
   readonly membership: () => Membership;
   readonly backup: () => BackupService;
-  readonly features: () => Features;
-  readonly dispatcher: () => Dispatcher;
   readonly cluster: () => LocalCluster;
-  readonly activity: () => Activity;
+  readonly monitoring: () => MonitoringParts;
 }
 
 /** The metadata image, the controller, and the channel to the active controller. */
-export function addMetadata({ platform, config, addressNow }: BrokerOptions, parts: BrokerParts, later: LaterParts) {
+export interface MetadataParts {
+  readonly common: CommonDependencies;
+  readonly roles: Roles;
+  readonly loader: MetadataLoader;
+  readonly controller: ControllerService;
+  readonly goals: GoalService;
+  readonly channel: ControllerChannel;
+}
+
+/** The replicas of this broker, and its membership in the cluster. */
+export interface ReplicaParts {
+  readonly replicaManager: ReplicaManager;
+  readonly membership: Membership;
+}
+
+/** The parts that admit clients: the gates that delay requests during the start, the advertised addresses, logins and ACLs. */
+export interface AccessParts {
+  readonly catchUpGate: CatchUpGate;
+  readonly initGate: CatchUpGate | undefined;
+  readonly isOnlyForBrokers: (listenerName: string) => boolean;
+  readonly advertised: AdvertisedCluster;
+  readonly authorizer: Authorizer;
+  readonly brokerAuthenticator: BrokerAuthenticator;
+  readonly clientLogins: ClientLogins;
+}
+
+/** The state behind the handlers, the dispatcher of requests, and the client with which this broker sends its own requests. */
+export interface ApiParts {
+  readonly newTopics: NewTopics;
+  readonly groupHistories: GroupHistories;
+  readonly features: Features;
+  readonly dispatcher: Dispatcher;
+  readonly cluster: LocalCluster;
+}
+
+/** Health, metrics, and the reports for the web console. */
+export interface MonitoringParts {
+  readonly localHealth: LocalHealth;
+  readonly telemetry: Telemetry;
+  readonly events: EventLog;
+  readonly activity: BrokerActivity;
+  readonly readReport: ReportReader;
+  readonly sampler: HistorySampler;
+}
+
+export interface BrokerParts {
+  readonly opened: OpenedParts;
+  readonly metadata: MetadataParts;
+  readonly replicas: ReplicaParts;
+  readonly access: AccessParts;
+  readonly backup: BackupService;
+  readonly apis: ApiParts;
+  readonly monitoring: MonitoringParts;
+}
+
+export function createMetadata({ platform, config, addressNow }: BrokerOptions, opened: OpenedParts, later: LaterParts): MetadataParts {
   const { clock, random } = platform;
   const { nodeId } = config;
-  const { log, configs, settings, logDirectory, client, raft } = parts;
+  const { log, configs, settings, logDirectory, client, raft } = opened;
   const roles = rolesOf(config.properties);
   const metadataLog = log.child({ part: 'metadata' });
   const { snapshotEveryBytes, snapshotEveryMs } = settings;
@@ -78,19 +134,19 @@ export function addMetadata({ platform, config, addressNow }: BrokerOptions, par
     canReach: (brokerId) => later.membership().deadBrokerDetector.canReach(brokerId),
   });
   const goals = new GoalService({ nodeId, clock, log: metadataLog, raft, controller, cluster: later.cluster });
-  const isController = () => controller.isActive;
   const findController = ({ leaderId: id, address } = raft.leader) => address && { id, address };
   const channel = new ControllerChannel({ client, clock, finder: { controller: findController } });
-  return { ...parts, nodeId, clock, roles, loader, image, controller, goals, isController, channel };
+  return { common: { nodeId, clock, log, configs, image }, roles, loader, controller, goals, channel };
 }
 
-/** The replicas of this broker, and its membership in the cluster. */
-export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof addMetadata>, later: LaterParts) {
-  const { nodeId, clock, log, configs, settings, logDirectory, client, image, controller, channel } = parts;
+export function createReplicas(options: BrokerOptions, opened: OpenedParts, metadata: MetadataParts, later: LaterParts): ReplicaParts {
   const { platform, config, isStartReported, onFatal } = options;
+  const { settings, logDirectory, client } = opened;
+  const { controller, channel } = metadata;
+  const { nodeId, clock, log, configs, image } = metadata.common;
   const replicaManager = createReplicaManager(configs, settings, {
     nodeId,
-    directoryId: parts.identity.directoryId,
+    directoryId: opened.identity.directoryId,
     logDirectory,
     clock,
     logger: log.child({ part: 'replication' }),
@@ -116,24 +172,21 @@ export function addReplicas(options: BrokerOptions, parts: ReturnType<typeof add
     isCurrentIncarnation: (applied) => later.membership().isRegisteredIn(applied),
     onFatalError: onFatal,
   });
-  const membership = new Membership({
-    platform,
-    config,
-    parts,
-    channel,
-    controller,
-    replicaManager,
-    image,
-    isStartReported,
-    ...(onFatal && { onFatal }),
-  });
-  return { ...parts, replicaManager, membership, status: membership.status };
+  const dependencies = { channel, controller, replicaManager, image };
+  return { replicaManager, membership: new Membership({ platform, config, parts: opened, isStartReported, onFatal, ...dependencies }) };
 }
 
-/** Creates the parts that admit clients: the gates that delay requests during the start, the advertised addresses, logins and ACLs. */
-export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof addReplicas>) {
-  const { nodeId, clock, log, configs, servers, raft, image, membership, status } = parts;
-  const { config } = options;
+/** @throws KafkaError INVALID_CONFIG */
+export function createAccess(
+  options: BrokerOptions,
+  opened: OpenedParts,
+  { common }: MetadataParts,
+  { membership }: ReplicaParts,
+): AccessParts {
+  const { platform, config, certificates } = options;
+  const { audit, servers, raft, problems, credentials } = opened;
+  const { nodeId, clock, log, configs, image } = common;
+  const { status } = membership;
   // Do not delay requests on a retired broker, although it never joins the cluster. It must still direct clients to the other brokers,
   // including the CLI command that cancels its retirement.
   const isBypassed = () => membership.hasCaughtUpAsRetired;
@@ -154,44 +207,60 @@ export function addClientAccess(options: BrokerOptions, parts: ReturnType<typeof
     controllerId: () => raft.leader.leaderId,
     addressOf: (brokerId, local) => addresses.of(brokerId, local),
   };
-  const logins = createLogins(options, parts, { image, catchUpGate, initGate, status });
-  return { ...parts, ...logins, catchUpGate, initGate, isOnlyForBrokers, advertised };
+  const authorizer = createAuthorizer(configs, audit, image);
+  const brokerAuthenticator = createBrokerAuthenticator(
+    { platform, config, certificates, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
+    opened,
+  );
+  const clientLogins = createClientLogins(
+    platform,
+    { configs, servers, log: log.child({ part: 'security' }) },
+    { audit, problems, brokers: brokerAuthenticator, brokerLogins: credentials.logins, catchUpGate, initGate, image },
+  );
+  return { catchUpGate, initGate, isOnlyForBrokers, advertised, authorizer, brokerAuthenticator, clientLogins };
 }
 
-/** Creates the backup service and the health checks, which also cover the backup. */
-export function addBackupAndHealth(options: BrokerOptions, parts: ReturnType<typeof addClientAccess>, later: LaterParts) {
-  const { clock, raft, image, controller, replicaManager, membership, status } = parts;
-  const backup = createBackup(options, parts, {
-    image,
+/** Creates the service for backup and tiering. The service also exists on a broker without a bucket. */
+export function createBackup(
+  { platform, config, bucket, onFatal }: BrokerOptions,
+  { settings, memory, logDirectory, servers, raft }: OpenedParts,
+  { common, controller }: MetadataParts,
+  { replicaManager, membership }: ReplicaParts,
+  later: LaterParts,
+): BackupService {
+  const backup = new BackupService({
+    ...common,
+    random: platform.random.fork('bucket'),
+    log: common.log.child({ part: 'bucket' }),
+    memory,
+    logDirectory,
+    raft,
     controller,
     replicaManager,
-    isRegistered: () => membership.isRegisteredIn(image()),
+    bucket,
+    storedLease: bucket && readStoredLease(platform.disk, config.directory),
+    isSecure: common.configs.hasAuthorizer || servers.some(({ listener }) => listener.protocol !== 'PLAINTEXT'),
+    tieredCacheBytes: settings.memory.tieredCacheBytes,
+    isRegistered: () => membership.isRegisteredIn(common.image()),
     whenRunning: () => membership.whenRunning(),
     cluster: later.cluster,
-    readBacklog: (brokerId) => later.activity().readReport(brokerId, 'backup', {}),
+    readBacklog: (brokerId) => later.monitoring().readReport(brokerId, 'backup', {}),
+    onFatalError: onFatal,
   });
-  status.backup = backup;
-  const localHealth = new LocalHealth(parts);
-  const health = new ClusterHealth({
-    local: localHealth,
-    raft,
-    status,
-    clock,
-    cluster: later.cluster,
-    readReport: (brokerId, name, query) => later.activity().readReport(brokerId, name, query),
-    hasGroups: () =>
-      later
-        .features()
-        .groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot())
-        .flat().length > 0,
-  });
-  return { ...parts, backup, localHealth, health };
+  membership.status.backup = backup;
+  return backup;
 }
 
-/** Creates the broker's features, such as groups and transactions, and their request handlers. */
-export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof addBackupAndHealth>, later: LaterParts) {
-  const { nodeId, clock, controller, isController, channel, membership, status } = parts;
-  const events = new EventLog({ nodeId, clock, isController });
+export function createApis(
+  { platform: { random }, certificates, firstOffsetOf, intercept, onFatal }: BrokerOptions,
+  { opened, metadata, replicas, access, backup }: Omit<BrokerParts, 'apis' | 'monitoring'>,
+  later: LaterParts,
+): ApiParts {
+  const { settings, memory, quotas, audit, problems, logDirectory, client, raft } = opened;
+  const { common, roles, controller, goals, channel } = metadata;
+  const { nodeId, clock } = common;
+  const { replicaManager, membership } = replicas;
+  const { advertised, authorizer } = access;
   const groupHistories = new GroupHistories(clock);
   const newTopics = new NewTopics({
     clock,
@@ -204,72 +273,89 @@ export function addFeatures(options: BrokerOptions, parts: ReturnType<typeof add
     },
   });
   const features = createFeatures({
-    ...parts,
-    ...parts.advertised,
-    random: options.platform.random,
-    deadBrokerDetector: membership.deadBrokerDetector,
-    startup: membership.startup,
+    common,
+    opened,
+    random,
+    replicaManager,
+    authorizer,
     newTopics,
-    certificates: options.certificates,
-    activity: { report: (name, query) => later.activity().reports.report(name, query) },
-    groupHistories,
-    hasBrokerSession: () => status.hasBrokerSession,
-    firstOffsetOf: options.firstOffsetOf,
+    firstOffsetOf,
+    hasBrokerSession: () => membership.status.hasBrokerSession,
     allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
-    dispatcher: later.dispatcher,
     client: later.cluster,
     onRebalance: (groupId, generation, members) => {
-      events.addRebalance(groupId, generation, members);
+      later.monitoring().events.addRebalance(groupId, generation, members);
       groupHistories.addRebalance(groupId, generation, members);
     },
-    onFatalError: options.onFatal,
+    onFatalError: onFatal,
   });
-  return { ...parts, events, groupHistories, newTopics, features };
-}
-
-/** Creates the dispatcher, which passes requests to the handlers, and the client with which this broker sends its own requests. */
-export function addDispatcher({ onFatal, intercept }: BrokerOptions, parts: ReturnType<typeof addFeatures>) {
-  const { settings, memory, problems, client, raft, isController, channel, advertised, features } = parts;
-  const dispatcher = new Dispatcher({
-    ...parts,
-    handlers: features.handlers,
+  const handlers = bindHandlers(() => dispatcher, {
+    ...common,
+    ...advertised,
+    ...features,
+    random,
+    certificates,
+    quotas,
+    audit,
+    logDirectory,
+    raft,
+    roles,
+    controller,
+    goals,
+    backup,
+    groupHistories,
+    startup: membership.startup,
+    deadBrokerDetector: membership.deadBrokerDetector,
+    brokerAuthenticator: access.brokerAuthenticator,
+    clientLogins: access.clientLogins,
+    activity: { report: (name, query) => later.monitoring().activity.report(name, query) },
+    health: { read: (waitMs) => later.monitoring().telemetry.health.read(waitMs) },
+  });
+  const isController = () => controller.isActive;
+  const dispatcher: Dispatcher = new Dispatcher({
+    ...common,
+    ...access,
+    audit,
+    quotas,
+    handlers,
     clientProblems: problems,
     inputLimits: settings.memory.largestRequest,
     isFormed: () => raft.isFormed,
+    isController,
     forward: (frame, apiName, caller) => forwardToController(channel, frame, apiName, caller),
     onFatalError: onFatal,
     intercept,
   });
   const cluster = new LocalCluster({ ...advertised, dispatcher, client, channel, isController, decompression: memory.decompression });
-  return { ...parts, dispatcher, cluster };
+  return { newTopics, groupHistories, features, dispatcher, cluster };
 }
 
-/** Metrics, the reports for the web console, and the HTTP listener that serves both. */
-export function addMetricsAndHttp(options: BrokerOptions, parts: ReturnType<typeof addDispatcher>) {
-  const { nodeId, configs, settings, servers, raft, image, isController, replicaManager, status, health, features, cluster } = parts;
-  const changes = new MetadataChangeCounter({ nodeId, isController });
+export function createMonitoring(
+  { platform }: BrokerOptions,
+  { opened, metadata: { common, controller }, replicas, access: { clientLogins }, backup, apis }: Omit<BrokerParts, 'monitoring'>,
+): MonitoringParts {
+  const { nodeId, clock, log, configs } = common;
+  const { memory, quotas, audit, problems, logDirectory, servers, client, raft } = opened;
+  const { groupHistories, features, dispatcher, cluster } = apis;
+  const { partitions, groups, clientMetrics, fetchPositions } = features;
+  const { status } = replicas.membership;
+  const isController = () => controller.isActive;
+  const localHealth = new LocalHealth({ ...common, servers, raft, logDirectory, replicaManager: replicas.replicaManager, status });
+  const readReport = createReportReader({ cluster, client, raft, activity: { report: (name, query) => activity.report(name, query) } });
+  const hasGroups = () => groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot()).flat().length > 0;
   const telemetry = createTelemetry({
-    services: { ...parts, partitions: replicaManager.partitions, groups: features.groups, clientMetrics: features.clientMetrics },
-    image,
-    requestTimes: parts.dispatcher.times,
-    changes,
+    services: { ...common, logDirectory, raft, controller, partitions, groups, backup, memory, quotas, audit, clientLogins, clientMetrics },
+    requestTimes: dispatcher.times,
+    changes: new MetadataChangeCounter({ nodeId, isController }),
     servers,
-    state: () => status.state,
-    health,
+    status,
+    health: new ClusterHealth({ local: localHealth, raft, status, clock, cluster: () => cluster, readReport, hasGroups }),
   });
-  const activity = createActivity(options, parts, {
-    cluster,
-    telemetry,
-    events: parts.events,
-    groupHistories: parts.groupHistories,
-    shareSessions: features.share.sessions,
-    fetchPositions: features.fetchPositions,
-  });
-  const safeToStop = new SafeToStop({ nodeId, cluster, raft, configs, maxSilenceMs: settings.raft.fetchTimeoutMs! });
-  const http = options.http?.(
-    createHttpBackend({ ...parts, safeToStop, schemas: features.schemas, telemetry, readReport: activity.readReport }),
-  );
-  return { ...parts, telemetry, activity, http };
+  const events = new EventLog({ nodeId, clock, isController });
+  const memoryLimitBytes = resolveBrokerMemory(configs.broker(emptyImage, 'memory.max.bytes'), platform.memoryBytes);
+  const history = new BrokerHistory(clock, () => readBrokerCounters(telemetry));
+  const sources = { telemetry, servers, problems, events, history, fetchPositions, shareSessions: features.share.sessions };
+  const activity: BrokerActivity = new BrokerActivity({ ...sources, clock, memoryLimitBytes });
+  const sampler = new HistorySampler({ telemetry, cluster, log, broker: history, groups: groupHistories, readReport });
+  return { localHealth, telemetry, events, activity, readReport, sampler };
 }
-
-export type AllParts = ReturnType<typeof addMetricsAndHttp>;

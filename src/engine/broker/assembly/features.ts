@@ -1,61 +1,82 @@
+import type { Cluster } from '#client';
+import type { StateMemory } from '#coordinators';
 import type { MetadataDelta, MetadataImage } from '#metadata';
-import { adminHandlers } from '../apis/admin/index.ts';
-import { clientMetricsHandlers, createClientMetrics } from '../apis/client-metrics/index.ts';
-import { coordinationHandlers, createCoordination } from '../apis/coordination/index.ts';
-import { createFetch, fetchHandlers } from '../apis/fetch/index.ts';
-import { createGroups, groupHandlers } from '../apis/groups/index.ts';
-import { loginHandlers } from '../apis/logins/index.ts';
-import { createProduce, produceHandlers } from '../apis/produce/index.ts';
-import { createShareGroups, shareHandlers } from '../apis/share/index.ts';
-import { createTopicCreator, topicHandlers } from '../apis/topics/index.ts';
-import { createTransactions, transactionHandlers } from '../apis/transactions/index.ts';
-import { activityHandlers } from '../monitoring/activity/index.ts';
-import { handleDescribeHealth } from '../monitoring/health/cluster-health.ts';
-import { handleApiVersions } from '../requests/api-versions.ts';
-import { handleEnvelope } from '../requests/envelope.ts';
-import type { Handler } from '../requests/handler.ts';
-import { backupHandlers } from '../services/bucket/index.ts';
-import { goalHandlers } from '../services/goals/index.ts';
-import { membershipHandlers } from '../services/membership/index.ts';
-import { damagedRangeHandlers } from '../services/replicas/damaged-ranges.ts';
-import { createSchemas } from '../services/schemas/index.ts';
-import type { BrokerServices } from './services.ts';
+import type { Random } from '#platform';
+import { createTopics } from '#protocol/apis/create-topics.ts';
+import type { ReplicaManager } from '#replication';
+import type { SchemaCodecs } from '#schemas';
+import type { Authorizer } from '#security';
+import { ClientMetrics } from '../apis/client-metrics/client-metrics.ts';
+import { Coordinators } from '../apis/coordination/coordinators.ts';
+import { type Coordination, createCoordinatorMemory } from '../apis/coordination/index.ts';
+import { FetchPositions } from '../apis/fetch/fetch-positions.ts';
+import { FetchSessions } from '../apis/fetch/fetch-sessions.ts';
+import { type FirstOffsetOf, TestOverrides } from '../apis/fetch/test-overrides.ts';
+import { GroupService, type GroupServiceOptions } from '../apis/groups/group-service.ts';
+import { BatchValidator } from '../apis/produce/batch-validator.ts';
+import { ShareGroups } from '../apis/share/share-groups.ts';
+import type { NewTopics } from '../apis/topics/new-topics.ts';
+import { TopicCreator, type TopicCreatorOptions } from '../apis/topics/topic-creator.ts';
+import { createTransactions } from '../apis/transactions/index.ts';
+import { type ProducerIdBlock, ProducerIdManager } from '../apis/transactions/producer-id-manager.ts';
+import type { CommonDependencies } from '../requests/handler.ts';
+import { SchemaService } from '../services/schemas/schema-service.ts';
+import { SchemaValidator } from '../services/schemas/schema-validator.ts';
+import type { OpenedParts } from './open-parts.ts';
 
-/** The handlers of all features. */
-export const featureHandlers = [
-  ...activityHandlers,
-  ...adminHandlers,
-  ...backupHandlers,
-  ...clientMetricsHandlers,
-  ...coordinationHandlers,
-  ...damagedRangeHandlers,
-  ...fetchHandlers,
-  ...goalHandlers,
-  ...groupHandlers,
-  handleDescribeHealth,
-  ...loginHandlers,
-  ...membershipHandlers,
-  ...produceHandlers,
-  ...shareHandlers,
-  ...topicHandlers,
-  ...transactionHandlers,
-];
+interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' | 'onFatalError'> {
+  readonly common: CommonDependencies;
+  readonly opened: Pick<OpenedParts, 'settings' | 'memory' | 'quotas' | 'audit'>;
+  readonly random: Random;
+  readonly replicaManager: ReplicaManager;
+  readonly authorizer: Authorizer;
+  readonly newTopics: NewTopics;
+  readonly hasBrokerSession: () => boolean;
+  /** Requests a block of producer ids from the controller. */
+  readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
+  /** Sends requests with the rights of this broker. */
+  readonly client: () => Cluster;
+  readonly firstOffsetOf?: FirstOffsetOf | undefined;
+  /** In tests, replaces the memory limit for all groups and transactions. */
+  readonly stateMemory?: StateMemory;
+  /** In tests, replaces the schemas that would come from the registry. */
+  readonly schemaCodecs?: (() => Promise<SchemaCodecs>) | undefined;
+}
 
 export type Features = ReturnType<typeof createFeatures>;
 
 /**
- * Builds the features of a broker, and binds their handlers. Call it before the broker applies metadata, because the coordinators must
- * learn which partitions of their internal topics this broker leads.
+ * Creates the state that the handlers in apis/ work on, for `Broker` and for `TestBroker`. Call it before the broker applies metadata,
+ * because the coordinators must learn which partitions of their internal topics this broker leads.
  */
-export function createFeatures(services: BrokerServices) {
-  const coordination = createCoordination(services);
-  const groups = createGroups(services, coordination);
-  const share = createShareGroups(services, coordination, groups);
-  const { transactions, transactionVerifier, producerIds } = createTransactions(services, coordination);
-  const topicCreator = createTopicCreator(services, coordination);
-  const schemas = createSchemas(services);
-  const parts = {
-    coordinators: coordination.coordinators,
+export function createFeatures(options: FeatureOptions) {
+  const { common, random, replicaManager, authorizer, newTopics, hasBrokerSession, client, onFatalError } = options;
+  const { clock, log, configs, image } = common;
+  const { settings, quotas, audit } = options.opened;
+  const { decompression, responses } = options.opened.memory;
+  const { partitions } = replicaManager;
+
+  const memory = options.stateMemory ?? createCoordinatorMemory(settings.memory.coordinatorBytes, clock, log);
+  const coordinators = new Coordinators(replicaManager, image);
+  const coordination: Coordination = { ...common, logger: log.child({ part: 'coordinators' }), coordinators, memory, onFatalError };
+  const groups = new GroupService({ ...coordination, random: random.fork('groups'), onRebalance: options.onRebalance });
+  const send: Cluster['send'] = (...request) => client().send(...request);
+  const share = new ShareGroups({ ...coordination, groups, partitions, client, send, decompression, authorizer });
+  const producerIds = new ProducerIdManager(options.allocateProducerIds);
+  const { transactions, transactionVerifier } = createTransactions(coordination, client, producerIds);
+  const sendToController: TopicCreatorOptions['sendToController'] = (request) => send('controller', createTopics, request);
+  const topicCreator = new TopicCreator({ ...common, audit, quotas, coordinators, newTopics, hasBrokerSession, sendToController });
+  const schemas = new SchemaService({
+    ...common,
+    hasBrokerSession,
+    client,
+    random: random.fork('schemas'),
+    maxBytes: settings.memory.schemaBytes,
+    maxLength: settings.memory.largestRequest.maxSchemaLength,
+  });
+
+  return {
+    coordinators,
     groups,
     share,
     transactions,
@@ -63,24 +84,28 @@ export function createFeatures(services: BrokerServices) {
     producerIds,
     topicCreator,
     schemas,
-    ...createProduce(services, schemas),
-    ...createFetch(services),
-    clientMetrics: createClientMetrics(services),
-  };
-
-  const { partitions, logs: localLogs, throttles } = services.replicaManager;
-  const { responses } = services.memory;
-  const dependencies = { ...services, ...parts, partitions, localLogs, replicationThrottle: throttles.leader, responses };
-  const handlers: readonly Handler[] = [
-    handleApiVersions.bind({ ...services, handlers: () => handlers }),
-    handleEnvelope.bind(services.dispatcher),
-    ...featureHandlers.map(({ bind }) => bind(dependencies)),
-  ].sort((a, b) => a.api.key - b.api.key);
-
-  return {
-    ...parts,
-    /** Handlers of all supported APIs, sorted by API key. */
-    handlers,
+    replicaManager,
+    partitions,
+    replicationThrottle: replicaManager.throttles.leader,
+    responses,
+    hasBrokerSession,
+    batchValidator: new BatchValidator(clock, decompression),
+    schemaValidator: new SchemaValidator({ clock, log, image, decompression, codecs: options.schemaCodecs ?? (() => schemas.codecs()) }),
+    fetchSessions: new FetchSessions({
+      random: random.fork('fetch-sessions'),
+      now: () => clock.monotonic(),
+      slots: settings.fetchSessionSlots,
+      maxPartitions: settings.memory.sessionPartitions,
+    }),
+    fetchPositions: new FetchPositions(clock),
+    testOverrides: new TestOverrides(clock, configs.staticBroker('test.timing.enable'), options.firstOffsetOf),
+    clientMetrics: new ClientMetrics({
+      clock,
+      random: random.fork('client-metrics'),
+      image,
+      maxBytes: settings.telemetryMaxBytes,
+      memory: decompression,
+    }),
     /** Passes a new metadata image to the features that react to metadata changes. */
     apply(image: MetadataImage, delta: MetadataDelta): void {
       groups.apply(image, delta);

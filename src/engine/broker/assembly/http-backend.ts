@@ -1,46 +1,20 @@
 import { isDiskReplaced, lostDirectory } from '#metadata';
 import type { ActivityReports } from '#protocol/extensions/broker-report.ts';
-import type { Authorizer } from '#security';
 import type { CallerIdentity } from '#transport';
-import type { LocalHealth } from '../monitoring/health/local-health.ts';
-import type { ReportReader } from '../monitoring/report-request.ts';
-import type { Telemetry } from '../monitoring/telemetry.ts';
 import { Caller } from '../requests/caller.ts';
-import type { LocalCluster } from '../requests/local-cluster.ts';
-import type { AdvertisedCluster } from '../services/membership/advertised-controller.ts';
-import type { BrokerStatus } from '../services/membership/broker-status.ts';
-import type { SafeToStop } from '../services/membership/safe-to-stop.ts';
-import type { SchemaService } from '../services/schemas/schema-service.ts';
-
-interface BackendParts {
-  readonly cluster: LocalCluster;
-  readonly advertised: AdvertisedCluster;
-  readonly authorizer: Authorizer;
-  readonly status: BrokerStatus;
-  readonly safeToStop: SafeToStop;
-  readonly localHealth: LocalHealth;
-  readonly schemas: SchemaService;
-  readonly telemetry: Telemetry;
-  readonly readReport: ReportReader;
-  readonly isOnlyForBrokers: (listenerName: string) => boolean;
-}
+import { SafeToStop } from '../services/membership/safe-to-stop.ts';
+import type { BrokerParts } from './create-parts.ts';
 
 export type BrokerBackend = ReturnType<typeof createHttpBackend>;
 
 /** Everything that a broker gives its HTTP server. The members are described in `HttpBackend` and `BrokerInfo` (http/backend.ts). */
-export function createHttpBackend({
-  cluster,
-  advertised,
-  authorizer,
-  status,
-  safeToStop,
-  localHealth,
-  schemas,
-  telemetry,
-  readReport,
-  isOnlyForBrokers,
-}: BackendParts) {
-  const { services } = telemetry;
+export function createHttpBackend({ opened, replicas, access, apis: { cluster, features }, monitoring }: BrokerParts) {
+  const { configs, settings, quotas, memory, audit, raft } = opened;
+  const { advertised, authorizer, isOnlyForBrokers } = access;
+  const { localHealth, telemetry, readReport } = monitoring;
+  const { status } = replicas.membership;
+  const { schemas } = features;
+  const safeToStop = new SafeToStop({ nodeId: cluster.nodeId, cluster, raft, configs, maxSilenceMs: settings.raft.fetchTimeoutMs! });
   const hasSession = () => status.hasBrokerSession;
   const rightsOf = (identity: CallerIdentity) => new Caller(identity, authorizer);
   return {
@@ -52,10 +26,10 @@ export function createHttpBackend({
     whenReady: (timeoutMs: number) => status.whenReadyForRequest(cluster.clock, timeoutMs),
     broker: {
       id: cluster.nodeId,
-      quotas: services.quotas,
-      memory: services.memory,
-      logins: services.clientLogins,
-      audit: services.audit,
+      quotas,
+      memory,
+      logins: access.clientLogins,
+      audit,
       metricsSource: { telemetry, cluster },
       schemaRegistry: () => schemas.registry(),
       schemaCodecs: () => schemas.codecs(),
@@ -73,7 +47,7 @@ export function createHttpBackend({
         const partition = image.topics.byName(topic)!.partitions[index]!;
         const running = partition.replicas.filter((id) => image.brokers.get(id)?.fenced === false);
         return {
-          minInsyncReplicas: services.configs.minInsyncReplicas(image, topic, index),
+          minInsyncReplicas: configs.minInsyncReplicas(image, topic, index),
           replaced: running.filter((id) => partition.leader < 0 && isDiskReplaced(image, partition, id)),
           corrupt: running.filter((id) => partition.directories[partition.replicas.indexOf(id)] === lostDirectory),
         };

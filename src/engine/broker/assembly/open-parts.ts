@@ -1,8 +1,8 @@
 import { checkBrokerProperties, EffectiveConfigs, emptyImage, isInternalTopic, readConfig } from '#metadata';
-import { ignoreError, type Logger, type Platform } from '#platform';
+import { ignoreError, type Platform } from '#platform';
 import { produce } from '#protocol/apis/produce.ts';
 import { metadataLogConfig, metadataTopicName, Raft } from '#raft';
-import type { AuditLog, BrokerCredentials } from '#security';
+import type { AuditLog } from '#security';
 import { LogDirectory } from '#storage';
 import {
   BrokerClient,
@@ -11,14 +11,12 @@ import {
   type KafkaServerOptions,
   type MemoryAccount,
   MemoryBudget,
-  type PeerClient,
-  type TlsChoices,
 } from '#transport';
 import { createAuditLog } from '../apis/logins/create-authorizer.ts';
-import type { BrokerConfig, Endpoint } from '../config/broker-config.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
 import type { MemoryLimits } from '../config/memory-limits.ts';
 import { rolesOf } from '../config/roles.ts';
-import { readStartupSettings, type StartupSettings } from '../config/settings.ts';
+import { readStartupSettings } from '../config/settings.ts';
 import { ClientProblems } from '../requests/client-problems.ts';
 import { ClientQuotas } from '../requests/quotas/client-quotas.ts';
 import { describeListeners } from '../services/listeners/describe-listeners.ts';
@@ -27,30 +25,17 @@ import { listenerSecurityOf } from '../services/listeners/listener-protocol.ts';
 import { advertisedEndpoints, listenersOf, openListeners, usedListeners } from '../services/listeners/listeners.ts';
 import { createBrokerCredentials } from '../services/membership/create-broker-credentials.ts';
 import { Identity } from '../services/membership/identity.ts';
-import { followRejoinRequest, type RejoinRequest } from '../services/membership/startup/rejoin-request.ts';
+import type { MembershipParts } from '../services/membership/membership-parts.ts';
+import { followRejoinRequest } from '../services/membership/startup/rejoin-request.ts';
 import type { BrokerOptions } from './broker-options.ts';
 
-/** The parts of a broker that are created before the broker itself. */
-export interface BrokerParts {
-  readonly log: Logger;
+/** The parts that a broker opens first, because that needs I/O and can fail. */
+export interface OpenedParts extends MembershipParts {
   readonly audit: AuditLog;
-  readonly configs: EffectiveConfigs;
-  readonly settings: StartupSettings;
   readonly memory: MemoryBudget;
   readonly quotas: ClientQuotas;
   readonly problems: ClientProblems;
-  readonly identity: Identity;
-  /** The rejoin request that ended the previous run of this broker. Set only if the request may have expired in the meantime. */
-  readonly rejoinRequest: RejoinRequest | undefined;
-  /** Identifies this run of the broker. */
-  readonly incarnationId: string;
-  readonly logDirectory: LogDirectory;
-  readonly credentials: BrokerCredentials;
-  readonly tlsChoices: TlsChoices;
-  readonly client: PeerClient;
   readonly servers: readonly KafkaServer[];
-  readonly raft: Raft;
-  readonly endpoints: readonly Endpoint[];
 }
 
 /** Receives the traffic from the listeners, even while the broker is starting. */
@@ -63,7 +48,7 @@ export interface BrokerReceiver extends Pick<KafkaServerOptions, 'onRequest' | '
  * Opens the data directory, the listeners and the metadata log. If one of them fails to open, closes the others.
  * @throws the same errors as Broker.start
  */
-export async function openBrokerParts(options: BrokerOptions, receiver: BrokerReceiver): Promise<BrokerParts> {
+export async function openParts(options: BrokerOptions, receiver: BrokerReceiver): Promise<OpenedParts> {
   const { platform, config } = options;
   const log = platform.log.child({ broker: config.nodeId });
   const properties = new Map(config.properties);
@@ -86,14 +71,14 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
     { ...settings.memory.storage, decompression: memory.decompression, hasBucket: options.bucket !== undefined },
     incarnationId,
   );
-  const closing: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts> = { logDirectory };
+  const closing: Pick<OpenedParts, 'logDirectory'> & Partial<OpenedParts> = { logDirectory };
   try {
     const { clock, random, network } = platform;
     const rejoinRequest = await followRejoinRequest(platform.disk, logDirectory, random, log);
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
     const credentials = createBrokerCredentials(platform, config, configs);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
-    const tlsChoices = await loadInterBrokerTls(transport, options, configs, () => credentials.advertised);
+    const tlsChoices = await loadInterBrokerTls(transport, config, options.certificates, configs, () => credentials.advertised);
     const client = new BrokerClient({
       network,
       clock,
@@ -175,17 +160,17 @@ export async function openBrokerParts(options: BrokerOptions, receiver: BrokerRe
       problems,
     };
   } catch (error) {
-    await closeBrokerParts(closing);
+    await closeParts(closing);
     throw error;
   }
 }
 
 /** Closes the parts of a broker that could not start. */
-export async function closeBrokerParts({
+export async function closeParts({
   client,
   servers = [],
   logDirectory,
-}: Pick<BrokerParts, 'logDirectory'> & Partial<BrokerParts>): Promise<void> {
+}: Pick<OpenedParts, 'logDirectory'> & Partial<OpenedParts>): Promise<void> {
   client?.close();
   for (const server of servers) await server.close({ graceMs: 0 });
   await logDirectory.close().catch(ignoreError);

@@ -3,10 +3,14 @@ import { type ActivityReports, brokerReport } from '#protocol/extensions/broker-
 import type { Raft } from '#raft';
 import type { PeerClient } from '#transport';
 import type { LocalCluster } from '../requests/local-cluster.ts';
-import type { ReportSource } from './activity/activity.ts';
 
 /** Timeout of a report request. It is short, so that a hung broker does not delay a console page that shows several brokers. */
 const timeoutMs = 1_500;
+
+/** The reports of this broker. */
+export interface ReportSource {
+  report<Name extends keyof ActivityReports>(name: Name, query: ActivityReports[Name]['query']): Promise<ActivityReports[Name]['result']>;
+}
 
 /**
  * Requests a report from any broker, with the permissions of this broker. The caller must authorize the user.

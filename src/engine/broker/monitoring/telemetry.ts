@@ -1,5 +1,4 @@
-import type { ControllerService, EffectiveConfigs, MetadataImage } from '#metadata';
-import type { Clock } from '#platform';
+import type { ControllerService, MetadataImage } from '#metadata';
 import type { Raft } from '#raft';
 import type { LocalPartitions } from '#replication';
 import type { AuditLog, ClientLogins } from '#security';
@@ -7,18 +6,17 @@ import type { LogDirectory } from '#storage';
 import type { KafkaServer, MemoryBudget } from '#transport';
 import type { ClientMetrics } from '../apis/client-metrics/client-metrics.ts';
 import type { GroupService } from '../apis/groups/group-service.ts';
+import type { CommonDependencies } from '../requests/handler.ts';
 import type { ClientQuotas } from '../requests/quotas/client-quotas.ts';
 import type { RequestLatencies } from '../requests/request-latencies.ts';
 import type { BackupService } from '../services/bucket/backup-service.ts';
+import type { BrokerStatus } from '../services/membership/broker-status.ts';
 import type { MetadataChangeCounter } from '../services/replicas/metadata-change-counter.ts';
 import type { HealthSource } from './health/health-source.ts';
 
 /** The parts of a broker that have metrics. */
-interface MeasuredServices {
-  readonly nodeId: number;
-  readonly clock: Clock;
+interface MeasuredServices extends Pick<CommonDependencies, 'nodeId' | 'clock' | 'configs'> {
   readonly image: MetadataImage;
-  readonly configs: EffectiveConfigs;
   readonly logDirectory: LogDirectory;
   readonly raft: Raft;
   readonly controller: ControllerService;
@@ -46,29 +44,24 @@ export interface Telemetry {
     /** When the TLS certificate of each listener expires, in milliseconds since 1970. */
     readonly certificateExpiry: readonly (readonly [listener: string, expiresAt: number])[];
   };
-  readonly state: 'starting' | 'running' | 'stopping';
+  readonly state: BrokerStatus['state'];
   readonly health: HealthSource;
 }
 
-/** Creates the telemetry of a broker. Its values are computed when metrics are collected. */
-export function createTelemetry({
-  services,
-  image,
-  servers,
-  state,
-  ...parts
-}: Pick<Telemetry, 'requestTimes' | 'changes' | 'health'> & {
-  readonly services: Omit<MeasuredServices, 'image'>;
+interface TelemetrySources extends Pick<Telemetry, 'requestTimes' | 'changes' | 'health'> {
+  readonly services: Omit<MeasuredServices, 'image'> & { image(): MetadataImage };
   readonly servers: readonly KafkaServer[];
-  image(): MetadataImage;
-  state(): Telemetry['state'];
-}): Telemetry {
+  readonly status: Pick<BrokerStatus, 'state'>;
+}
+
+/** Creates the telemetry of a broker. Its values are computed when metrics are collected. */
+export function createTelemetry({ services, servers, status, ...sources }: TelemetrySources): Telemetry {
   return {
-    ...parts,
+    ...sources,
     services: {
       ...services,
       get image() {
-        return image();
+        return services.image();
       },
     },
     get connections() {
@@ -82,7 +75,7 @@ export function createTelemetry({
       };
     },
     get state() {
-      return state();
+      return status.state;
     },
   };
 }

@@ -1,6 +1,17 @@
+import type { EffectiveConfigs, MetadataImage } from '#metadata';
+import type { Clock, Logger } from '#platform';
 import type { Access, Api, KafkaError, RequestOf, ResponseInput } from '#protocol';
 import type { RequestHold } from '#transport';
 import type { Caller } from './caller.ts';
+
+/** What nearly all handlers use. Each feature declares its further dependencies itself. */
+export interface CommonDependencies {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly configs: EffectiveConfigs;
+  readonly image: () => MetadataImage;
+}
 
 /** Context of a request. Everything else that a handler uses is in the dependencies of its feature. */
 export interface Context {

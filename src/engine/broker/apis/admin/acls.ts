@@ -9,8 +9,8 @@ import {
 } from '#protocol';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
 import { idKey } from '#util';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 /** DescribeAcls: returns SECURITY_DISABLED if no authorizer is configured. MirrorMaker 2 expects this error. */
 export const handleDescribeAcls = handler(

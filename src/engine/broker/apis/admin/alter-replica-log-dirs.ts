@@ -1,8 +1,8 @@
 import type { ErrorName, ResponseInput } from '#protocol';
 import { alterReplicaLogDirs } from '#protocol/apis/alter-replica-log-dirs.ts';
 import { getOrInsert } from '#util';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof alterReplicaLogDirs>['results'][number]['partitions'][number];
 

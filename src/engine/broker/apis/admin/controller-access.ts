@@ -5,11 +5,11 @@ import { createPartitions } from '#protocol/apis/create-partitions.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { deleteTopics } from '#protocol/apis/delete-topics.ts';
 import { incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import type { Caller } from '../../requests/caller.ts';
 import type { Context } from '../../requests/handler.ts';
 import { authorizeDeadLetterTopic } from '../share/dead-letter-access.ts';
 import { authorizePrivateConfigs, configAccessResource } from './config-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 /** A request for the controller after authorization. */
 interface AuthorizedRequest<A extends Api> {

@@ -8,9 +8,9 @@ import { electLeaders } from '#protocol/apis/elect-leaders.ts';
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { listPartitionReassignments } from '#protocol/apis/list-partition-reassignments.ts';
 import { electDesignatedLeaders } from '#protocol/extensions/offline-partitions.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { withAuthorizedItems } from './controller-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { alterLogLevels, isForLoggers } from './log-levels.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { isInternalTopic } from '#metadata';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof deleteRecords>['topics'][number]['partitions'][number];
 

@@ -1,8 +1,8 @@
 import { javaHashOfQuotaEntity, normalizeQuotaEntity, type QuotaEntity, quotaEntityParts, quotaEntityTypes } from '#metadata';
 import { inJavaMapOrder, javaHashCode, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeClientQuotasRequest, describeClientQuotas } from '#protocol/apis/describe-client-quotas.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type FilterComponent = DescribeClientQuotasRequest['components'][number];
 

@@ -3,9 +3,9 @@ import { levelsOf } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type DescribeConfigsRequest, describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { topicContextConfig } from '#schemas/model/subjects.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { configAccessResource } from './config-access.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { listLoggers } from './log-levels.ts';
 
 type RequestedResource = DescribeConfigsRequest['resources'][number];

@@ -2,8 +2,8 @@ import type { ResponseInput } from '#protocol';
 import { type DescribeLogDirsRequest, describeLogDirs } from '#protocol/apis/describe-log-dirs.ts';
 import type { LocalPartitions, Partition } from '#replication';
 import { getOrInsert } from '#util';
-import type { Uses } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type TopicResponse = ResponseInput<typeof describeLogDirs>['results'][number]['topics'][number];
 
@@ -21,7 +21,7 @@ export const handleDescribeLogDirs = handler(
       results: apiVersion >= 3 || errorCode === 'CLUSTER_AUTHORIZATION_FAILED' ? [] : [{ errorCode, logDir: '', topics: [] }],
     }),
   },
-  (request, _context, services: Uses<'partitions' | 'logDirectory' | 'replicaManager'>): ResponseInput<typeof describeLogDirs> => {
+  (request, _context, services: AdminDependencies): ResponseInput<typeof describeLogDirs> => {
     const { nodeId, image, logDirectory, partitions, replicaManager } = services;
     // Return the result of the last disk check. A new check would block the event loop if the disk hangs.
     const { totalBytes, freeBytes } = logDirectory.monitor.status;

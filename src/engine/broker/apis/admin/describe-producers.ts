@@ -1,8 +1,8 @@
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { describeProducers } from '#protocol/apis/describe-producers.ts';
 import type { Partition } from '#replication';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type PartitionResponse = ResponseInput<typeof describeProducers>['topics'][number]['partitions'][number];
 

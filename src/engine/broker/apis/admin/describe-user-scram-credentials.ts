@@ -1,8 +1,8 @@
 import { type ScramCredentialsImage, scramMechanismCodes } from '#metadata';
 import type { ResponseInput } from '#protocol';
 import { describeUserScramCredentials } from '#protocol/apis/describe-user-scram-credentials.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type UserResult = ResponseInput<typeof describeUserScramCredentials>['results'][number];
 

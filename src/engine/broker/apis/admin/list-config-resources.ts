@@ -1,8 +1,8 @@
 import { brokerLoggerCode, configResourceCodes } from '#metadata';
 import { KafkaError, type ResponseInput } from '#protocol';
 import { listConfigResources } from '#protocol/apis/list-config-resources.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 const { topic, broker, 'client-metrics': clientMetrics, group } = configResourceCodes;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createLeveledLogger, silentLogger } from '#platform';
-import type { AdminDependencies } from '../../assembly/services.ts';
+import type { AdminDependencies } from './dependencies.ts';
 import { alterLogLevels, isForLoggers, listLoggers } from './log-levels.ts';
 
 const [set, remove, append] = [0, 1, 2];

@@ -3,7 +3,7 @@ import { type Logger, type LogLevel, LogLevels, levelsOf, logLevels } from '#pla
 import { asKafkaError, KafkaError } from '#protocol';
 import type { AlterConfigsResponseInput } from '#protocol/apis/alter-configs.ts';
 import { configOperationCodes, type IncrementalAlterConfigsRequest } from '#protocol/apis/incremental-alter-configs.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type RequestedResource = IncrementalAlterConfigsRequest['resources'][number];
 

@@ -1,8 +1,8 @@
 import { findOfflinePartition, isDiskReplaced } from '#metadata';
 import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { describeReplicas, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
-import type { AdminDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { AdminDependencies } from './dependencies.ts';
 
 type RequestedPartition = RequestOf<typeof describeReplicas>['partitions'][number];
 type DescribedReplica = ResponseInput<typeof describeReplicas>['replicas'][number];
@@ -32,10 +32,10 @@ export const handleDescribeReplicas = handler(
 );
 
 async function describeReplica(requested: RequestedPartition, dependencies: AdminDependencies): Promise<DescribedReplica> {
-  const { nodeId, localLogs } = dependencies;
+  const { nodeId, replicaManager } = dependencies;
   const { topic, partition } = findIdleReplica(requested, dependencies);
   const image = dependencies.image();
-  const summary = await localLogs.summarize(topic, partition);
+  const summary = await replicaManager.logs.summarize(topic, partition);
   return { errorCode: 'NONE', isDiskReplaced: isDiskReplaced(image, partition, nodeId), ...summary };
 }
 
@@ -44,11 +44,11 @@ export const handleSalvageReplica = handler(
   salvageReplica,
   { versions: '0', access: 'alter cluster', afterCatchUp: true },
   async (request, _context, dependencies: AdminDependencies) => {
-    const { image, localLogs, partitions } = dependencies;
+    const { image, replicaManager, partitions } = dependencies;
     const { topic, partition } = findIdleReplica(request, dependencies);
     if (partitions.replica(topic.name, partition.partition) !== undefined)
       throw new KafkaError('INVALID_REQUEST', 'the replica is not offline');
-    await localLogs.salvage(topic, partition, image(), request);
+    await replicaManager.logs.salvage(topic, partition, image(), request);
     return { errorCode: 'NONE' as const };
   },
 );

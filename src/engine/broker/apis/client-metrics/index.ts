@@ -1,9 +1,10 @@
 import { codecId } from '#protocol';
 import { type GetTelemetrySubscriptionsResponseInput, getTelemetrySubscriptions } from '#protocol/apis/get-telemetry-subscriptions.ts';
 import { type PushTelemetryResponseInput, pushTelemetry } from '#protocol/apis/push-telemetry.ts';
-import type { BrokerServices, Uses } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
-import { ClientMetrics } from './client-metrics.ts';
+import type { ClientMetrics } from './client-metrics.ts';
+
+type Dependencies = { readonly clientMetrics: ClientMetrics };
 
 /** The compression codecs that clients may use, best first, as in Kafka. */
 const acceptedCompressionTypes = (['zstd', 'lz4', 'gzip', 'snappy'] as const).map(codecId);
@@ -11,8 +12,8 @@ const acceptedCompressionTypes = (['zstd', 'lz4', 'gzip', 'snappy'] as const).ma
 /** GetTelemetrySubscriptions: tells a client which metrics it should send, and how often. */
 const handleGetTelemetrySubscriptions = handler(
   getTelemetrySubscriptions,
-  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Uses<'clientMetrics'>) => clientMetrics.isEnabled },
-  (request, { caller }, { clientMetrics }: Uses<'clientMetrics'>): GetTelemetrySubscriptionsResponseInput => {
+  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Dependencies) => clientMetrics.isEnabled },
+  (request, { caller }, { clientMetrics }: Dependencies): GetTelemetrySubscriptionsResponseInput => {
     const { clientInstanceId, subscriptionId, intervalMs, metrics } = clientMetrics.subscribe(request.clientInstanceId, caller);
     return {
       throttleTimeMs: 0,
@@ -32,8 +33,8 @@ const handleGetTelemetrySubscriptions = handler(
 /** PushTelemetry: receives the metrics of a client. */
 const handlePushTelemetry = handler(
   pushTelemetry,
-  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Uses<'clientMetrics'>) => clientMetrics.isEnabled },
-  async (request, { caller }, { clientMetrics }: Uses<'clientMetrics'>): Promise<PushTelemetryResponseInput> => {
+  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Dependencies) => clientMetrics.isEnabled },
+  async (request, { caller }, { clientMetrics }: Dependencies): Promise<PushTelemetryResponseInput> => {
     await clientMetrics.push(request, caller);
     return { throttleTimeMs: 0, errorCode: 'NONE' };
   },
@@ -41,13 +42,3 @@ const handlePushTelemetry = handler(
 
 /** Handlers that receive the metrics of clients (KIP-714). */
 export const clientMetricsHandlers = [handleGetTelemetrySubscriptions, handlePushTelemetry];
-
-export function createClientMetrics({ clock, random, image, settings, memory }: BrokerServices): ClientMetrics {
-  return new ClientMetrics({
-    clock,
-    random: random.fork('client-metrics'),
-    image,
-    maxBytes: settings.telemetryMaxBytes,
-    memory: memory.decompression,
-  });
-}

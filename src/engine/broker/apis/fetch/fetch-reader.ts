@@ -5,12 +5,12 @@ import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import type { Partition, ReadOptions, ReadResult } from '#replication';
 import type { FileBatches } from '#storage';
 import type { MaybePromise } from '#util';
-import type { FetchDependencies } from '../../assembly/services.ts';
 import type { Context } from '../../requests/handler.ts';
 import { currentLeaderOf } from '../../requests/leader-hints.ts';
 import type { ClientQuotas } from '../../requests/quotas/client-quotas.ts';
 import { resolveTopic } from '../topics/topics.ts';
 import { type CachedPartition, type FetchedPartition, needsClientAction, type RequestedPartition } from './cached-partitions.ts';
+import type { FetchDependencies } from './dependencies.ts';
 import type { PartitionResult } from './fetch-sessions.ts';
 import type { ResponseMemory } from './response-memory.ts';
 

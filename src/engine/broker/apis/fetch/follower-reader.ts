@@ -2,10 +2,10 @@ import { asKafkaError, KafkaError } from '#protocol';
 import type { FetchRequest } from '#protocol/apis/fetch.ts';
 import { type FollowerFetch, findDivergingEpoch, type Partition } from '#replication';
 import { andThen, type MaybePromise, orElse } from '#util';
-import type { FetchDependencies } from '../../assembly/services.ts';
 import type { Context } from '../../requests/handler.ts';
 import type { CachedPartition, FetchedPartition, RequestedPartition } from './cached-partitions.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
+import type { FetchDependencies } from './dependencies.ts';
 import {
   FetchReader,
   isIncomplete,

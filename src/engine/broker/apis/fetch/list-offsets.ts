@@ -2,8 +2,8 @@ import { resultWithin } from '#platform';
 import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
 import { type ListOffsetsRequest, listOffsets } from '#protocol/apis/list-offsets.ts';
 import type { Partition } from '#replication';
-import type { FetchDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof listOffsets>['topics'][number]['partitions'][number];

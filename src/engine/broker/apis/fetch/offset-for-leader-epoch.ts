@@ -1,9 +1,9 @@
 import { asKafkaError, type ResponseInput } from '#protocol';
 import { type OffsetForLeaderEpochRequest, offsetForLeaderEpoch } from '#protocol/apis/offset-for-leader-epoch.ts';
 import { endOffsetForEpoch } from '#replication';
-import type { FetchDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { findCompactionGapEnd } from './compaction-gap.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
 type PartitionResponse = ResponseInput<typeof offsetForLeaderEpoch>['topics'][number]['partitions'][number];

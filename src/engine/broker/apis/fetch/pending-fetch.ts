@@ -1,7 +1,7 @@
 import { awaitLater, type MaybePromise } from '#util';
-import type { FetchDependencies } from '../../assembly/services.ts';
 import type { Context } from '../../requests/handler.ts';
 import { type CachedPartition, needsClientAction } from './cached-partitions.ts';
+import type { FetchDependencies } from './dependencies.ts';
 import { type FetchReader, noRecords, type PartitionRead } from './fetch-reader.ts';
 import type { PartitionResult } from './fetch-sessions.ts';
 import { ResponseMemory } from './response-memory.ts';

@@ -1,5 +1,5 @@
 import type { Partition } from '#replication';
-import type { FetchDependencies } from '../../assembly/services.ts';
+import type { FetchDependencies } from './dependencies.ts';
 
 /** Value of replica.selector.class that lets consumers read from followers. With any other value, all consumers read from the leader. */
 const rackAwareSelector = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';

@@ -1,6 +1,6 @@
 import { consumerGroupDescribe } from '#protocol/apis/consumer-group-describe.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
 import { checkGroupProtocol } from './group-features.ts';
 

@@ -1,6 +1,6 @@
 import { consumerGroupHeartbeat } from '#protocol/apis/consumer-group-heartbeat.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupProtocol } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 

@@ -1,7 +1,7 @@
 import { asKafkaError } from '#protocol';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** DeleteGroups: deletes groups and their committed offsets. A group that has members is not deleted. */
 export const handleDeleteGroups = handler(

@@ -1,7 +1,7 @@
 import type { KafkaError } from '#protocol';
 import { type DescribeGroupsResponseInput, describeGroups } from '#protocol/apis/describe-groups.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { describeEachGroup } from './describe-each-group.ts';
 
 type DescribedGroup = DescribeGroupsResponseInput['groups'][number];

@@ -1,6 +1,6 @@
 import { heartbeat } from '#protocol/apis/heartbeat.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** Heartbeat: keeps a member of a classic group alive, and reports rebalances to it. */
 export const handleHeartbeat = handler(

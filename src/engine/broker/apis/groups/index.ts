@@ -1,10 +1,7 @@
-import type { BrokerServices } from '../../assembly/services.ts';
-import type { Coordination } from '../coordination/index.ts';
 import { handleConsumerGroupDescribe } from './consumer-group-describe.ts';
 import { handleConsumerGroupHeartbeat } from './consumer-group-heartbeat.ts';
 import { handleDeleteGroups } from './delete-groups.ts';
 import { handleDescribeGroups } from './describe-groups.ts';
-import { GroupService } from './group-service.ts';
 import { handleHeartbeat } from './heartbeat.ts';
 import { handleJoinGroup } from './join-group.ts';
 import { handleLeaveGroup } from './leave-group.ts';
@@ -35,7 +32,3 @@ export const groupHandlers = [
   handleStreamsGroupTopologyDescriptionUpdate,
   handleSyncGroup,
 ];
-
-export function createGroups({ random, onRebalance }: BrokerServices, coordination: Coordination): GroupService {
-  return new GroupService({ ...coordination, random: random.fork('groups'), onRebalance });
-}

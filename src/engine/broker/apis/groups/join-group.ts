@@ -1,9 +1,9 @@
 import type { Caller as GroupClient } from '#coordinators';
 import { type JoinGroupResponseInput, joinGroup } from '#protocol/apis/join-group.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import type { Caller } from '../../requests/caller.ts';
 import { handler } from '../../requests/handler.ts';
 import { readBeforeWaiting } from '../../requests/only-waits.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** JoinGroup: adds a member to the next generation of a classic group. Responds when all members have joined. */
 export const handleJoinGroup = handler(

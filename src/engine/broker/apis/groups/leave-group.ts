@@ -1,7 +1,7 @@
 import type { ErrorName } from '#protocol';
 import { type LeaveGroupRequest, type LeaveGroupResponseInput, leaveGroup } from '#protocol/apis/leave-group.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** LeaveGroup: removes members from a classic group. */
 export const handleLeaveGroup = handler(

@@ -1,6 +1,6 @@
 import { listGroups } from '#protocol/apis/list-groups.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** ListGroups: lists the groups that this broker coordinates. Filters are case-insensitive, as in Kafka. */
 export const handleListGroups = handler(

@@ -2,12 +2,12 @@ import type { CommittedTopic, TopicToCommit } from '#coordinators';
 import type { MetadataImage, TopicImage } from '#metadata';
 import { asKafkaError, type ErrorName } from '#protocol';
 import { type OffsetCommitRequest, type OffsetCommitResponseInput, offsetCommit } from '#protocol/apis/offset-commit.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { auditChanges } from '../../requests/audited-changes.ts';
 import type { Caller } from '../../requests/caller.ts';
 import { offsetResets } from '../../requests/change-descriptions.ts';
 import { handler } from '../../requests/handler.ts';
 import { resolveTopic } from '../topics/topics.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedTopic = Pick<OffsetCommitRequest['topics'][number], 'name' | 'topicId' | 'partitions'>;
 type TopicResponse = OffsetCommitResponseInput['topics'][number];

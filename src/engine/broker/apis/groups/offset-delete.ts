@@ -1,7 +1,7 @@
 import type { ErrorName } from '#protocol';
 import { offsetDelete } from '#protocol/apis/offset-delete.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** OffsetDelete: deletes committed offsets of a consumer group. */
 export const handleOffsetDelete = handler(

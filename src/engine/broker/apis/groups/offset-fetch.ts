@@ -1,8 +1,8 @@
 import type { FetchedTopic, TopicToFetch } from '#coordinators';
 import { asKafkaError, type ErrorName, zeroUuid } from '#protocol';
 import { type OffsetFetchRequest, type OffsetFetchResponseInput, offsetFetch } from '#protocol/apis/offset-fetch.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 type RequestedGroup = OffsetFetchRequest['groups'][number];
 type RequestedTopic = NonNullable<RequestedGroup['topics']>[number];

@@ -1,7 +1,7 @@
 import type { KafkaError } from '#protocol';
 import { streamsGroupDescribe } from '#protocol/apis/streams-group-describe.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from './describe-each-group.ts';
 import { checkGroupProtocol } from './group-features.ts';
 

@@ -2,8 +2,8 @@ import { type StreamsHeartbeatResult, streamsStatusCodes } from '#coordinators';
 import { isInternalTopic, isValidTopicName } from '#metadata';
 import { KafkaError } from '#protocol';
 import { type StreamsGroupHeartbeatRequest, streamsGroupHeartbeat } from '#protocol/apis/streams-group-heartbeat.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupProtocol } from './group-features.ts';
 import { groupClientOf } from './join-group.ts';
 

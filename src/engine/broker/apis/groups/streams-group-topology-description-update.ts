@@ -1,7 +1,7 @@
 import { KafkaError } from '#protocol';
 import { streamsGroupTopologyDescriptionUpdate } from '#protocol/apis/streams-group-topology-description-update.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { GroupDependencies } from './dependencies.ts';
 import { checkGroupProtocol } from './group-features.ts';
 
 /**

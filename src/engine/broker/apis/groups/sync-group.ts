@@ -1,8 +1,8 @@
 import { KafkaError } from '#protocol';
 import { syncGroup } from '#protocol/apis/sync-group.ts';
-import type { GroupDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { readBeforeWaiting } from '../../requests/only-waits.ts';
+import type { GroupDependencies } from './dependencies.ts';
 
 /** The first SyncGroup version in which members must send their protocol type and protocol name. */
 const firstVersionWithProtocol = 5;

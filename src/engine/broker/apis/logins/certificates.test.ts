@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { memoryDisk, NodeClock } from '#platform';
 import { ClusterCertificates, createKey, openAuthorizer, SecurityFiles } from '#security';
 import { brokerPrincipal, type ClientConnection, type Principal } from '#transport';
-import type { LoginDependencies } from '../../assembly/services.ts';
 import { Caller } from '../../requests/caller.ts';
 import { handleAlterCertificates, handleIssueCertificate } from './certificates.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 const admin: Principal = { type: 'User', name: 'admin' };
 const { publicKey } = createKey();

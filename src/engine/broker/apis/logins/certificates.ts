@@ -2,9 +2,9 @@ import { KafkaError } from '#protocol';
 import { alterCertificates, describeCertificates, issueCertificate } from '#protocol/extensions/certificates.ts';
 import type { ClusterCertificates } from '#security';
 import { usesTls } from '#transport';
-import type { LoginDependencies } from '../../assembly/services.ts';
 import { auditedClient } from '../../requests/audited-changes.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 /** DescribeCertificates: returns this broker's progress in a CA rotation. */
 export const handleDescribeCertificates = handler(

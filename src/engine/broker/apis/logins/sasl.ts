@@ -1,7 +1,7 @@
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import type { LoginDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { LoginDependencies } from './dependencies.ts';
 
 /**
  * SaslHandshake and SaslAuthenticate: authenticate clients on SASL listeners, and other brokers on every listener. A client on a listener

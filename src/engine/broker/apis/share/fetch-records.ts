@@ -4,10 +4,10 @@ import { AbortedBatches, asKafkaError, batchesIn, type ErrorName, KafkaError } f
 import type { ShareFetchRequest } from '#protocol/apis/share-fetch.ts';
 import type { Partition, ReadResult } from '#replication';
 import { rotate } from '#text';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import type { Caller } from '../../requests/caller.ts';
 import type { Context } from '../../requests/handler.ts';
 import { maxHoldMs, mustEndLongPoll, ResponseMemory } from '../fetch/response-memory.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import type { OpenSharePartition } from './open-share-partition.ts';
 import { SharePartitionChanges } from './share-partition-changes.ts';
 import type { SessionPartition } from './share-sessions.ts';

@@ -1,8 +1,8 @@
 import { KafkaError } from '#protocol';
 import { type ShareAcknowledgeResponseInput, shareAcknowledge } from '#protocol/apis/share-acknowledge.ts';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../../requests/leader-hints.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import { acknowledgeAll, checkShareMember, lockDurationOf, noLeader, shareErrorResponse } from './share-fetch.ts';
 
 /** ShareAcknowledge: accepts, releases, rejects or renews records that a member of a share group has locked (KIP-932). */

@@ -3,11 +3,11 @@ import type { MetadataImage } from '#metadata';
 import { asKafkaError, KafkaError } from '#protocol';
 import { type ShareFetchRequest, type ShareFetchResponseInput, shareFetch } from '#protocol/apis/share-fetch.ts';
 import { getOrInsert } from '#util';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import type { Caller } from '../../requests/caller.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { currentLeaderOf, nodeEndpointsOf } from '../../requests/leader-hints.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
+import type { ShareDependencies } from './dependencies.ts';
 import { type FetchedPartition, fetchUntilDue, findSharePartition, type ShareGroupMember } from './fetch-records.ts';
 import type { SessionPartition } from './share-sessions.ts';
 

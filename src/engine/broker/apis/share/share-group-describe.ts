@@ -1,8 +1,8 @@
 import { shareGroupDescribe } from '#protocol/apis/share-group-describe.ts';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { checkMayDescribeTopics, describeEachGroup, failedGroup } from '../groups/describe-each-group.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 /** ShareGroupDescribe: returns the state and members of share groups (KIP-932). */
 export const handleShareGroupDescribe = handler(

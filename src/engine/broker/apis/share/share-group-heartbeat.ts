@@ -3,11 +3,11 @@ import { waitUpTo } from '#platform';
 import { asKafkaError } from '#protocol';
 import { shareGroupHeartbeat } from '#protocol/apis/share-group-heartbeat.ts';
 import { rotate } from '#text';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
 import { groupClientOf } from '../groups/join-group.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 /** Maximum time that a heartbeat waits for share coordinators. Without a limit, the session of the member could time out. */
 const maxInitializationMs = 3_000;

@@ -3,11 +3,11 @@ import { asKafkaError, KafkaError, zeroUuid } from '#protocol';
 import { alterShareGroupOffsets } from '#protocol/apis/alter-share-group-offsets.ts';
 import { deleteShareGroupOffsets } from '#protocol/apis/delete-share-group-offsets.ts';
 import { type DescribeShareGroupOffsetsResponseInput, describeShareGroupOffsets } from '#protocol/apis/describe-share-group-offsets.ts';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import type { Caller } from '../../requests/caller.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { shareKeyType } from '../coordination/coordinators.ts';
 import { checkGroupFeature } from '../groups/group-features.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 type DescribedGroup = DescribeShareGroupOffsetsResponseInput['groups'][number];
 

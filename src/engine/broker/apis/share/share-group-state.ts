@@ -5,9 +5,9 @@ import { initializeShareGroupState } from '#protocol/apis/initialize-share-group
 import { readShareGroupState } from '#protocol/apis/read-share-group-state.ts';
 import { readShareGroupStateSummary } from '#protocol/apis/read-share-group-state-summary.ts';
 import { writeShareGroupState } from '#protocol/apis/write-share-group-state.ts';
-import type { ShareDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { anyBroker } from '../../requests/sender.ts';
+import type { ShareDependencies } from './dependencies.ts';
 
 const access = { access: 'broker', sender: anyBroker } as const;
 const noState = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1n, deliveryCompleteCount: -1, stateBatches: [] };

@@ -2,9 +2,9 @@ import { findOfflineReplicas, isInternalTopic, isValidTopicName, type TopicImage
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type DescribeTopicPartitionsRequest, describeTopicPartitions } from '#protocol/apis/describe-topic-partitions.ts';
 import { ascending } from '#text';
-import type { TopicDependencies } from '../../assembly/services.ts';
 import { authorizedTopicOperations, operationsNotRequested } from '../../requests/authorized-operations.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { TopicDependencies } from './dependencies.ts';
 
 type TopicPartitionsResponse = ResponseInput<typeof describeTopicPartitions>;
 type TopicResponse = TopicPartitionsResponse['topics'][number];

@@ -1,10 +1,10 @@
 import { findOfflineReplicas, isInternalTopic, isValidTopicName, type PartitionImage, type TopicImage } from '#metadata';
 import { KafkaError, type ResponseInput, zeroUuid } from '#protocol';
 import { type MetadataRequest, metadata } from '#protocol/apis/metadata.ts';
-import type { TopicDependencies } from '../../assembly/services.ts';
 import { authorizedClusterOperations, authorizedTopicOperations, operationsNotRequested } from '../../requests/authorized-operations.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { advertisedControllerId } from '../../services/membership/advertised-controller.ts';
+import type { TopicDependencies } from './dependencies.ts';
 import { mayCreateTopic } from './topic-creator.ts';
 
 type MetadataResponseInput = ResponseInput<typeof metadata>;

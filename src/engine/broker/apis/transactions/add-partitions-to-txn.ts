@@ -1,8 +1,8 @@
 import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
-import type { TransactionDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { anyBroker } from '../../requests/sender.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type RequestedTopics = AddPartitionsToTxnRequest['v3AndBelowTopics'];
 type Transaction = AddPartitionsToTxnRequest['transactions'][number];

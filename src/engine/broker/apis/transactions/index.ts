@@ -1,12 +1,12 @@
+import type { Cluster } from '#client';
 import { TransactionService } from '#coordinators';
 import { addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
 import { writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
-import type { BrokerServices } from '../../assembly/services.ts';
 import type { Coordination } from '../coordination/index.ts';
 import { transactionsTopic } from '../coordination/internal-topics.ts';
 import { handleAddPartitionsToTxn } from './add-partitions-to-txn.ts';
 import { handleInitProducerId } from './init-producer-id.ts';
-import { ProducerIdManager } from './producer-id-manager.ts';
+import type { ProducerIdManager } from './producer-id-manager.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
 import { handleAddOffsetsToTxn, handleDescribeTransactions, handleEndTxn, handleListTransactions } from './transactions.ts';
 import { handleTxnOffsetCommit } from './txn-offset-commit.ts';
@@ -28,10 +28,9 @@ export const transactionHandlers = [
 ];
 
 /** Creates this broker's transaction coordinator, and connects it to the partitions of __transaction_state. */
-export function createTransactions(services: BrokerServices, { logger, memory, coordinators }: Coordination) {
-  const { clock, configs, image, client, onFatalError } = services;
+export function createTransactions(coordination: Coordination, client: () => Cluster, producerIds: ProducerIdManager) {
+  const { clock, log, logger, configs, image, memory, coordinators, onFatalError } = coordination;
   const read = configs.ofBroker(image());
-  const producerIds = new ProducerIdManager(services.allocateProducerIds);
   const transactions = new TransactionService({
     clock,
     logger,
@@ -50,8 +49,10 @@ export function createTransactions(services: BrokerServices, { logger, memory, c
   });
   coordinators.add('transaction', transactionsTopic, transactions);
   const transactionVerifier = new TransactionVerifier({
-    ...services,
+    clock,
+    log,
+    image,
     send: (brokerId, request) => client().send(brokerId, addPartitionsToTxn, request, { timeoutMs }),
   });
-  return { producerIds, transactions, transactionVerifier };
+  return { transactions, transactionVerifier };
 }

@@ -1,9 +1,9 @@
 import { KafkaError, type ResponseInput } from '#protocol';
 import { type InitProducerIdRequest, initProducerId } from '#protocol/apis/init-producer-id.ts';
-import type { TransactionDependencies } from '../../assembly/services.ts';
 import { auditChanges } from '../../requests/audited-changes.ts';
 import { abortByFencing } from '../../requests/change-descriptions.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 import { convertFencedError } from './transactions.ts';
 
 type ProducerIdResponse = ResponseInput<typeof initProducerId>;

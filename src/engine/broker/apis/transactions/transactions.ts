@@ -5,9 +5,9 @@ import { addOffsetsToTxn } from '#protocol/apis/add-offsets-to-txn.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { endTxn } from '#protocol/apis/end-txn.ts';
 import { type ListTransactionsRequest, listTransactions } from '#protocol/apis/list-transactions.ts';
-import type { TransactionDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type DescribedTransaction = ResponseInput<typeof describeTransactions>['transactionStates'][number];
 

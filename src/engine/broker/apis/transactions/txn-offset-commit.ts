@@ -2,10 +2,10 @@ import type { TopicToCommit } from '#coordinators';
 import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
 import { type TxnOffsetCommitRequest, txnOffsetCommit } from '#protocol/apis/txn-offset-commit.ts';
 import type { TransactionVerification } from '#replication';
-import type { TransactionDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
 import { commitExistingPartitions, topicErrorResponse } from '../groups/offset-commit.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 /**
  * The first TxnOffsetCommit version in which the broker, not the producer, adds the partition of __consumer_offsets to the transaction

@@ -1,9 +1,9 @@
 import type { Scheduler } from '#platform';
 import { asKafkaError, buildEndTransactionMarker, type ErrorName } from '#protocol';
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from '#protocol/apis/write-txn-markers.ts';
-import type { TransactionDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import { offsetsTopic } from '../coordination/internal-topics.ts';
+import type { TransactionDependencies } from './dependencies.ts';
 
 type TransactionMarker = WriteTxnMarkersRequest['markers'][number];
 

@@ -23,8 +23,6 @@ export interface BrokerActivityOptions {
   readonly fetchPositions: FetchPositions;
 }
 
-export type ReportSource = Pick<BrokerActivity, 'report'>;
-
 /** Reports what this broker and its clients do, for the web console. */
 export class BrokerActivity {
   readonly #options: BrokerActivityOptions;

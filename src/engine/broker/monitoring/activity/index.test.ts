@@ -13,7 +13,7 @@ test.each([
   const histories = broker.groupHistories;
   const partitions = [{ measured: { topic: 'orders', partition: 0, logEndOffset: 3n }, committedOffset: 1n } as PartitionSample];
   histories.addSamples([{ groupId: 'billing', clientIds: [], partitions }], []);
-  const handler = broker.features.handlers.find(({ api }) => api === describeGroupHistory)!;
+  const handler = broker.handlers.find(({ api }) => api === describeGroupHistory)!;
   const caller = { mayAsFilter: (_operation: string, resource: object) => !Object.values(resource).includes(denied) } as Caller;
 
   for (const groupIds of [['billing', 'unknown'], null])

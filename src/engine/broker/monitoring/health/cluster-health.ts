@@ -4,7 +4,6 @@ import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
 import type { Raft } from '#raft';
 import { getOrInsert } from '#util';
-import type { Uses } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
 import type { LocalCluster } from '../../requests/local-cluster.ts';
 import type { BrokerStatus } from '../../services/membership/broker-status.ts';
@@ -102,7 +101,7 @@ export class ClusterHealth implements HealthSource {
 export const handleDescribeHealth = handler(
   describeHealth,
   { versions: '0', access: 'per resource' },
-  async (_request, { caller }, { health }: Uses<'health'>) => {
+  async (_request, { caller }, { health }: { health: Pick<HealthSource, 'read'> }) => {
     const { controllerId, problems } = await health.read();
     const hasNames = caller.mayAsFilter('describe', 'cluster');
     const shown = (hasNames ? problems : withoutNames(problems)).map((problem) => ({ ...problem, broker: problem.broker ?? -1 }));

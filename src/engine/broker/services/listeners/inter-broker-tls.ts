@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { type EffectiveConfigs, emptyImage } from '#metadata';
 import type { Address, ClientTls, Disk, Logger, Platform } from '#platform';
-import { keyStoreVersions, readClientTls, type SettingReader } from '#security';
+import { type ClusterCertificates, keyStoreVersions, readClientTls, type SettingReader } from '#security';
 import { type TlsChoices, usesTls } from '#transport';
-import type { BrokerOptions } from '../../assembly/broker-options.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
 import { listenerSecurityOf } from './listener-protocol.ts';
 import { brokerListenerNames } from './listeners.ts';
 
@@ -77,7 +77,8 @@ function trustOwnCertificate(tls: ClientTls): ClientTls {
  */
 export async function loadInterBrokerTls(
   { disk, settingsDisk = disk, log }: Platform,
-  { config, certificates }: Pick<BrokerOptions, 'config' | 'certificates'>,
+  config: BrokerConfig,
+  certificates: ClusterCertificates | undefined,
   configs: EffectiveConfigs,
   advertised: () => Address,
 ): Promise<TlsChoices> {

@@ -1,17 +1,20 @@
 import { emptyImage, type MetadataImage } from '#metadata';
-import type { Address } from '#platform';
+import type { Address, Platform } from '#platform';
 import type { Raft } from '#raft';
-import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator } from '#security';
+import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator, type ClusterCertificates } from '#security';
 import { splitList } from '#text';
-import type { BrokerOptions } from '../../assembly/broker-options.ts';
-import type { BrokerParts } from '../../assembly/open-parts.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import type { CatchUpGate } from '../../requests/catch-up-gate.ts';
 import { identifiesClients } from '../listeners/listener-certificates.ts';
 import { brokerListenerNames } from '../listeners/listeners.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
+import type { MembershipParts } from './membership-parts.ts';
 
-export interface BrokerAuthenticationOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'certificates'> {
+export interface BrokerAuthenticationOptions {
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly certificates: ClusterCertificates | undefined;
   readonly audit: AuditLog;
   readonly authorizer: Authorizer;
   readonly catchUpGate: Pick<CatchUpGate, 'isOpen'>;
@@ -22,7 +25,7 @@ export interface BrokerAuthenticationOptions extends Pick<BrokerOptions, 'platfo
 /** Creates the authenticator of other brokers. It finds their addresses in the metadata, the voter set and `--peers`. */
 export function createBrokerAuthenticator(
   { platform, config, certificates, audit, authorizer, catchUpGate, image, hasController }: BrokerAuthenticationOptions,
-  { configs, credentials, log, raft, tlsChoices }: BrokerParts,
+  { configs, credentials, log, raft, tlsChoices }: MembershipParts,
 ): BrokerAuthenticator {
   const { clock, network } = platform;
   const { nodeId: brokerId, peers } = config;

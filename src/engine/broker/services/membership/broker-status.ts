@@ -2,7 +2,6 @@ import { type EffectiveConfigs, isRetired, type MetadataImage } from '#metadata'
 import { type Clock, formatAddress, sleep } from '#platform';
 import { defaultRaftConfig, type Raft } from '#raft';
 import type { LogDirectory } from '#storage';
-import type { Telemetry } from '../../monitoring/telemetry.ts';
 import type { BackupService } from '../bucket/backup-service.ts';
 import type { CatchUp } from './catch-up.ts';
 import type { DiskReport } from './disk-report.ts';
@@ -213,7 +212,7 @@ export class BrokerStatus {
   }
 
   /** Broker state for metrics. */
-  get state(): Telemetry['state'] {
+  get state(): 'starting' | 'running' | 'stopping' {
     if (this.#options.isStopping()) return 'stopping';
     return this.#options.isRunning() ? 'running' : 'starting';
   }

@@ -1,10 +1,10 @@
 import { KafkaError, type ResponseInput } from '#protocol';
 import { describeCluster } from '#protocol/apis/describe-cluster.ts';
-import type { MembershipDependencies } from '../../assembly/services.ts';
 import { authorizedClusterOperations, operationsNotRequested } from '../../requests/authorized-operations.ts';
 import type { Caller } from '../../requests/caller.ts';
 import { handler } from '../../requests/handler.ts';
 import { advertisedControllerId } from './advertised-controller.ts';
+import type { MembershipDependencies } from './dependencies.ts';
 
 const brokerEndpointType = 1;
 const controllerEndpointType = 2;

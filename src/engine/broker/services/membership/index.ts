@@ -1,6 +1,6 @@
 import { compareClusters } from '#protocol/extensions/compare-clusters.ts';
-import type { MembershipDependencies } from '../../assembly/services.ts';
 import { handler } from '../../requests/handler.ts';
+import type { MembershipDependencies } from './dependencies.ts';
 import { handleDescribeCluster } from './describe-cluster.ts';
 import { raftHandlers } from './raft.ts';
 

@@ -1,7 +1,7 @@
 import { type ControllerService, type MetadataImage, readConfig, supportedFeatures } from '#metadata';
+import type { Platform } from '#platform';
 import type { ReplicaManager } from '#replication';
-import type { BrokerOptions } from '../../assembly/broker-options.ts';
-import type { BrokerParts } from '../../assembly/open-parts.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import type { ControllerChannel } from '../../requests/controller-channel.ts';
 import { securityProtocolCode } from '../listeners/listener-protocol.ts';
@@ -11,6 +11,7 @@ import { CatchUp } from './catch-up.ts';
 import { DeadBrokerDetector } from './dead-broker-detector.ts';
 import { DiskReport } from './disk-report.ts';
 import { BrokerLifecycle } from './lifecycle.ts';
+import type { MembershipParts } from './membership-parts.ts';
 import { ReadinessLogger } from './readiness-logger.ts';
 import { StallDetector } from './stall-detector.ts';
 import { Startup } from './startup/startup.ts';
@@ -23,8 +24,12 @@ const shutdownTimeoutMs = 3000;
 const handoverTimeoutMs = 5000;
 const catchUpPollMs = 20;
 
-export interface MembershipOptions extends Pick<BrokerOptions, 'platform' | 'config' | 'onFatal' | 'isStartReported'> {
-  readonly parts: BrokerParts;
+export interface MembershipOptions {
+  readonly platform: Platform;
+  readonly config: BrokerConfig;
+  readonly onFatal?: ((error: unknown) => void) | undefined;
+  readonly isStartReported?: (() => boolean) | undefined;
+  readonly parts: MembershipParts;
   readonly channel: ControllerChannel;
   readonly controller: ControllerService;
   readonly replicaManager: ReplicaManager;

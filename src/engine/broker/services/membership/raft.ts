@@ -5,8 +5,8 @@ import { endQuorumEpoch } from '#protocol/apis/end-quorum-epoch.ts';
 import { fetchSnapshot } from '#protocol/apis/fetch-snapshot.ts';
 import { updateRaftVoter } from '#protocol/apis/update-raft-voter.ts';
 import { vote } from '#protocol/apis/vote.ts';
-import type { MembershipDependencies } from '../../assembly/services.ts';
 import { type Context, handler } from '../../requests/handler.ts';
+import type { MembershipDependencies } from './dependencies.ts';
 
 /** Handlers of the Raft APIs: elections and snapshots of the metadata log, and the addresses of its voters. */
 export const raftHandlers = [

@@ -2,8 +2,7 @@ import { type Bucket, RangeReader } from '#bucket';
 import type { Cluster } from '#client';
 import { KafkaError } from '#protocol';
 import { giveUpRange, readIntactBatches } from '#protocol/extensions/damaged-ranges.ts';
-import type { CopySources } from '#replication';
-import type { Uses } from '../../assembly/services.ts';
+import type { CopySources, ReplicaManager } from '#replication';
 import { handler } from '../../requests/handler.ts';
 
 const readTimeoutMs = 5000;
@@ -11,7 +10,7 @@ const readTimeoutMs = 5000;
 const handleReadIntactBatches = handler(
   readIntactBatches,
   { versions: '0', access: 'broker', sender: ({ brokerId }) => brokerId },
-  async (request, _context, { replicaManager }: Uses<'replicaManager'>) => ({
+  async (request, _context, { replicaManager }: { replicaManager: ReplicaManager }) => ({
     errorCode: 'NONE' as const,
     ...(await replicaManager.repairs.read(request)),
   }),
@@ -20,7 +19,7 @@ const handleReadIntactBatches = handler(
 const handleGiveUpRange = handler(
   giveUpRange,
   { versions: '0', access: 'alter cluster', afterCatchUp: true },
-  async (request, _context, { replicaManager }: Uses<'replicaManager'>) => {
+  async (request, _context, { replicaManager }: { replicaManager: ReplicaManager }) => {
     await replicaManager.repairs.giveUp(request);
     return { errorCode: 'NONE' as const };
   },

@@ -4,7 +4,7 @@ import { KafkaError, type RequestOf, type ResponseInput } from '#protocol';
 import { compareClusters, type PeerStatus } from '#protocol/extensions/compare-clusters.ts';
 import { readJsonWithChecksum, writeJsonWithChecksum } from '#raft';
 import { ownFiles } from '#storage/format/own-files.ts';
-import type { BrokerParts } from '../../../assembly/open-parts.ts';
+import type { MembershipParts } from '../membership-parts.ts';
 import { removeRejoinRequest, saveRejoinRequest } from './rejoin-request.ts';
 import { logEndOf, sharesLaterMetadata } from './rules.ts';
 import { type LocalBroker, StartupMachine } from './startup-machine.ts';
@@ -15,7 +15,7 @@ const nobody = { id: -1, host: '', port: 0 };
 
 export interface StartupOptions extends Pick<LocalBroker, 'peers' | 'image' | 'isRegistered' | 'hasController'> {
   readonly platform: Pick<Platform, 'clock' | 'disk'>;
-  readonly parts: Pick<BrokerParts, 'rejoinRequest' | 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
+  readonly parts: Pick<MembershipParts, 'rejoinRequest' | 'client' | 'endpoints' | 'log' | 'logDirectory' | 'raft'>;
   /** Called once, when this broker must stop. */
   onConflict(error: Error): void;
 }
