@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest';
-import { NodeClock } from '#platform';
+import { expect, test, vi } from 'vitest';
+import { BackgroundThread, NodeClock } from '#platform';
 import { PayloadError, parseSchema, type SchemaType } from '#schemas';
 import { PayloadLimitError } from '#schemas/model/errors.ts';
 import { finishSteps } from '#util';
@@ -41,6 +41,17 @@ test('a small payload that expands to many values does not block the event loop'
   const decoded = runnerOf('alice').run(nulls, { action: 'decode', payload: Buffer.from('c09a0c00', 'hex') });
 
   await expect(decoded).resolves.toHaveLength(500_001);
+});
+
+test('if the thread runs out of memory, a record that is read gets an error of its own, and a validation fails', async () => {
+  const outOfMemory = Object.assign(new Error('heap'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });
+  using _run = vi.spyOn(BackgroundThread.prototype, 'run').mockRejectedValue(outOfMemory);
+  const payload = Buffer.from(list(20_000));
+
+  const part = await runnerOf('alice').run(integers, { action: 'decodePart', id: 1, payload });
+
+  expect(part).toEqual({ error: expect.stringContaining('raise memory.max.bytes') });
+  await expect(runnerOf('alice').run(integers, { action: 'validate', payload })).rejects.toThrow(PayloadLimitError);
 });
 
 test('the worker thread serves users round-robin, however many tasks one user has', async () => {

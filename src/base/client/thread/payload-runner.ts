@@ -4,7 +4,13 @@ import { PayloadError, PayloadLimitError } from '#schemas/model/errors.ts';
 import type { SchemaText } from '#schemas/model/format.ts';
 import { interrupted, tryBriefly } from '#schemas/model/payload-work.ts';
 import { type DecodedPart, jsonOfPart } from '#text';
-import { type PayloadResult, type PayloadSchema, type PayloadTask, runPayloadTask } from '../schemas/payload-tasks.ts';
+import {
+  describeDecodingLimit,
+  type PayloadResult,
+  type PayloadSchema,
+  type PayloadTask,
+  runPayloadTask,
+} from '../schemas/payload-tasks.ts';
 import { runInRecordThread } from './record-thread.ts';
 import { toSentSchema } from './sent-schemas.ts';
 
@@ -93,7 +99,11 @@ export class SharingRunner implements PayloadRunner {
       return { task: { schema: text && toSentSchema(text), work }, transferred: copy === undefined ? [] : [copy.buffer] };
     };
     const outcome = await runInRecordThread('payload', { user: this.#user, bytes: sizeOf(task), create }).catch((error: unknown) => {
-      throw error instanceof KafkaError && error.errorName === 'MESSAGE_TOO_LARGE' ? new PayloadLimitError('', error.message) : error;
+      if (!(error instanceof KafkaError) || error.errorName !== 'MESSAGE_TOO_LARGE') throw error;
+      const limit = new PayloadLimitError('', error.message);
+      // This task returns its errors, so that the other records of a read are still shown.
+      if (task.action === 'decodePart') return { result: { error: describeDecodingLimit(limit) }, busyMs: 0 };
+      throw limit;
     });
     this.#onThreadTime(outcome.busyMs);
     if (!('result' in outcome)) throw new (outcome.isLimit ? PayloadLimitError : PayloadError)(outcome.field, outcome.reason);
