@@ -134,7 +134,8 @@ function checkTopicExists(state: ControllerState, name: string): void {
   const fault = explainInvalidTopicName(name);
   if (fault !== undefined)
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `the topic name '${escapeUserInput(name)}' is not allowed: ${fault}`);
-  if (state.image.topics.byName(name) === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
+  if (state.image.topics.byName(name) === undefined)
+    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${escapeUserInput(name)} does not exist`);
 }
 
 function checkBrokerExists(state: ControllerState, name: string): void {

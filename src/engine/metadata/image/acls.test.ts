@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { AclPatternType } from '#protocol';
 import { createUuid } from '../testing.ts';
-import { type AccessControlEntry, Acls, aclRecord } from './acls.ts';
+import { type AccessControlEntry, Acls, aclContentKey, aclRecord } from './acls.ts';
 import { applyRecords } from './image-builder.ts';
 import { imageToRecords } from './records.ts';
 
@@ -16,6 +16,15 @@ function ids(acls: readonly AccessControlEntry[]): string[] {
 }
 
 const names = fc.constantFrom('*', 'o', 'or', 'orders', 'orders-eu', 'payments', 'constructor');
+
+test('ACLs with very long names are found by their content, with keys that do not repeat the names', () => {
+  const [stored, other] = ['a', 'b'].map((end, id) => acl(id, 'literal', end.padStart(32_767, 'x')));
+
+  const acls = Acls.empty.with(new Map([[stored!.id, stored]]));
+
+  expect([acls.idOf(aclContentKey(stored!)), acls.idOf(aclContentKey(other!))]).toEqual([stored!.id, undefined]);
+  expect(aclContentKey(stored!).length).toBeLessThan(2000);
+});
 
 test('an indexed lookup of the ACLs for a topic finds the same ACLs as a scan over all ACLs', () => {
   const changes = fc.array(

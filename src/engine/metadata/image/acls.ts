@@ -11,7 +11,7 @@ import {
 } from '#protocol';
 import type { AccessControlEntryRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { getOrInsert, IdMap } from '#util';
+import { getOrInsert, IdMap, idKey } from '#util';
 import { PersistentMap } from './persistent-map.ts';
 
 /** An ACL, which allows or denies a principal an operation on resources. */
@@ -99,7 +99,7 @@ interface PatternIndex {
 const emptyIndex: PatternIndex = { byName: PersistentMap.empty(), lengths: new Map() };
 const noAcls: readonly AccessControlEntry[] = [];
 
-/** Returns a key that identifies an ACL by its content. The key is used to avoid creating the same ACL twice. */
+/** Returns a key that identifies an ACL by its content, so that no ACL is created twice. The key holds no second copy of a long name. */
 export function aclContentKey({
   resourceType,
   patternType,
@@ -109,7 +109,7 @@ export function aclContentKey({
   operation,
   permission,
 }: Omit<AccessControlEntry, 'id'>): string {
-  return JSON.stringify([resourceName, principal, host, resourceType, patternType, operation, permission]);
+  return idKey(JSON.stringify([resourceName, principal, host, resourceType, patternType, operation, permission]));
 }
 
 export class Acls implements AclImage {
