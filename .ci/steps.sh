@@ -1,100 +1,159 @@
-# The runner of .ci/run. `step` adds a step to the list, and `run_steps` runs the list. test/ci.integration.test.ts tests it.
-step_names=() step_limits=() step_commands=() step_places=()
+# The runner of .ci/run. `group` and `step` build a list, and `run_steps` runs it. test/ci.integration.test.ts tests it.
+step_names=() step_groups=() step_limits=() step_commands=() step_kinds=()
+source "$(dirname "${BASH_SOURCE[0]}")/results.sh"
 
-# read_arguments [--full] [STEP...] sets `mode` to gate or full, and SEED unless the caller has set it.
+# read_arguments [OPTION...] [NAME...] sets `mode` to gate or full, and SEED unless the caller has set it.
 read_arguments() {
-  mode=gate named_steps=()
+  mode=gate action=run_selected names=()
   local argument
   for argument in "$@"; do
     case $argument in
       --full) mode=full ;;
+      --list) action=list_steps ;;
+      --save-durations) action=save_durations ;;
       -h | --help) sed -n '2,/^set/s/^# //p' .ci/run && exit ;;
-      *) named_steps+=("$argument") ;;
+      *) names+=("$argument") ;;
     esac
   done
-  SEED=${SEED:-$(by_mode 1 "$(date -u +%y%m%d)")}
-  if [[ ! $SEED =~ ^[1-9][0-9]{0,5}$ ]]; then
+  if [[ ! ${SEED:-1} =~ ^[1-9][0-9]{0,5}$ ]]; then
     printf 'SEED=%s is invalid. Use a whole number from 1 to 999999.\n' "$SEED" >&2
     exit 2
   fi
-  # vitest.config.ts reads the mode, and retries only in a full run.
-  export CI_MODE=$mode
+  tree=$(identify_tree)
+  SEED=${SEED:-$(by_mode 1 "$(seed_of_full_run)")}
 }
 
 # by_mode GATE FULL prints the argument for the current mode.
 by_mode() { if [[ $mode == gate ]]; then echo "$1"; else echo "$2"; fi; }
 
+# group NAME [INSTALLATION] starts a group of steps. The command that installs its programs runs whenever one of its steps does.
+group() {
+  current_group=$1
+  [[ -z ${2:-} ]] || step "install-$1" 20m "$2" installation
+}
+
 # step NAME TIME_LIMIT COMMAND, for example: step lint 5m 'npm run lint'
-step() { step_names+=("$1") step_limits+=("$2") step_commands+=("$3") step_places+=("${4:-foreground}"); }
+step() { step_names+=("$1") step_groups+=("${current_group:-}") step_limits+=("$2") step_commands+=("$3") step_kinds+=("${4:-foreground}"); }
 
 # A background step runs at the lowest priority beside the steps after it, which mostly wait for processes. Its result must not depend on
 # speed. The background steps run one after the other, and their output follows that of the other steps.
 background_step() { step "$@" background; }
 
-# run_steps runs the named steps, or all of them, and prints a table. It continues after a failed step.
-# A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 for an unknown name.
-run_steps() {
-  local name index other failed selected=() started=$SECONDS
-  set -- ${named_steps[@]+"${named_steps[@]}"}
-  for name in "$@"; do
-    [[ " ${step_names[*]} " == *" $name "* ]] && continue
-    printf 'There is no step "%s". The steps are: %s%s\n' "$name" "${step_names[*]}" "$(by_mode '. --full has more.' '')" >&2
-    return 2
-  done
-  for index in "${!step_names[@]}"; do
-    if (($# == 0)) || [[ " $* " == *" ${step_names[index]} "* ]]; then selected+=("$index"); fi
-  done
-  results="$(mktemp -d)" background=''
-  trap '[[ -z $background ]] || { kill "$background"; wait "$background"; }; rm -rf "$results"' EXIT
+# full_step and full_background_step add a step that the gate leaves out.
+full_step() { [[ $mode == gate ]] || step "$@"; }
+full_background_step() { [[ $mode == gate ]] || background_step "$@"; }
 
-  for index in "${selected[@]}"; do
-    if [[ ${step_places[index]} == foreground ]]; then
+run_steps() { "$action"; }
+
+list_steps() {
+  local index
+  for index in "${!step_names[@]}"; do printf '%s\t%s\t%s\n' "${step_groups[index]}" "${step_names[index]}" "${step_commands[index]}"; done
+}
+
+# run_selected runs the named groups and steps, or all of them, and prints a table. It continues after a failed step.
+# A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 for an unknown name.
+run_selected() {
+  local index other reused=() pending=() started=$SECONDS
+  select_steps || return
+  ((${#reused[@]} == 0)) || printf '%s of these steps have passed on this tree with SEED=%s; running the other %s\n' \
+    "${#reused[@]}" "$SEED" "$(for index in "${pending[@]}"; do echo "${step_kinds[index]}"; done | grep -vc installation)"
+  open_results
+  run="$(mktemp -d)" background=''
+  trap '[[ -z $background ]] || { kill "$background"; wait "$background"; }; rm -rf "$run"' EXIT
+
+  for index in "${pending[@]}"; do
+    if [[ ${step_kinds[index]} != background ]]; then
       run_step "$index" 0
     elif [[ -z $background ]]; then
-      for other in "${selected[@]}"; do
-        [[ ${step_places[other]} == foreground ]] || run_step "$other" 19
-      done > "$results/output" 2>&1 &
+      for other in "${pending[@]}"; do
+        [[ ${step_kinds[other]} != background ]] || run_step "$other" 19
+      done > "$run/output" 2>&1 &
       background=$!
     fi
   done
   if [[ -n $background ]]; then
     wait "$background"
     background=''
-    cat "$results/output"
+    cat "$run/output"
   fi
+  close_results
+  print_summary
+}
 
-  # Failed steps are repeated here and come last in the table, because the end of a long log may be all that is kept.
-  for index in "${selected[@]}"; do
-    [[ ! -e $results/$index.passed ]] || continue
+# select_steps fills `reused` with the indexes of the steps that have passed before, and `pending` with those that must run.
+# A step that is named by itself always runs.
+select_steps() {
+  local name index installation='' wanted=" ${names[*]} "
+  for name in "${names[@]}"; do
+    [[ " ${step_names[*]} ${step_groups[*]} " == *" $name "* ]] && continue
+    printf 'There is no group or step "%s". `bash .ci/run %s--list` lists them.\n' "$name" "$(by_mode '' '--full ')" >&2
+    return 2
+  done
+  for index in "${!step_names[@]}"; do
+    if [[ $wanted == *" ${step_names[index]} "* ]]; then
+      :
+    elif [[ ${step_kinds[index]} == installation ]]; then
+      installation=$index && continue
+    elif ((${#names[@]} > 0)) && [[ $wanted != *" ${step_groups[index]} "* ]]; then
+      continue
+    elif has_passed "${step_names[index]}"; then
+      reused+=("$index") && continue
+    fi
+    if [[ -n $installation && ${step_groups[installation]} == "${step_groups[index]}" ]]; then pending+=("$installation"); fi
+    installation=''
+    pending+=("$index")
+  done
+}
+
+# Failed steps are repeated here and come last in the table, because the end of a long log may be all that is kept.
+print_summary() {
+  local index failed=()
+  for index in "${pending[@]}"; do [[ -e $run/$index.passed ]] || failed+=("$index"); done
+  for index in "${failed[@]}"; do
     printf '\n== the last lines of %s\n' "${step_names[index]}"
-    tail -n 60 "$results/$index.output"
+    tail -n 60 "$run/$index.output"
   done
   printf '\n%s\n' "$(table_row step result time)"
-  for index in "${selected[@]}"; do [[ ! -e $results/$index.passed ]] || cat "$results/$index.row"; done
-  for index in "${selected[@]}"; do [[ -e $results/$index.passed ]] || cat "$results/$index.row"; done
-  # Counts the steps that did not pass, so that a step without a result also fails.
-  failed=$((${#selected[@]} - $(find "$results" -name '*.passed' | wc -l)))
-  printf '\n%s of %s steps failed, in %s\n' "$failed" "${#selected[@]}" "$(format_time $((SECONDS - started)))"
-  ((failed == 0))
+  for index in "${reused[@]}"; do print_saved_row "${step_names[index]}" 'in an earlier run'; done
+  for index in "${pending[@]}"; do [[ ! -e $run/$index.passed ]] || cat "$run/$index.row"; done
+  for index in "${failed[@]}"; do cat "$run/$index.row"; done
+  printf '\n%s of %s steps failed, in %s\n' "${#failed[@]}" $((${#reused[@]} + ${#pending[@]})) "$(format_time $((SECONDS - started)))"
+  ((${#failed[@]} == 0))
 }
 
 # run_step INDEX NICENESS runs one step, and saves its result.
 run_step() {
-  local index=$1 started=$SECONDS result=passed
-  printf '\n== %s: %s\n' "${step_names[index]}" "${step_commands[index]}"
-  # Tests add lines such as "flaky: NAME" to this file: see test/support/ci-notes.ts.
-  export CI_NOTES="$results/$index.notes"
+  local index=$1 name=${step_names[$1]} started=$SECONDS result=passed
+  local failed_installation="$run/${step_groups[index]}.incomplete"
+  printf '\n== %s: %s\n' "$name" "${step_commands[index]}"
+  # Tests add a line to this file if they fail or are skipped: see test/support/ci-notes.ts.
+  export CI_NOTES="$run/$index.notes"
   : > "$CI_NOTES"
-  run_with_limit "${step_limits[index]}" "$2" "${step_commands[index]}" "$results/$index.output"
+  run_with_limit "${step_limits[index]}" "$2" "${step_commands[index]}" "$run/$index.output"
   case $? in
     0) ;;
     124) echo "failed: exceeded its time limit of ${step_limits[index]}" >> "$CI_NOTES" ;;
     *) echo "failed: exit code $?" >> "$CI_NOTES" ;;
   esac
-  grep -q '^flaky' "$CI_NOTES" && result=flaky
-  if grep -qv '^flaky' "$CI_NOTES"; then result=FAILED; else : > "$results/$index.passed"; fi
-  [[ $result == passed ]] || echo "to repeat it: SEED=$SEED bash .ci/run $(by_mode '' '--full ')${step_names[index]}" >> "$CI_NOTES"
-  { table_row "${step_names[index]}" "$result" "$(format_time $((SECONDS - started)))" && sed 's/^/    /' "$CI_NOTES"; } > "$results/$index.row"
+  if [[ -s $CI_NOTES ]]; then
+    result=FAILED
+    echo "to repeat it: SEED=$SEED bash .ci/run $(by_mode '' '--full ')$name" >> "$CI_NOTES"
+  else
+    : > "$run/$index.passed"
+  fi
+
+  local seconds=$((SECONDS - started))
+  { table_row "$name" "$result" "$(format_time "$seconds")" && sed 's/^/    /' "$CI_NOTES"; } > "$run/$index.row"
+  if [[ ${step_kinds[index]} == installation ]]; then
+    [[ $result == passed ]] || : > "$failed_installation"
+  elif [[ $(identify_tree) != "$tree" ]]; then
+    echo '    not saved, because files changed during the run' >> "$run/$index.row"
+  elif [[ $result == passed ]]; then
+    save_success "$name" "$seconds" && print_saved_row "$name" > "$run/$index.row"
+  elif [[ ! -e $failed_installation ]]; then
+    # A step that lacked a program says nothing about the tree, and must not count as flaky later.
+    save_failure "$name" "$CI_NOTES" "$run/$index.output"
+  fi
 }
 
 # run_with_limit TIME_LIMIT NICENESS COMMAND FILE prints the output of the command and saves it in the file.

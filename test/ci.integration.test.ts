@@ -1,25 +1,44 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import configuration from '../vitest.config.ts';
 import { campaigns } from './campaigns/campaigns.ts';
+import { readMeasuredSteps } from './ci-table.ts';
 import { run, runSuccessfully } from './support/processes.ts';
 
 const root = join(import.meta.dirname, '..');
-const bashArguments = (steps: string) => ['-c', `set -u; SEED=; source .ci/steps.sh; read_arguments "$@"\n${steps}\nrun_steps`, 'run'];
+const bashArguments = (steps: string) => [
+  '-c',
+  `set -u; SEED=; source '${root}/.ci/steps.sh'; read_arguments "$@"\n${steps}\nrun_steps`,
+  'run',
+];
+
+/** A git repository with one file. The runner keeps its results there. Steps can leave marks in the ignored folder `.cache`. */
+let cwd: string;
+
+beforeEach(() => {
+  cwd = mkdtempSync(join(tmpdir(), 'ci-tree-'));
+  mkdirSync(join(cwd, '.cache'));
+  writeFileSync(join(cwd, '.gitignore'), '.cache/\n');
+  writeFileSync(join(cwd, 'source.ts'), 'one');
+  execFileSync('git', ['init', '-q'], { cwd });
+  execFileSync('git', ['add', '.'], { cwd });
+  return () => rmSync(cwd, { recursive: true });
+});
 
 /** Runs a list of steps. The lines of the table are returned without their times, and without the commands that repeat a step. */
 async function runSteps(steps: string, ...names: string[]) {
-  const ended = await run('bash', [...bashArguments(steps), ...names], { cwd: root, timeoutMs: 50_000 });
+  const ended = await run('bash', [...bashArguments(steps), ...names], { cwd, timeoutMs: 50_000 });
   const lines = (ended.stdout.split(/^step +result +time\n/m)[1] ?? '').split('\n').filter((line) => !/^$|to repeat it/.test(line));
   return {
     ...ended,
+    started: Array.from(ended.stdout.matchAll(/^== (\S+):/gm), ([, name]) => name),
     table: lines.map((line) =>
       line
-        .replace(/(?:, in| +) ?\d+:\d\d$/, '')
+        .replace(/(?:, in| +) ?\d+:\d\d(?=$| {2}in an)/, '')
         .replaceAll(/ +/g, ' ')
         .trim(),
     ),
@@ -70,7 +89,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
 
   test('stops the current step and starts no other after Ctrl-C', async () => {
     const child = spawn('bash', bashArguments("exec 3>&2; step a 1m 'sleep 0.2; echo started >&3; sleep 100'; step b 1m true"), {
-      cwd: root,
+      cwd,
     });
     child.stdout.resume();
     await once(child.stderr, 'data');
@@ -84,7 +103,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     const steps = 'step a 1m false; step a-b 1m true';
 
     expect(await runSteps(steps, 'a-b')).toMatchObject({ code: 0, table: ['a-b passed', '0 of 1 steps failed'] });
-    expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: 'There is no step "b". The steps are: a a-b. --full has more.\n' });
+    expect(await runSteps(steps, 'b')).toMatchObject({ code: 2, stderr: expect.stringContaining('There is no group or step "b"') });
   });
 
   test('uses seed 1 in the CI gate and the date as the seed in a full run, and prints the command to rerun a failed step', async () => {
@@ -96,7 +115,7 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
     expect(full.stdout).toMatch(/exit code 4\n +to repeat it: SEED=\d\d[01]\d[0-3]\d bash \.ci\/run --full a\n/);
   });
 
-  test('CI lists flaky, skipped and failed tests and errors outside tests, and fails the step for all but flaky tests', async () => {
+  test('CI lists retried, skipped and failed tests and errors outside tests, and fails their step', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ci-steps-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
@@ -113,18 +132,102 @@ describe.runIf(process.platform === 'linux')('the runner of .ci/run', { timeout:
       `test('leaks', () => new Promise((resolve) => { Promise.reject(new Error('late')); setTimeout(resolve, 10); }));
       describe('cluster', () => { beforeAll(() => { throw new Error('no port'); }); test('starts', () => {}); });`,
     );
-    const vitest = `'${process.execPath}' node_modules/vitest/vitest.mjs run --root '${directory}'`;
+    const vitest = `'${process.execPath}' '${root}/node_modules/vitest/vitest.mjs' run --root '${directory}'`;
 
     const { table } = await runSteps(['a', 'b', 'c', 'd'].map((name) => `step ${name} 1m "${vitest} ${name}.test.ts"`).join('\n'));
 
     expect(table).toEqual([
-      ...['a flaky', 'flaky: a.test.ts > races: expected 1 to be 2 // Object.is equality'],
+      ...['a FAILED', 'flaky: a.test.ts > races: expected 1 to be 2 // Object.is equality'],
       ...['b FAILED', 'skipped: b.test.ts > Java > writes'],
       ...['c FAILED', 'failed: c.test.ts > is wrong: expected 1 to be 2 // Object.is equality', 'failed: exit code 1'],
       ...['d FAILED', expect.stringMatching(/^failed: unhandled error in \S*d\.test\.ts: Error: late at /)],
       ...['failed: d.test.ts: no port', 'failed: exit code 1'],
-      '3 of 4 steps failed',
+      '4 of 4 steps failed',
     ]);
+  });
+});
+
+describe.runIf(process.platform === 'linux')('the groups and the memory of .ci/run', { timeout: 60_000 }, () => {
+  const failsOnce = "'test -e .cache/ran || { touch .cache/ran; exit 3; }'";
+
+  test('a group runs its installation and its steps, and a single step gets the installation of its group', async () => {
+    const steps = 'group x true; step a 1m true; step b 1m true; group y true; step c 1m true; group z; step d 1m true';
+
+    expect((await runSteps(steps, 'x')).started).toEqual(['install-x', 'a', 'b']);
+    expect((await runSteps(steps, 'b', 'd')).started).toEqual(['install-x', 'b', 'd']);
+    expect((await runSteps(steps)).started).toEqual(['install-y', 'c']);
+  });
+
+  test('an interrupted full run continues with its seed on another day, and the interrupted step is not flaky', async () => {
+    const steps = "step a 1m true; step b 1m 'test -e .cache/ran || { touch .cache/ran; echo started >&3; sleep 100; }'; step c 1m true";
+    const child = spawn('bash', [...bashArguments(`SEED=200101; exec 3>&2; ${steps}`), '--full'], { cwd });
+    child.stdout.resume();
+    await once(child.stderr, 'data');
+    child.kill('SIGINT');
+    await once(child, 'close');
+
+    const continued = await runSteps(steps, '--full');
+    const next = await runSteps(steps, '--full');
+
+    expect(continued.stdout).toContain('1 of these steps have passed on this tree with SEED=200101; running the other 2');
+    expect(continued).toMatchObject({ code: 0, table: ['a passed in an earlier run', 'b passed', 'c passed', '0 of 3 steps failed'] });
+    expect(next.started).toEqual(['a', 'b', 'c']);
+  });
+
+  test('a failed step runs again, and stays flaky after it has passed', async () => {
+    const steps = `step a 1m true; background_step b 1m ${failsOnce}`;
+    await runSteps(steps);
+
+    const [second, third] = [await runSteps(steps), await runSteps(steps)];
+
+    expect(second).toMatchObject({ code: 0, started: ['b'] });
+    expect(second.table.slice(1, 4)).toEqual(['b flaky', 'earlier failed: exit code 3', expect.stringMatching(/b\.log$/)]);
+    expect([third.started, third.table[1]]).toEqual([[], 'b flaky in an earlier run']);
+  });
+
+  test('a failure replaces an earlier success', async () => {
+    const steps = "step a 1m 'mkdir .cache/ran'";
+    await runSteps(steps);
+    await runSteps(steps, 'a');
+
+    expect(await runSteps(steps)).toMatchObject({ code: 1, started: ['a'] });
+  });
+
+  test('a step that failed after a failed installation is not flaky', async () => {
+    const steps = `group x 'test -e .cache/ran'; step a 1m ${failsOnce}`;
+
+    expect((await runSteps(steps)).code).toBe(1);
+    expect((await runSteps(steps)).table).toEqual(['install-x passed', 'a passed', '0 of 2 steps failed']);
+  });
+
+  test.each([
+    ['a changed file', 'echo two > source.ts'],
+    ['a new file that git does not track', 'touch new.ts'],
+    ['a deleted file', 'rm source.ts'],
+    ['a renamed file', 'mv source.ts other.ts'],
+    ['a changed permission', 'chmod +x source.ts'],
+    ['the loss of .git', 'rm -rf .git'],
+  ])('no result is reused after %s', async (_, change) => {
+    await runSteps('step a 1m true');
+    execFileSync('sh', ['-c', change], { cwd });
+
+    expect((await runSteps('step a 1m true')).started).toEqual(['a']);
+  });
+
+  test('no result is reused with another seed or mode', async () => {
+    await runSteps('step a 1m true');
+
+    expect((await runSteps('SEED=2; step a 1m true')).started).toEqual(['a']);
+    expect((await runSteps('SEED=1; step a 1m true', '--full')).started).toEqual(['a']);
+  });
+
+  test('a step during which a file changed counts neither for the old tree nor for the new one', async () => {
+    const steps = "step a 1m 'printf two > source.ts'";
+
+    expect((await runSteps(steps)).table).toContain('not saved, because files changed during the run');
+    expect((await runSteps(steps)).started).toEqual(['a']);
+    writeFileSync(join(cwd, 'source.ts'), 'one');
+    expect((await runSteps(steps)).started).toEqual(['a']);
   });
 });
 
@@ -137,13 +240,45 @@ const campaignsInTests: Readonly<Record<string, string>> = {
 };
 
 describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
-  /** Returns the commands of a mode, without running them. */
-  async function listCommands(...args: string[]): Promise<string[]> {
-    const script = readFileSync(join(root, '.ci/run'), 'utf8')
-      .replace(/^cd .*$/m, '')
-      .replace(/^run_steps$/m, () => `printf '%s\\n' "\${step_commands[@]}"`);
-    return (await runSuccessfully('bash', ['-c', script, 'run', ...args], { cwd: root })).split('\n').map((line) => line.trim());
+  /** Returns the steps of a mode, without running them. */
+  async function listSteps(...args: string[]) {
+    const lines = (await runSuccessfully('bash', ['.ci/run', '--list', ...args], { cwd: root })).trim().split('\n');
+    return lines
+      .map((line) => line.split('\t'))
+      .map(([group, name, command]) => ({ group: group!, name: name!, command: command!.trim() }));
   }
+
+  const listCommands = async (...args: string[]) => (await listSteps(...args)).map(({ command }) => command);
+
+  test('the workflow has a job for each group, and no step has the name of a group', async () => {
+    const steps = await listSteps('--full');
+    const groups = [...new Set(steps.map(({ group }) => group))];
+
+    expect(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).toContain(`group: [${groups.join(', ')}]`);
+    expect(new Set([...groups, ...steps.map(({ name }) => name)]).size).toBe(groups.length + steps.length);
+  });
+
+  test.each(['gate', 'full'])('the table in CONTRIBUTING.md has the steps of the mode %s (--save-durations updates it)', async (mode) => {
+    const steps = await listSteps(...(mode === 'full' ? ['--full'] : []));
+
+    expect(readMeasuredSteps().filter((step) => step.mode === mode)).toMatchObject(
+      steps.filter(({ name }) => !name.startsWith('install-')).map(({ group, name }) => ({ group, name })),
+    );
+  });
+
+  test('the steps of a full run divide the slow test files among them', async () => {
+    const commands = (await listCommands('--full')).filter((command) => command.startsWith('npm run test:slow'));
+    const listFiles = async (command: string) => {
+      const list = command.replace(/^npm run test:slow( --)?/, `'${process.execPath}' node_modules/vitest/vitest.mjs list --filesOnly`);
+      const output = await runSuccessfully('bash', ['-c', `${list} --project slow --project own-network-slow`], { cwd: root });
+      return output.trim().split('\n');
+    };
+
+    const [all, ...parts] = await Promise.all(['npm run test:slow', ...commands].map(listFiles));
+
+    expect(all!.length).toBeGreaterThan(30);
+    expect(parts.flat().sort()).toEqual(all!.sort());
+  });
 
   test('a full CI run and the CI workflow include every campaign, and all test files of every Vitest project', async () => {
     const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> };
@@ -152,7 +287,9 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
     const commands = [...(await listCommands('--full')), ...inWorkflow].map((command) => command.replace(/ --$/, ''));
     const vitestCommands = [
       ...(commands.includes('npm ci && npm test') ? [scripts['test']] : []),
-      ...['test:integration', 'test:slow'].flatMap((name) => (commands.includes(`npm run ${name}`) ? [scripts[name]] : [])),
+      ...(commands.includes('npm run test:integration') ? [scripts['test:integration']] : []),
+      // The test above checks the files of this script.
+      scripts['test:slow'],
       ...Object.entries(campaigns).flatMap(([name, { command }]) => (commands.includes(`npm run campaign ${name}`) ? command : [])),
     ];
     const runProjects = Array.from(vitestCommands.join(' ').matchAll(/--project (\S+)/g), ([, name]) => name!);
@@ -172,7 +309,7 @@ describe.runIf(process.platform === 'linux')('the steps of .ci/run', () => {
   });
 
   test('every test path in the CI gate exists, because Vitest would silently ignore the path of a renamed file', async () => {
-    const paths = (await listCommands()).flatMap((command) => command.split(' ').filter((word) => word.includes('/')));
+    const paths = (await listCommands()).flatMap((command) => command.split(' ').filter((word) => /^(src|test|simulator)\//.test(word)));
 
     expect(paths.length).toBeGreaterThan(10);
     expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);

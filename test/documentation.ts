@@ -11,6 +11,7 @@ import { performancePages } from '../benchmarks/report/pages.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { pictures } from '../packaging/pictures.ts';
 import { surfaceFiles } from '../packaging/public-surface.ts';
+import { ciTable } from './ci-table.ts';
 import { clientsPage } from './compatibility/clients/versions/table.ts';
 import { acceptedDifferences } from './compatibility/differential/accepted.ts';
 import { accessByApi, accessByRegistryRoute, accessByRoute, type Grant, type RequiredAccess } from './end-to-end/security/access-table.ts';
@@ -28,6 +29,7 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/metrics.md', render: renderMetrics },
   { path: 'docs/reference/differences.md', render: renderDifferences },
   { path: 'docs/reference/init.schema.json', render: initJsonSchema },
+  ciTable,
   clientsPage,
   httpClient,
   // After the client, whose types are part of the surface.

@@ -15,9 +15,19 @@ permissions:
   contents: read
 jobs:
   linux:
+    name: ${{ matrix.group }}
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [fast, simulator, products, brokers, security, clients]
     runs-on: ubuntu-24.04
-    # The full mode takes about two hours on two cores. Each step of .ci/run has its own limit.
-    timeout-minutes: 300
+    # Each step of .ci/run has its own limit.
+    timeout-minutes: 180
+    env:
+      MODE: ${{ (github.event_name == 'schedule' || inputs.release) && '--full' || '' }}
+      # A release must not depend on the day. The scheduled run tries new seeds.
+      SEED: ${{ inputs.release && '1' || '' }}
+      INSTALLS: ${{ matrix.group != 'fast' && matrix.group != 'simulator' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -26,15 +36,30 @@ jobs:
       # The oldest Node.js that the README's commands must work with. `npm ci` installs the version that the project uses.
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 20, package-manager-cache: false }
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      - if: env.INSTALLS == 'true' && (matrix.group == 'clients' || env.MODE)
+        uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - if: env.INSTALLS == 'true' && env.MODE
+        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      # The cache has downloads and builds, and no results of tests. A release uses no cache, so that no other run can influence it.
+      - if: ${{ !inputs.release }}
+        uses: actions/cache@668228422ae6a00e4ad889ee87cd7109ec5666a7 # v5.0.4
+        with:
+          path: |
+            ~/.npm
+            ~/go/pkg/mod
+            ~/.cache/go-build
+            test/compatibility/clients/.cache
+          key: >-
+            ${{ matrix.group }}${{ env.MODE }}-${{ hashFiles('package-lock.json', 'test/compatibility/clients/install.sh',
+            'test/compatibility/clients/*/pom.xml', 'test/compatibility/clients/*/requirements.txt', 'test/compatibility/clients/go/go.sum') }}
+      - if: env.INSTALLS != 'true'
+        run: bash .ci/run ${MODE:+"$MODE"} ${{ matrix.group }}
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
-      - run: sudo --preserve-env env "PATH=$PATH" CHROMIUM=/usr/bin/google-chrome bash .ci/run ${MODE:+"$MODE"}
-        env:
-          MODE: ${{ (github.event_name == 'schedule' || inputs.release) && '--full' || '' }}
-          # A release must not depend on the day. The scheduled run tries new seeds.
-          SEED: ${{ inputs.release && '1' || '' }}
+      - if: env.INSTALLS == 'true'
+        run: |
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" CHROMIUM=/usr/bin/google-chrome bash .ci/run ${MODE:+"$MODE"} ${{ matrix.group }}
+          sudo chown -R "$USER" ~/.npm ~/.cache test/compatibility/clients/.cache
 
   # .ci/run has no such step, so that it works without a Docker engine.
   docker:
@@ -49,7 +74,7 @@ jobs:
         with: { go-version-file: test/compatibility/clients/go/go.mod, cache: false }
       - run: sudo apt-get update && sudo apt-get install -y kcat
       - run: npm ci
-      - run: npm run test:install -- --docker
+      - run: npm run test:install -- all testcontainers
       - run: npm run campaign docker
         env: { SEED: '1' }
 

@@ -1,6 +1,6 @@
 import { appendFileSync } from 'node:fs';
 
-/** Adds a line below the current step in the table of .ci/run. A skipped test fails the step. Does nothing outside .ci/run. */
+/** Fails the current step of .ci/run, and adds a line below the step in the table. Does nothing outside .ci/run. */
 export function noteForCi(kind: 'failed' | 'flaky' | 'skipped', what: string): void {
   const file = process.env['CI_NOTES'];
   if (file !== undefined) appendFileSync(file, `${kind}: ${what.replaceAll('\n', ' ')}\n`);

@@ -34,7 +34,7 @@ if (values.help || ![partitions - 1, syncMs, busy].every((number) => Number.isIn
 }
 const [java, sarama] = [javaProgram('Java', 'PlainProducer'), goProgram('sarama', 'saramaPlain')];
 if (java === undefined || sarama === undefined) {
-  console.error("not installed: Apache Kafka's clients or sarama. Run npm run test:install -- --clients.");
+  console.error("not installed: Apache Kafka's clients or sarama. Run npm run test:install -- system java go.");
   process.exit(2);
 }
 

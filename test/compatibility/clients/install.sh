@@ -1,10 +1,21 @@
 #!/usr/bin/env bash
-# Installs what the slow tests and the campaigns need: kcat, Chromium, Java, Prometheus and other programs (Debian), Apache Kafka's tools
-# and clients (Maven), and clients from PyPI, npm and Go. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
-# With --clients it installs only what the gate needs: Apache Kafka, kcat, Chromium, Prometheus, and the clients for Java, Python and Go.
-# With --docker it also installs Testcontainers, for `npm run campaign docker`.
+# npm run test:install [-- PART...]
+#   Installs what the slow tests and the campaigns need. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
+#   system          ip, curl and a C compiler
+#   java            a JDK, Maven, and Apache Kafka with its tools and clients
+#   python, go      the Kafka clients for these languages
+#   kcat, chromium, prometheus
+#   all             these parts, and the programs that only `.ci/run --full` needs. This is the default
+#   testcontainers  for `npm run campaign docker`, in addition to all
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
+parts=" ${*:-all} "
+for part in $parts; do
+  [[ $part =~ ^(system|java|python|go|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
+  { echo "There is no part \"$part\"." && sed -n '2,/^set/s/^# //p' install.sh; } >&2
+  exit 2
+done
+wants() { [[ $parts == *" $1 "* || $parts == *' all '* ]]; }
 mkdir -p .cache
 : > .cache/missing
 
@@ -66,13 +77,11 @@ install_confluent_binding() {
     -L "$librdkafka/lib" -Wl,-rpath,"$librdkafka/lib" -lrdkafka -lrdkafka++ && node -e 'require("./")'
 }
 
-install_java_and_python_clients() {
+install_java_clients() {
   install_jars java "Apache Kafka's tools"
   if [ -f .cache/java/.installed ]; then
     javac -cp '.cache/java/*' -d .cache/java-programs java/*.java > .cache/javac.log 2>&1 || missing "programs for Apache Kafka's clients: need a JDK (see .cache/javac.log)"
   fi
-
-  python_packages python 'aiokafka, confluent-kafka, kafka-python and DuckDB'
 }
 
 install_go_clients() {
@@ -145,22 +154,29 @@ install_testcontainers() {
 }
 
 # Run several functions at a time, because they mostly wait for downloads. Only the one in the foreground uses apt, which has a lock.
-install_go_clients &
-for program in kcat curl unzip; do debian_package "$program" "$program"; done
-[ "$(uname)" != Linux ] || debian_package iproute2 ip
-[ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
-debian_package default-jdk-headless javac
-debian_package maven mvn
-install_java_and_python_clients &
-debian_package chromium "${CHROMIUM:-chromium}" --no-install-recommends fonts-liberation
-install_prometheus
+if wants go; then install_go_clients & fi
+if wants python; then python_packages python 'aiokafka, confluent-kafka, kafka-python and DuckDB' & fi
+if wants system; then
+  debian_package curl curl
+  [ "$(uname)" != Linux ] || debian_package iproute2 ip
+  [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
+fi
+if wants java; then
+  debian_package unzip unzip
+  debian_package default-jdk-headless javac
+  debian_package maven mvn
+  install_java_clients &
+fi
+if wants kcat; then debian_package kcat kcat; fi
+if wants chromium; then debian_package chromium "${CHROMIUM:-chromium}" --no-install-recommends fonts-liberation; fi
+if wants prometheus; then install_prometheus; fi
 wait
-if [ -z "${1:-}" ]; then
+if wants all; then
   install_conda_npm_and_go_programs &
   install_debian_programs_and_jars
   wait
 fi
-[ "${1:-}" != --docker ] || install_testcontainers
+if [[ $parts == *' testcontainers '* ]]; then install_testcontainers; fi
 
 if [ -s .cache/missing ]; then
   echo 'not installed:'
