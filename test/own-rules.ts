@@ -83,7 +83,7 @@ const security: readonly Row[] = [
     'Only `max.connections` limits them.',
   ],
   [
-    'A TLS handshake exceeds 32 KiB, a client renegotiates TLS, or a SCRAM nonce exceeds 1,024 characters',
+    'A TLS handshake exceeds 32 KiB, or a SCRAM nonce exceeds 1,024 characters',
     'The connection is closed.',
     "Java's limits for TLS and `sasl.server.max.receive.size` apply.",
   ],
