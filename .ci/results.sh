@@ -56,18 +56,18 @@ print_saved_row() {
   [[ $result == passed ]] || { sed 's/^/    earlier /; /to repeat it/d' "$saved.failed" && echo "    its output: $saved.log"; }
 }
 
-# save_durations writes the steps of this mode to .ci/durations.tsv, each with its latest duration. `npm run docs` turns them into a table.
+# save_durations writes the steps of both modes to .ci/durations.tsv, each with its latest duration. `npm run docs` turns them into a table.
 save_durations() {
-  local index name seconds file=.ci/durations.tsv rows
+  local group name seconds file=.ci/durations.tsv rows
   rows=$(
-    grep -v "^$mode"$'\t' "$file"
-    for index in "${!step_names[@]}"; do
-      [[ ${step_kinds[index]} != installation ]] || continue
-      name=${step_names[index]}
-      seconds=$(cat "$memory/$mode-$name.seconds" 2> /dev/null || awk -v mode="$mode" -v name="$name" '$1 == mode && $3 == name { print $4 }' "$file")
-      printf '%s\t%s\t%s\t%s\n' "$mode" "${step_groups[index]}" "$name" "${seconds:--}"
+    for mode in gate full; do
+      bash .ci/run $(by_mode '' --full) --list | while IFS=$'\t' read -r group name _; do
+        [[ $name != install-* ]] || continue
+        seconds=$(cat "$memory/$mode-$name.seconds" 2> /dev/null || awk -v mode="$mode" -v name="$name" '$1 == mode && $3 == name { print $4 }' "$file")
+        printf '%s\t%s\t%s\t%s\n' "$mode" "$group" "$name" "${seconds:--}"
+      done
     done
   )
-  grep . <<< "$rows" | sort --stable --reverse --key=1,1 > "$file"
+  echo "$rows" > "$file"
   echo "Wrote $file. Now run npm run docs."
 }

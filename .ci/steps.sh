@@ -45,9 +45,15 @@ full_background_step() { [[ $mode == gate ]] || background_step "$@"; }
 
 run_steps() { "$action"; }
 
+# is_named INDEX succeeds if the arguments name this step, its group, or nothing.
+is_named() { ((${#names[@]} == 0)) || [[ " ${names[*]} " == *" ${step_names[$1]} "* || " ${names[*]} " == *" ${step_groups[$1]} "* ]]; }
+
 list_steps() {
   local index
-  for index in "${!step_names[@]}"; do printf '%s\t%s\t%s\n' "${step_groups[index]}" "${step_names[index]}" "${step_commands[index]}"; done
+  for index in "${!step_names[@]}"; do
+    is_named "$index" || continue
+    printf '%s\t%s\t%s\n' "${step_groups[index]}" "${step_names[index]}" "${step_commands[index]}"
+  done
 }
 
 # run_selected runs the named groups and steps, or all of them, and prints a table. It continues after a failed step.
@@ -86,7 +92,7 @@ select_steps() {
   local name index installation='' wanted=" ${names[*]} "
   for name in "${names[@]}"; do
     [[ " ${step_names[*]} ${step_groups[*]} " == *" $name "* ]] && continue
-    printf 'There is no group or step "%s". `bash .ci/run %s--list` lists them.\n' "$name" "$(by_mode '' '--full ')" >&2
+    printf 'There is no group or step "%s"%s. `bash .ci/run --full --list` lists all.\n' "$name" "$(by_mode ' without --full' '')" >&2
     return 2
   done
   for index in "${!step_names[@]}"; do
@@ -94,7 +100,7 @@ select_steps() {
       :
     elif [[ ${step_kinds[index]} == installation ]]; then
       installation=$index && continue
-    elif ((${#names[@]} > 0)) && [[ $wanted != *" ${step_groups[index]} "* ]]; then
+    elif ! is_named "$index"; then
       continue
     elif has_passed "${step_names[index]}"; then
       reused+=("$index") && continue
