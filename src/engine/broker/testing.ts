@@ -282,7 +282,7 @@ export class TestBroker {
       hasBrokerSession: () => this.hasBrokerSession,
       allocateProducerIds: options.allocate ?? (async () => ({ first: (nextBlock += 1000n), length: 1000 })),
       schemaCodecs: options.schemaCodecs?.bind(undefined, clock),
-      client: () => ({
+      cluster: () => ({
         clock: this.clock,
         retryTimeoutMs: 5_000,
         get metadata() {

@@ -25,6 +25,7 @@ import { allocateProducerIdBlock, forwardToController } from '../requests/contro
 import { Dispatcher } from '../requests/dispatcher.ts';
 import type { CommonDependencies } from '../requests/handler.ts';
 import { LocalCluster } from '../requests/local-cluster.ts';
+import type { StageDependencies } from '../requests/stages.ts';
 import { BackupService } from '../services/bucket/backup-service.ts';
 import { readStoredLease } from '../services/bucket/stored-ownership.ts';
 import { sendTieredStart } from '../services/bucket/tiering.ts';
@@ -68,10 +69,7 @@ export interface ReplicaParts {
 }
 
 /** The parts that admit clients: the gates that delay requests during the start, the advertised addresses, logins and ACLs. */
-export interface AccessParts {
-  readonly catchUpGate: CatchUpGate;
-  readonly initGate: CatchUpGate | undefined;
-  readonly isOnlyForBrokers: (listenerName: string) => boolean;
+export interface AccessParts extends Required<Pick<StageDependencies, 'catchUpGate' | 'initGate' | 'isOnlyForBrokers'>> {
   readonly advertised: AdvertisedCluster;
   readonly authorizer: Authorizer;
   readonly brokerAuthenticator: BrokerAuthenticator;
@@ -112,15 +110,15 @@ export function createMetadata({ platform, config, addressNow }: BrokerOptions, 
   const { nodeId } = config;
   const { log, configs, settings, logDirectory, client, raft } = opened;
   const roles = rolesOf(config.properties);
-  const metadataLog = log.child({ part: 'metadata' });
+  const metadataLogger = log.child({ part: 'metadata' });
   const { snapshotEveryBytes, snapshotEveryMs } = settings;
-  const loader = new MetadataLoader({ clock, log: metadataLog, snapshotEveryBytes, snapshotEveryMs });
+  const loader = new MetadataLoader({ clock, log: metadataLogger, snapshotEveryBytes, snapshotEveryMs });
   const image = () => loader.image;
   const controller = new ControllerService({
     nodeId,
     clock,
     random: random.fork('controller'),
-    log: metadataLog,
+    log: metadataLogger,
     configs,
     loader,
     metadataLog: raft,
@@ -133,7 +131,7 @@ export function createMetadata({ platform, config, addressNow }: BrokerOptions, 
     expectedBrokers: roles.isBroker ? config.peers.length + 1 : 0,
     canReach: (brokerId) => later.membership().deadBrokerDetector.canReach(brokerId),
   });
-  const goals = new GoalService({ nodeId, clock, log: metadataLog, raft, controller, cluster: later.cluster });
+  const goals = new GoalService({ nodeId, clock, log: metadataLogger, raft, controller, cluster: later.cluster });
   const findController = ({ leaderId: id, address } = raft.leader) => address && { id, address };
   const channel = new ControllerChannel({ client, clock, finder: { controller: findController } });
   return { common: { nodeId, clock, log, configs, image }, roles, loader, controller, goals, channel };
@@ -282,7 +280,7 @@ export function createApis(
     firstOffsetOf,
     hasBrokerSession: () => membership.status.hasBrokerSession,
     allocateProducerIds: () => allocateProducerIdBlock(channel, { brokerId: nodeId, brokerEpoch: membership.brokerEpoch }),
-    client: later.cluster,
+    cluster: later.cluster,
     onRebalance: (groupId, generation, members) => {
       later.monitoring().events.addRebalance(groupId, generation, members);
       groupHistories.addRebalance(groupId, generation, members);

@@ -35,7 +35,7 @@ interface FeatureOptions extends Pick<GroupServiceOptions, 'onRebalance' | 'onFa
   /** Requests a block of producer ids from the controller. */
   readonly allocateProducerIds: () => Promise<ProducerIdBlock>;
   /** Sends requests with the rights of this broker. */
-  readonly client: () => Cluster;
+  readonly cluster: () => Cluster;
   readonly firstOffsetOf?: FirstOffsetOf | undefined;
   /** In tests, replaces the memory limit for all groups and transactions. */
   readonly stateMemory?: StateMemory;
@@ -50,7 +50,7 @@ export type Features = ReturnType<typeof createFeatures>;
  * because the coordinators must learn which partitions of their internal topics this broker leads.
  */
 export function createFeatures(options: FeatureOptions) {
-  const { common, random, replicaManager, authorizer, newTopics, hasBrokerSession, client, onFatalError } = options;
+  const { common, random, replicaManager, authorizer, newTopics, hasBrokerSession, cluster, onFatalError } = options;
   const { clock, log, configs, image } = common;
   const { settings, quotas, audit } = options.opened;
   const { decompression, responses } = options.opened.memory;
@@ -60,16 +60,16 @@ export function createFeatures(options: FeatureOptions) {
   const coordinators = new Coordinators(replicaManager, image);
   const coordination: Coordination = { ...common, logger: log.child({ part: 'coordinators' }), coordinators, memory, onFatalError };
   const groups = new GroupService({ ...coordination, random: random.fork('groups'), onRebalance: options.onRebalance });
-  const send: Cluster['send'] = (...request) => client().send(...request);
-  const share = new ShareGroups({ ...coordination, groups, partitions, client, send, decompression, authorizer });
+  const send: Cluster['send'] = (...request) => cluster().send(...request);
+  const share = new ShareGroups({ ...coordination, groups, partitions, client: cluster, send, decompression, authorizer });
   const producerIds = new ProducerIdManager(options.allocateProducerIds);
-  const { transactions, transactionVerifier } = createTransactions(coordination, client, producerIds);
+  const { transactions, transactionVerifier } = createTransactions(coordination, cluster, producerIds);
   const sendToController: TopicCreatorOptions['sendToController'] = (request) => send('controller', createTopics, request);
   const topicCreator = new TopicCreator({ ...common, audit, quotas, coordinators, newTopics, hasBrokerSession, sendToController });
   const schemas = new SchemaService({
     ...common,
     hasBrokerSession,
-    client,
+    client: cluster,
     random: random.fork('schemas'),
     maxBytes: settings.memory.schemaBytes,
     maxLength: settings.memory.largestRequest.maxSchemaLength,

@@ -39,7 +39,7 @@ export const featureHandlers = [
   ...transactionHandlers,
 ];
 
-/** The intersection of the dependencies that the handlers declare. */
+/** The intersection of the dependencies that the handlers declare. Inferring a parameter from a union of functions gives that. */
 type HandlerDependencies = (typeof featureHandlers)[number]['bind'] extends (dependencies: infer All) => Handler ? All : never;
 
 /** Returns the handlers of all supported APIs, sorted by API key. */

@@ -4,7 +4,7 @@ import { type PushTelemetryResponseInput, pushTelemetry } from '#protocol/apis/p
 import { handler } from '../../requests/handler.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 
-type Dependencies = { readonly clientMetrics: ClientMetrics };
+type MetricsDependencies = { readonly clientMetrics: ClientMetrics };
 
 /** The compression codecs that clients may use, best first, as in Kafka. */
 const acceptedCompressionTypes = (['zstd', 'lz4', 'gzip', 'snappy'] as const).map(codecId);
@@ -12,8 +12,8 @@ const acceptedCompressionTypes = (['zstd', 'lz4', 'gzip', 'snappy'] as const).ma
 /** GetTelemetrySubscriptions: tells a client which metrics it should send, and how often. */
 const handleGetTelemetrySubscriptions = handler(
   getTelemetrySubscriptions,
-  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Dependencies) => clientMetrics.isEnabled },
-  (request, { caller }, { clientMetrics }: Dependencies): GetTelemetrySubscriptionsResponseInput => {
+  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: MetricsDependencies) => clientMetrics.isEnabled },
+  (request, { caller }, { clientMetrics }: MetricsDependencies): GetTelemetrySubscriptionsResponseInput => {
     const { clientInstanceId, subscriptionId, intervalMs, metrics } = clientMetrics.subscribe(request.clientInstanceId, caller);
     return {
       throttleTimeMs: 0,
@@ -33,8 +33,8 @@ const handleGetTelemetrySubscriptions = handler(
 /** PushTelemetry: receives the metrics of a client. */
 const handlePushTelemetry = handler(
   pushTelemetry,
-  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: Dependencies) => clientMetrics.isEnabled },
-  async (request, { caller }, { clientMetrics }: Dependencies): Promise<PushTelemetryResponseInput> => {
+  { versions: '0', access: 'anyone', isAdvertised: ({ clientMetrics }: MetricsDependencies) => clientMetrics.isEnabled },
+  async (request, { caller }, { clientMetrics }: MetricsDependencies): Promise<PushTelemetryResponseInput> => {
     await clientMetrics.push(request, caller);
     return { throttleTimeMs: 0, errorCode: 'NONE' };
   },
