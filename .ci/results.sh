@@ -5,13 +5,13 @@
 #   .cache/ci/MODE-STEP.seconds            the latest duration on any tree
 memory=.cache/ci
 
-# identify_tree prints a hash of the names, permissions and contents of all files that git does not ignore, also of uncommitted ones.
+# identify_tree prints a hash of the names, permissions and contents of all files that no .gitignore excludes, also of uncommitted ones.
 # Without git, nothing shows which files matter. The hash is then new for each run, so that nothing is reused.
 run_id="without-git-$$-$(date +%s%N)"
 identify_tree() {
-  [[ $(git rev-parse --show-toplevel 2> /dev/null) == "$(pwd -P)" ]] || { echo "$run_id" && return; }
-  git ls-files -z --cached --others --exclude-standard | LC_ALL=C sort -zu |
-    xargs -0 sh -c 'stat -c "%A %N" -- "$@"; sha256sum -- "$@"' sh 2> /dev/null | sha256sum | cut -c 1-32
+  local files=(git ls-files -z --cached --others --exclude-per-directory=.gitignore)
+  { [[ $(git rev-parse --show-toplevel) == "$(pwd -P)" ]] && "${files[@]}" > /dev/null; } 2> /dev/null || { echo "$run_id" && return; }
+  "${files[@]}" | LC_ALL=C sort -zu | xargs -0 sh -c 'stat -c "%A %N" -- "$@"; sha256sum -- "$@"' sh 2> /dev/null | sha256sum | cut -c 1-32
 }
 
 # A full run keeps its seed until all of its steps have passed, so that it also continues on another day.
@@ -21,9 +21,15 @@ result_of() { echo "$memory/$tree/$mode-$SEED/$1"; }
 
 has_passed() { [[ -s $(result_of "$1").passed ]]; }
 
+# Two runs in one clone would replace each other's node_modules, and their steps would look flaky.
+lock_results() {
+  mkdir -p "$memory" && exec 8> "$memory/lock" || return
+  flock --nonblock 8 || { echo 'Another .ci/run is running in this clone. Wait for it, or use a second clone.' >&2 && return 1; }
+}
+
 open_results() {
   mkdir -p "$(result_of '')"
-  [[ $mode == gate || -e $memory/$tree/unfinished-seed ]] || echo "$SEED" > "$memory/$tree/unfinished-seed"
+  [[ $mode == gate || -n $chosen_seed || -e $memory/$tree/unfinished-seed ]] || echo "$SEED" > "$memory/$tree/unfinished-seed"
   touch "$memory/$tree"
   find "$memory" -mindepth 1 -maxdepth 1 -type d -mtime +30 -exec rm -rf {} +
 }
@@ -40,9 +46,10 @@ close_results() {
 # save_success STEP SECONDS
 save_success() { echo "$2" | tee "$memory/$mode-$1.seconds" > "$(result_of "$1").passed"; }
 
+forget_success() { rm -f "$(result_of "$1").passed"; }
+
 # save_failure STEP NOTES_FILE OUTPUT_FILE
 save_failure() {
-  rm -f "$(result_of "$1").passed"
   cp "$2" "$(result_of "$1").failed"
   cp "$3" "$(result_of "$1").log"
 }
@@ -68,6 +75,5 @@ save_durations() {
       done
     done
   )
-  echo "$rows" > "$file"
-  echo "Wrote $file. Now run npm run docs."
+  echo "$rows" > "$file" && echo "Wrote $file. Now run npm run docs."
 }

@@ -20,6 +20,7 @@ read_arguments() {
     exit 2
   fi
   tree=$(identify_tree)
+  chosen_seed=${SEED:-}
   SEED=${SEED:-$(by_mode 1 "$(seed_of_full_run)")}
 }
 
@@ -57,10 +58,10 @@ list_steps() {
 }
 
 # run_selected runs the named groups and steps, or all of them, and prints a table. It continues after a failed step.
-# A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 for an unknown name.
+# A step fails if it exits with an error, exceeds its time limit, or skips a test. Returns 1 if a step failed, and 2 if none could start.
 run_selected() {
   local index other reused=() pending=() started=$SECONDS
-  select_steps || return
+  lock_results && select_steps || return 2
   ((${#reused[@]} == 0)) || printf '%s of these steps have passed on this tree with SEED=%s; running the other %s\n' \
     "${#reused[@]}" "$SEED" "$(for index in "${pending[@]}"; do echo "${step_kinds[index]}"; done | grep -vc installation)"
   open_results
@@ -130,7 +131,8 @@ print_summary() {
 # run_step INDEX NICENESS runs one step, and saves its result.
 run_step() {
   local index=$1 name=${step_names[$1]} started=$SECONDS result=passed
-  local failed_installation="$run/${step_groups[index]}.incomplete"
+  local failed_installation="$run/${step_groups[index]}.incomplete" tree_before
+  tree_before=$(identify_tree)
   printf '\n== %s: %s\n' "$name" "${step_commands[index]}"
   # Tests add a line to this file if they fail or are skipped: see test/support/ci-notes.ts.
   export CI_NOTES="$run/$index.notes"
@@ -150,14 +152,16 @@ run_step() {
 
   local seconds=$((SECONDS - started))
   { table_row "$name" "$result" "$(format_time "$seconds")" && sed 's/^/    /' "$CI_NOTES"; } > "$run/$index.row"
+  [[ $result == passed ]] || forget_success "$name"
   if [[ ${step_kinds[index]} == installation ]]; then
     [[ $result == passed ]] || : > "$failed_installation"
-  elif [[ $(identify_tree) != "$tree" ]]; then
+  elif [[ -e $failed_installation ]]; then
+    echo '    not saved, because the installation failed' >> "$run/$index.row"
+  elif [[ $tree_before != "$tree" || $(identify_tree) != "$tree" ]]; then
     echo '    not saved, because files changed during the run' >> "$run/$index.row"
   elif [[ $result == passed ]]; then
     save_success "$name" "$seconds" && print_saved_row "$name" > "$run/$index.row"
-  elif [[ ! -e $failed_installation ]]; then
-    # A step that lacked a program says nothing about the tree, and must not count as flaky later.
+  else
     save_failure "$name" "$CI_NOTES" "$run/$index.output"
   fi
 }
@@ -167,15 +171,15 @@ run_step() {
 run_with_limit() {
   : > "$4"
   # `timeout` starts its own process group, which Ctrl-C in the terminal does not reach.
-  timeout --kill-after=30 "$1" nice -n "$2" bash -c "$3" < /dev/null >> "$4" 2>&1 &
+  timeout --kill-after=30 "$1" nice -n "$2" bash -c "$3" < /dev/null >> "$4" 2>&1 8>&- &
   local group=$! code
-  trap 'kill "$group"; wait "$group"; exit 130' INT TERM
+  trap 'kill "$group"; wait "$group"; kill -KILL -- "-$group" 2> /dev/null; exit 130' INT TERM HUP
   # `tee` would wait for the processes that the command leaves behind.
-  tail --lines=+1 --follow --sleep-interval=0.1 --pid="$group" "$4" &
+  tail --lines=+1 --follow --sleep-interval=0.1 --pid="$group" "$4" 8>&- &
   wait "$group"
   code=$?
   wait $!
-  trap - INT TERM
+  trap - INT TERM HUP
   # Brokers that the step left behind would slow down the next steps.
   kill -KILL -- "-$group" 2> /dev/null
   return "$code"

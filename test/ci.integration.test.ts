@@ -185,24 +185,26 @@ describe.runIf(process.platform === 'linux')('the groups and the memory of .ci/r
     expect([third.started, third.table[1]]).toEqual([[], 'b flaky in an earlier run']);
   });
 
-  test('a failure replaces an earlier success', async () => {
-    const steps = "step a 1m 'mkdir .cache/ran'";
+  test('a failure replaces an earlier success, even if the failed step has left a file behind', async () => {
+    const steps = "step a 1m 'mkdir .cache/ran || { touch stray; exit 1; }'";
     await runSteps(steps);
     await runSteps(steps, 'a');
+    rmSync(join(cwd, 'stray'));
 
     expect(await runSteps(steps)).toMatchObject({ code: 1, started: ['a'] });
   });
 
-  test('a step that failed after a failed installation is not flaky', async () => {
-    const steps = `group x 'test -e .cache/ran'; step a 1m ${failsOnce}`;
+  test('after a failed installation, no success is reused and no failure counts as flaky', async () => {
+    const steps = `group x 'test -e .cache/ran'; step a 1m ${failsOnce}; step b 1m true`;
 
     expect((await runSteps(steps)).code).toBe(1);
-    expect((await runSteps(steps)).table).toEqual(['install-x passed', 'a passed', '0 of 2 steps failed']);
+    expect((await runSteps(steps)).table).toEqual(['install-x passed', 'a passed', 'b passed', '0 of 3 steps failed']);
   });
 
   test.each([
     ['a changed file', 'echo two > source.ts'],
     ['a new file that git does not track', 'touch new.ts'],
+    ['a new file that only this clone ignores', 'echo new.ts > .git/info/exclude; touch new.ts'],
     ['a deleted file', 'rm source.ts'],
     ['a renamed file', 'mv source.ts other.ts'],
     ['a changed permission', 'chmod +x source.ts'],
@@ -212,6 +214,12 @@ describe.runIf(process.platform === 'linux')('the groups and the memory of .ci/r
     execFileSync('sh', ['-c', change], { cwd });
 
     expect((await runSteps('step a 1m true')).started).toEqual(['a']);
+  });
+
+  test('a second run in the same clone is refused', async () => {
+    const second = `bash -c "source ${root}/.ci/steps.sh; read_arguments; run_steps"`;
+
+    expect((await runSteps(`step a 1m '${second}'`)).stdout).toContain('Another .ci/run is running in this clone');
   });
 
   test('no result is reused with another seed or mode', async () => {

@@ -58,6 +58,7 @@ jobs:
       # Ubuntu has Chromium only as a snap, so the tests use the runner's Chrome.
       - if: env.INSTALLS == 'true'
         run: |
+          mkdir -p ~/.npm ~/.cache
           sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" CHROMIUM=/usr/bin/google-chrome bash .ci/run ${MODE:+"$MODE"} ${{ matrix.group }}
           sudo chown -R "$USER" ~/.npm ~/.cache test/compatibility/clients/.cache
 

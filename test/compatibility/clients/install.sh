@@ -10,7 +10,8 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 parts=" ${*:-all} "
-for part in $parts; do
+for part in "$@"; do
+  [[ $part != --help ]] || { sed -n '2,/^set/s/^# //p' install.sh && exit; }
   [[ $part =~ ^(system|java|python|go|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
   { echo "There is no part \"$part\"." && sed -n '2,/^set/s/^# //p' install.sh; } >&2
   exit 2
