@@ -88,6 +88,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'graduate --kafka': 'Remove --kafka. The command prints the commands that start Apache Kafka.',
   'cluster --id': 'Write the id without --id.',
   'topic create -c|--topic-config': 'Write each setting as --config SETTING=VALUE.',
+  'topic create|alter --replicas': (_, valuesOf) => `Use --replication-factor=${valuesOf('COUNT', '--replicas')}.`,
   'topic alter --config|--set': setTopicConfig,
   'topic list|describe --exclude-internal': 'Internal topics are hidden, unless you add --internal.',
   'topic describe -c|--print-configs': (name) => use(commandLine`config describe topic ${name}`),

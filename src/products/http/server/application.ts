@@ -8,7 +8,6 @@ import { cutExcessParameters } from '../request/request-head.ts';
 import { pathPrefixOf } from '../request/reverse-proxy.ts';
 import type { RouteContext } from '../route/context.ts';
 import { waitUntilReady } from '../route/context.ts';
-import { translateFormerKeys, translateFormerPath } from '../route/former-names.ts';
 import { checkResponses } from '../route/response-check.ts';
 import type { Route } from '../route/route.ts';
 import { InputValidator } from '../route/validate.ts';
@@ -34,7 +33,7 @@ export async function buildApplication(
   const application = fastify({
     // Disable the plugin timeout, because on a busy machine loading may take longer than the default of 10 s.
     pluginTimeout: 0,
-    rewriteUrl: ({ method, url = '' }) => normalizeRegistryUrl(method, translateFormerPath(cutExcessParameters(url))),
+    rewriteUrl: ({ method, url = '' }) => normalizeRegistryUrl(method, cutExcessParameters(url)),
     routerOptions: { maxParamLength },
     frameworkErrors: (error, { url }, reply) => sendProblem(reply as FastifyReply, problemOfUrl(error, log), apiOfUrl(url).problems),
   });
@@ -83,7 +82,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
   try {
     quota.check();
     request.quota = quota;
-    const json = route.body && validator.checkBody(route.body, translateFormerKeys(route.id, await body.json()), route.api);
+    const json = route.body && validator.checkBody(route.body, await body.json(), route.api);
     const input = { ...validator.checkParameters(route, request), body: json, headers: request.headers };
     if (!route.worksWithoutController) await waitUntilReady(context);
     let result = await quota.measure(() => route.handle(input, context, request, reply));
