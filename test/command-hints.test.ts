@@ -14,6 +14,7 @@ test.each([
   ['group seek billing --to start', 'group reset billing'],
   ['cluster health', 'kafka-lite-cluster doctor'],
   ['cluster info', 'kafka-lite-cluster cluster status'],
+  ['cluster unregister --id 4', 'kafka-lite-cluster cluster retire ID'],
   ['registry schema get orders-value', 'kafka-lite-cluster schema get orders-value'],
   ['registry subject list', 'kafka-lite-cluster schema list'],
   ['topics list', 'kafka-lite-cluster topic list'],

@@ -19,7 +19,6 @@ test('a broker retirement continues after Ctrl-C, can be cancelled, and can be w
 }, async () => {
   for (const partition of [0, 1, 2, 3])
     for (let count = 0; count < 4; count++) await cluster.produce('orders', { partition, value: 'x'.repeat(900_000) });
-  expect(await run('cluster unregister 4')).toMatchObject({ code: 1, errors: expect.stringMatching(/Broker 4 still has \d+ replicas/) });
   expect((await run('cluster retire 4 --dry-run')).output).toMatch(/^4 +- +\d+ -> 0 /m);
   expect((await status()).goals.retiring).toEqual([]);
 

@@ -73,6 +73,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'delete-records': 'To delete older records, use the console. To delete all records, use: kafka-lite-cluster topic empty TOPIC',
   'get-offsets|log-dirs': use(commandLine`topic describe`),
   'reassign-partitions|leader-election': use(commandLine`cluster balance --dry-run`),
+  'cluster unregister': use(commandLine`cluster retire ID`),
   'broker-api-versions': use(commandLine`cluster status`),
   'server-start': use(commandLine`broker --properties=FILE`),
   'acl --add': 'Use: kafka-lite-cluster acl add --user=USER --allow=OPERATIONS --topic=TOPIC',

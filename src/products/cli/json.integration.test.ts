@@ -59,7 +59,6 @@ const jsonCases: { args: string; input?: string; response?: object; error?: { co
   { args: 'quorum recover --data=./missing', error: { code: 1, message: 'not the data directory of a broker' } },
   { args: 'graduate ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },
   { args: 'adopt ./missing', error: { code: 2, message: 'contains no data directory of a broker' } },
-  { args: 'cluster unregister 9', error: { code: 3, message: 'broker 9' } },
   { args: 'cluster retire 9', error: { code: 3, message: 'broker 9' } },
   { args: 'cluster retire 1', error: { code: 2, message: 'No broker would stay' } },
   { args: 'cluster retire 1 --cancel', response: { state: 'none' } },

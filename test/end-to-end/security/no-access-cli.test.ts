@@ -41,7 +41,6 @@ test.each([
   'config set topic hidden retention.ms=1000',
   'config unset topic hidden retention.ms',
   'quorum describe',
-  'cluster unregister 2',
   'cluster retire 2 --yes',
   'cluster balance',
   'cluster status',

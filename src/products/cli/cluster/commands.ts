@@ -49,10 +49,6 @@ ${goalHelp}
 ${examplesHelp('cluster balance --dry-run', 'cluster balance --throttle=20MiB')}`,
     )
     .runs(async () => (await load()).clusterBalance);
-  addClusterOptions(cluster.command('unregister <id>', { hidden: true }).description('former name of "cluster retire"'))
-    .option('--move-replicas', 'same as "cluster retire --yes"; without this option, the broker must have no replicas')
-    .addHelpText('after', examplesHelp('cluster retire 4'))
-    .runs(async () => (await load()).clusterUnregister);
 }
 
 /** Adds `cluster certificates` and `cluster rotate-ca`. */

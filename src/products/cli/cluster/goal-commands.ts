@@ -1,20 +1,14 @@
-import { alterGoals, describeSettings } from '#admin';
+import { describeSettings } from '#admin';
 import { type Cluster, ClusterWithTimeouts, readMetadata } from '#client';
 import { NetworkError } from '#platform';
 import { KafkaError } from '#protocol';
-import { pluralize } from '#text';
 import { parseBrokerId } from '../addresses.ts';
-import { CliError } from '../cli-error.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { balanceGoal, retirementGoal } from './goal.ts';
 import { type GoalFlags, runGoal } from './run-goal.ts';
 
 const settingsTimeoutMs = 3_000;
-
-export interface ClusterUnregisterFlags extends GoalFlags {
-  moveReplicas?: boolean;
-}
 
 /**
  * `cluster retire`: removes running or dead brokers from the cluster. First moves their replicas and their voter roles to other brokers.
@@ -28,21 +22,6 @@ export function clusterRetire(idTexts: readonly string[], flags: GoalFlags): Pro
 /** `cluster balance`: spreads replicas, leaders and bytes over the brokers. */
 export function clusterBalance(flags: GoalFlags): Promise<ExitCode> {
   return withCluster(flags, (cluster) => runGoal(cluster, balanceGoal, flags), { usesPrivateApis: true });
-}
-
-/** `cluster unregister`: the former name of `cluster retire --yes`. It moves replicas only with --move-replicas. */
-export function clusterUnregister(idText: string, flags: ClusterUnregisterFlags): Promise<ExitCode> {
-  const id = parseBrokerId(idText);
-  const run = async (cluster: Cluster) => {
-    const goal = retirementGoal([id], await mayHaveCaKey(cluster));
-    if (!flags.moveReplicas) {
-      const { brokers } = await alterGoals(cluster, { ...goal.request, validateOnly: true });
-      const replicas = brokers.find(({ brokerId }) => brokerId === id)?.before.replicas ?? 0;
-      if (replicas > 0) throw new CliError(`Broker ${id} still has ${pluralize(replicas, 'replica')}. To move them, use: ${goal.command}`);
-    }
-    return runGoal(cluster, goal, { ...flags, yes: true }, { unregistered: id });
-  };
-  return withCluster(flags, run, { usesPrivateApis: true });
 }
 
 /**
