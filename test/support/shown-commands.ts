@@ -79,9 +79,9 @@ export function flagsInText(text: string): string[] {
 
 const createCliProgram = () => createProgram(undefined, () => {});
 
-/** Returns the names and aliases of all commands of the CLI. */
+/** Returns the names of all commands of the CLI. */
 export function commandNames(): string[] {
-  return createCliProgram().commands.flatMap((command) => [command.name(), ...command.aliases()]);
+  return createCliProgram().commands.map((command) => command.name());
 }
 
 /** Returns the long and short flags of all CLI commands and their subcommands. */

@@ -55,7 +55,7 @@ export function translateHelp(program: BaseCommand, args: readonly string[]): re
   for (const word of args.slice(1)) {
     if (command.commands.length === 0) break;
     words.push(word);
-    const next = command.commands.find((candidate) => candidate.name() === word || candidate.aliases().includes(word));
+    const next = command.commands.find((candidate) => candidate.name() === word);
     // Leave an unknown command to commander, which reports it and suggests similar commands.
     if (next === undefined) return words;
     command = next;

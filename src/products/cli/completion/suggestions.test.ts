@@ -11,7 +11,7 @@ program
 program.command('completion <shell>');
 program.command('config').command('set <kind> <name>');
 const topic = program.command('topic');
-topic.command('copy <topic>').alias('cp');
+topic.command('copy <topic>');
 
 const suggest = (...words: string[]) => {
   const { words: suggestions, names } = suggestionsFor(program, words);
@@ -20,7 +20,7 @@ const suggest = (...words: string[]) => {
 
 test('completion suggests topic names for topic arguments', () => {
   expect(suggest('consume', '')).toEqual({ words: [], names: 'topics' });
-  expect(suggest('topic', 'cp', 'o')).toEqual({ words: [], names: 'topics' });
+  expect(suggest('topic', 'copy', 'o')).toEqual({ words: [], names: 'topics' });
   expect(suggest('consume', '-e', '')).toEqual({ words: [], names: 'topics' });
 });
 

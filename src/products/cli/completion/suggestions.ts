@@ -59,10 +59,9 @@ export function suggestionsFor(program: Command, words: readonly string[]): Sugg
   let previous: string | undefined;
   for (const word of joinedWords.slice(0, -1)) {
     const isValue = previous !== undefined && findFlagWithValue(command, previous) !== undefined;
-    const next =
-      word.startsWith('-') || isValue ? undefined : command.commands.find((each) => each.name() === word || each.aliases().includes(word));
+    const next = word.startsWith('-') || isValue ? undefined : command.commands.find((each) => each.name() === word);
     if (next !== undefined) command = next;
-    if (!word.startsWith('-') && !isValue) path.push(next?.name() ?? word);
+    if (!word.startsWith('-') && !isValue) path.push(word);
     previous = word;
   }
   const flag = previous === undefined ? undefined : findFlagWithValue(command, previous);

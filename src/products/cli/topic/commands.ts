@@ -95,7 +95,7 @@ ${examplesHelp('topic recover', 'topic recover orders --partition=3 --elect=2', 
 /** Adds `topic copy`. */
 function addTopicCopyCommand(topic: Command): void {
   addClusterOptions(
-    topic.command('copy <topic> [as]').alias('cp').description('copy a topic to another cluster or another name, each record exactly once'),
+    topic.command('copy <topic> [as]').description('copy a topic to another cluster or another name, each record exactly once'),
   )
     .option('--to <host:port,...>', 'brokers of the cluster to copy to (default: the same cluster)')
     .option('--to-command-config <file>', 'like --command-config, for the cluster of --to')
