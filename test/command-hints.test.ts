@@ -45,7 +45,7 @@ test.each([
     'group seek $g --to end --topics t,u -X brokers=a:1 -X pass=secret',
     "group reset '$g' --topic=t --topic=u --to-latest --bootstrap-server=a:1",
   ],
-  ['group delete --group=-g --meta a:1', 'group delete --meta=a:1 -- -g'],
+  ['group delete --group=-g --meta a:1', 'group delete --bootstrap-server=a:1 -- -g'],
   ['topic rm orders. --brokers a:1', 'topic delete "orders." --bootstrap-server=a:1'],
   ["topic rm it's -b a:1", "topic delete 'it'\\''s' --bootstrap-server=a:1"],
   [

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-const argsOf = (command: string, broker = 1) => [...command.split(' '), `--meta=${cluster.broker(broker).address}`];
+const argsOf = (command: string, broker = 1) => [...command.split(' '), `--bootstrap-server=${cluster.broker(broker).address}`];
 const run = (command: string) => runInProcess(argsOf(command));
 const status = async () => JSON.parse((await run('cluster status --json')).output);
 
@@ -26,7 +26,7 @@ test('a broker retirement continues after Ctrl-C, can be cancelled, and can be w
   await interrupted.until(' left');
   interrupted.type('\x03');
   expect(await interrupted.ended).toBe(130);
-  expect(interrupted.output).toContain('cluster retire 4 --cancel --meta=');
+  expect(interrupted.output).toContain('cluster retire 4 --cancel --bootstrap-server=');
   expect((await run('cluster status')).output).toMatch(/^4 +\S+ +retiring .*^Goals: retire broker 4$/ms);
 
   const cancelled = runCommand(argsOf('cluster retire 4'));

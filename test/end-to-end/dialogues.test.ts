@@ -58,7 +58,7 @@ test('group describe prints the documented output while the only member hangs', 
   await post('/create-topic', { topic: 'test', partitions: 3 });
   await post('/produce', { topic: 'test', partition: 1, message: 'Hello World' });
 
-  const member = runCommand(withRealAddress(['consume', 'test', '--group=readers', '--meta=localhost:8080']));
+  const member = runCommand(withRealAddress(['consume', 'test', '--group=readers', '--bootstrap-server=localhost:8080']));
   programs.push(member);
   await member.until('Hello World\n');
 
@@ -76,8 +76,8 @@ test('group describe prints the documented output while the only member hangs', 
 
 test('topic describe prints the documented output while brokers are down', { timeout: 60_000 }, async () => {
   const { args, response } = dialogue('topic describe');
-  await outputOf(['topic', 'create', 'orders', '--partitions=3', '--meta=localhost:8080']);
-  await outputOf(['topic', 'create', 'scratch', '--partitions=3', '--replication-factor=1', '--meta=localhost:8080']);
+  await outputOf(['topic', 'create', 'orders', '--partitions=3', '--bootstrap-server=localhost:8080']);
+  await outputOf(['topic', 'create', 'scratch', '--partitions=3', '--replication-factor=1', '--bootstrap-server=localhost:8080']);
   await cluster.brokers[1]!.stop();
 
   const seen = await eventually(

@@ -160,7 +160,7 @@ describe('the HTTP API when no replica can become the leader', { timeout: 120_00
 
   test("produce returns 503 while the partition's only replica is down, and works again afterwards", async () => {
     cluster = await Cluster.start(3);
-    const server = `--meta=${cluster.address(1)}`;
+    const server = `--bootstrap-server=${cluster.address(1)}`;
     await command('topic', 'create', 'single', '--partitions=3', '--replication-factor=1', server);
     await cluster.end(2, 'SIGKILL');
 

@@ -30,7 +30,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
     return [
       'consume',
       uniqueName(topic),
-      `--meta=${cluster.address(broker)}`,
+      `--bootstrap-server=${cluster.address(broker)}`,
       `--group=${uniqueName(group)}`,
       '--format=[Offset %o] %v\\n',
     ];
@@ -140,7 +140,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
     const details = () => member.output + member.errors;
     await until(() => linesOf(member).length >= 6, { details });
 
-    // Suspend broker 1, to which the consumer connected first (--meta). It also leads partition 0.
+    // Suspend broker 1, to which the consumer connected first (--bootstrap-server). It also leads partition 0.
     const hung = cluster.brokers.get(1)!;
     hung.signal('SIGSTOP');
     try {
@@ -176,7 +176,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
     await create('deleted', 2);
     const member = consumer('deleted', 'left');
     await member.untilError('to this consumer');
-    expect(await runCommand(['topic', 'delete', uniqueName('deleted'), `--meta=${cluster.address(2)}`]).ended).toBe(0);
+    expect(await runCommand(['topic', 'delete', uniqueName('deleted'), `--bootstrap-server=${cluster.address(2)}`]).ended).toBe(0);
 
     expect(await member.ended).toBe(3);
     expect(member.errors).toContain(`Topic ${uniqueName('deleted')} was deleted`);
@@ -194,7 +194,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   });
 
   async function stateOf(group: string) {
-    const program = runCommand(['group', 'describe', uniqueName(group), '--json', `--meta=${cluster.address(3)}`]);
+    const program = runCommand(['group', 'describe', uniqueName(group), '--json', `--bootstrap-server=${cluster.address(3)}`]);
     expect(await program.ended, program.errors).toBe(0);
     return JSON.parse(program.output)[0];
   }
@@ -280,7 +280,13 @@ describe('the HTTP API for consumer groups, with three brokers', { timeout: 120_
   });
 
   test('the HTTP API lists the members of a group, and rejects an offset reset while it has members', async () => {
-    const member = runCommand(['consume', 'orders', `--meta=${cluster.address(1)}`, '--group=busy', '--format=[Offset %o] %v\\n']);
+    const member = runCommand([
+      'consume',
+      'orders',
+      `--bootstrap-server=${cluster.address(1)}`,
+      '--group=busy',
+      '--format=[Offset %o] %v\\n',
+    ]);
     await member.until('[Offset 1] x\n');
 
     const { members, offsets, state } = await offsetsOf(2, 'busy');

@@ -163,7 +163,7 @@ test('a secure cluster creates its admin user even if broker 2 restarts before b
 
   await start(1).until('running', { timeoutMs });
 
-  const list = run(['user', 'list', '--command-config=files/client.properties', `--meta=localhost:${ports[0]}`]);
+  const list = run(['user', 'list', '--command-config=files/client.properties', `--bootstrap-server=localhost:${ports[0]}`]);
   expect(await list.ended, list.errors).toBe(0);
   expect(list.output).toContain('alice');
 });

@@ -133,7 +133,7 @@ test('a CA from `cluster certificates` can be rotated using its output directory
   const create = () => run('cluster', 'certificates', 'localhost', 'localhost', 'localhost', 'removed', '--out=files');
   const peers = `--peers=${ports.map((port) => `localhost:${port}`).join()}`;
   const startContainer = (id: number) => startBroker(id, [peers, '--secure'], { KAFKA_LITE_CA: `files/broker-${id}` });
-  const admin = ['--command-config=files/client.properties', `--meta=localhost:${ports[0]}`];
+  const admin = ['--command-config=files/client.properties', `--bootstrap-server=localhost:${ports[0]}`];
   await create();
   const [old, certificate] = [read('files/ca.pem'), read('files/broker-3/broker.pem')];
   await create();
@@ -174,7 +174,7 @@ test("a broker that has the old CA's key and was left out of the rotation can re
   await joinBroker(3);
   await untilThreeVoters();
   await run('cluster', 'rotate-ca', '--without=1', login);
-  await run('cluster', 'rotate-ca', '--without=1', '--finish', login, `--meta=localhost:${ports[1]}`);
+  await run('cluster', 'rotate-ca', '--without=1', '--finish', login, `--bootstrap-server=localhost:${ports[1]}`);
   await stop(first);
 
   await joinBroker(1);

@@ -205,7 +205,10 @@ test.each([
   const created = join(machine, 'kafka-lite-data/1/security/client.properties');
   await eventually(async () => existsSync(created), Boolean);
 
-  const login = [`--command-config=${hosts.length === 0 ? created : 'certificates/client.properties'}`, `--meta=localhost:${ports[0]}`];
+  const login = [
+    `--command-config=${hosts.length === 0 ? created : 'certificates/client.properties'}`,
+    `--bootstrap-server=localhost:${ports[0]}`,
+  ];
   await run(machine, 'topic', 'create', 'orders', '--replication-factor=2', ...login);
   expect(existsSync(join(machine, 'kafka-lite-data/2/security/ca-key.pem'))).toBe(hosts.length === 0);
 });

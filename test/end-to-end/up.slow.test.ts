@@ -89,7 +89,7 @@ test('`up` starts a cluster whose broker 1 is retired; after the retirement is c
     return program;
   };
   const command = async (...args: string[]) => {
-    const program = runCommand([...args, `--meta=localhost:${port}`]);
+    const program = runCommand([...args, `--bootstrap-server=localhost:${port}`]);
     expect(await program.ended, program.errors).toBe(0);
     return program.output;
   };

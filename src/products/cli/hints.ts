@@ -109,7 +109,7 @@ export const hints: Readonly<Record<string, Advice>> = {
   'user add --password':
     'Other users of this machine can see arguments. Use --password-file=FILE, the variable KAFKA_LITE_NEW_PASSWORD, or the prompt.',
   // Flags of all commands
-  '--brokers|--broker-list|--bootstrap-servers|-X=brokers=|-X=bootstrap.servers=': bootstrapAdvice,
+  '--meta|--brokers|--broker-list|--bootstrap-servers|-X=brokers=|-X=bootstrap.servers=': bootstrapAdvice,
   '--zookeeper': `There is no ZooKeeper. ${bootstrapAdvice}`,
   '-X|--tls-enabled|--sasl-mechanism|--consumer.config|--producer.config': loginAdvice,
   '--no-confirm': 'To skip the question use --yes.',
@@ -129,6 +129,8 @@ export function findHints(args: readonly string[]): { readonly command: string |
     const flags = parts.at(-1)![0]!.startsWith('-') ? parts.pop() : undefined;
     const flagAt = flags === undefined ? undefined : args.findIndex((_, at) => flags.some((flag) => isFlagAt(args, at, flag)));
     if (flagAt === -1 || !parts.every((words, at) => words.includes(args[at] ?? ''))) return [];
+    // The interactive clients have --meta instead of --bootstrap-server.
+    if (advice === bootstrapAdvice && ['producer', 'consumer'].includes(args[0]!)) return [];
     const name = /^[^-]/.test(args[parts.length] ?? '') ? args[parts.length]! : 'NAME';
     return [{ isGeneral: parts.length === 0, flagAt, advice: typeof advice === 'string' ? advice : advice(name, valuesOf) }];
   });

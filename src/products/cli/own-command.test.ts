@@ -22,9 +22,13 @@ test('commands in a message use the program name that the user typed, but paths 
 
 test.each([
   ['doctor -b a:1', 'cluster retire 3 --bootstrap-server=HOST:PORT`.', 'cluster retire 3 --bootstrap-server=a:1`.'],
-  ['doctor --meta=a:1', "group describe 'a. b  `c`'. Then wait.", "group describe 'a. b  `c`' --meta=a:1. Then wait."],
-  ['doctor --meta=a:1', 'topic list -b b:2', 'topic list -b b:2'],
-  ['produce t --meta=a:1', 'produce t < FILE', 'produce t --meta=a:1 < FILE'],
+  [
+    'doctor --bootstrap-server=a:1',
+    "group describe 'a. b  `c`'. Then wait.",
+    "group describe 'a. b  `c`' --bootstrap-server=a:1. Then wait.",
+  ],
+  ['doctor --bootstrap-server=a:1', 'topic list -b b:2', 'topic list -b b:2'],
+  ['produce t --bootstrap-server=a:1', 'produce t < FILE', 'produce t --bootstrap-server=a:1 < FILE'],
   ['up --port=9092 -- test -b x', 'cluster retire 3', 'cluster retire 3 --bootstrap-server=HOST:PORT'],
   ['restore --bucket=b --data=d --id=1', 'restore --bucket=b --id=2', 'restore --bucket=b --id=2'],
   ['topic delete -b a:1 --help', 'topic delete orders', 'topic delete orders'],

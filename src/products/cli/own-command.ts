@@ -28,8 +28,7 @@ export const suggestedCommand =
 
 /** The flags that select a cluster and a login. Each flag maps to its other spellings in this program, Kafka's tools, rpk and kcat. */
 const connectionSpellings: Readonly<Record<string, readonly string[]>> = {
-  '--meta': [],
-  '--bootstrap-server': ['-b', '--bootstrap-servers', '--brokers', '--broker-list', '-X=brokers', '-X=bootstrap.servers'],
+  '--bootstrap-server': ['-b', '--meta', '--bootstrap-servers', '--brokers', '--broker-list', '-X=brokers', '-X=bootstrap.servers'],
   '--command-config': ['--consumer.config', '--producer.config'],
   '--registry': ['--schema-registry'],
   '--registry-config': [],

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runInProcess } from './testing-in-process.ts';
 
 test.each([
@@ -52,9 +52,9 @@ test('without arguments, the program shows the commands for a new user first, an
 test('only the main help lists the connection flags, and the help of each command refers to the main help', async () => {
   const { output } = await runInProcess(['produce', '--help']);
 
-  expect(output).not.toMatch(/--bootstrap-server|--meta/);
+  expect(output).not.toMatch(/--bootstrap-server/);
   expect(output).toMatch(/\nTo connect to a cluster, .* kafka-lite-cluster --help\n/);
-  expect((await runInProcess(['--help'])).output).toMatch(/--bootstrap-server <.*--meta <.*--command-config </s);
+  expect((await runInProcess(['--help'])).output).toMatch(/--bootstrap-server <.*--command-config </s);
 });
 
 test('help COMMAND shows the help of subcommands too', async () => {
@@ -91,11 +91,12 @@ test.each([
   { args: ['broker', '--id=1'], error: '--port is missing' },
   { args: ['cluster', 'retire', '2147483648'], error: 'must be a broker id from 0 to 2147483647' },
   { args: ['broker', '--id=one', '--port=8080'], error: '--id=one: must be a broker id' },
+  { args: ['topic', 'list', '--meta=localhost:1'], error: "unknown option '--meta'\nName the brokers with --bootstrap-server" },
   { args: ['producer', '--meta='], error: '--meta=: not an address' },
   { args: ['consumer', '--meta=nowhere'], error: '--meta=nowhere: not an address' },
   {
     args: ['consumer', '--meta=localhost:1', '--group=readers'],
-    error: 'kafka-lite-cluster consume TOPIC --group=readers --meta=localhost:1',
+    error: 'kafka-lite-cluster consume TOPIC --group=readers --bootstrap-server=localhost:1\n(see --help)',
   },
   { args: ['up', '--count=0'], error: '--count=0' },
   { args: ['up', 'npm', 'test'], error: 'kafka-lite-cluster up -- npm test' },
@@ -107,4 +108,11 @@ test.each([
   expect(code).toBe(2);
   expect(errors).toContain(error);
   expect(output).toBe('');
+});
+
+test('an interactive client with client settings and no address asks for --meta, which is its only flag for an address', async () => {
+  vi.stubEnv('KAFKA_SECURITY_PROTOCOL', 'PLAINTEXT');
+  onTestFinished(() => void vi.unstubAllEnvs());
+
+  expect(await runInProcess(['producer'])).toMatchObject({ code: 2, errors: expect.stringContaining('error: --meta is missing.') });
 });

@@ -48,7 +48,8 @@ describe('output of records and names that contain terminal escape sequences', {
     ])('$command escapes control characters', async ({ command, input = '', shown }) => {
       const file = join(folder, 'input');
       writeFileSync(file, input);
-      const program = runMainInTerminal([...command, `--meta=${server}`], { input: file });
+      const flag = command[0] === 'consumer' ? '--meta' : '--bootstrap-server';
+      const program = runMainInTerminal([...command, `${flag}=${server}`], { input: file });
       await program.until(shown);
       program.signal('SIGTERM');
       await program.ended;

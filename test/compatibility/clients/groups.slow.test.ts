@@ -170,7 +170,7 @@ test("G1, G9: this project's consume --group shares the partitions with a kafkaj
   await until(() => seen.missing(120).length === 0);
   await until(async () => (await fetchCommittedOffsets(groupId, topic)) === 120);
 
-  const ours = runMain(['consume', topic, `--meta=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
+  const ours = runMain(['consume', topic, `--bootstrap-server=${cluster.bootstrap.split(',')[0]}`, `--group=${groupId}`]);
   const printed = () => [...ours.output.matchAll(/^(\d+)\n/gm)].map(([, value]) => Number(value));
   const both = () => new Set([...seen.values.keys(), ...printed()]);
   await ours.untilError('to this consumer', 60_000);

@@ -111,7 +111,7 @@ afterAll(async () => {
 });
 
 async function command(...args: string[]): Promise<string> {
-  const { stdout, stderr } = await run(process.execPath, [mainFile, ...args, `--meta=localhost:${cluster.port(1)}`]);
+  const { stdout, stderr } = await run(process.execPath, [mainFile, ...args, `--bootstrap-server=localhost:${cluster.port(1)}`]);
   return stdout + stderr;
 }
 

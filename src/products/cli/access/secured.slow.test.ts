@@ -127,6 +127,8 @@ test('a command explains why it failed if its TLS settings or its login are wron
     `${certificate}: the file does not contain client properties`,
   );
   expect((await runInProcess(['topic', 'list', unknownAuthority])).errors).toContain('Set ssl.truststore.location');
-  expect((await runInProcess(['topic', 'list', `--meta=${server}`])).errors).toContain('it requires TLS. Set security.protocol');
-  expect((await runInProcess(['doctor', `--meta=${server}`])).output).toContain('it requires TLS. Set security.protocol');
+  expect((await runInProcess(['topic', 'list', `--bootstrap-server=${server}`])).errors).toContain(
+    'it requires TLS. Set security.protocol',
+  );
+  expect((await runInProcess(['doctor', `--bootstrap-server=${server}`])).output).toContain('it requires TLS. Set security.protocol');
 });

@@ -22,7 +22,7 @@ A cluster also shows the backlog of each broker. A bucket also shows its owner, 
 To start a backup, start the brokers with --bucket. See docs/operating/backup.md.
 
 Examples:
-  kafka-lite-cluster backup status --meta=localhost:8080
+  kafka-lite-cluster backup status --bootstrap-server=localhost:8080
   kafka-lite-cluster backup status --bucket=s3://backups/kafka --max-age=1h
 ${exitCodesHelp({
   0: 'the backup is current',

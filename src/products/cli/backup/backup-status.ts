@@ -32,7 +32,7 @@ export interface BackupStatusFlags extends AdminFlags, BucketFlags {
 /** `backup status`: asks a cluster, or reads a bucket. Prints the status, and then fails unless the backup is current. */
 export async function backupStatus(flags: BackupStatusFlags): Promise<ExitCode> {
   const maxAgeMs = flags.maxAge === undefined ? undefined : parseMaxAge(flags.maxAge);
-  const namesCluster = flags.meta !== undefined || flags.bootstrapServer !== undefined || flags.commandConfig !== undefined;
+  const namesCluster = flags.bootstrapServer !== undefined || flags.commandConfig !== undefined;
   if (namesCluster && flags.bucket !== undefined)
     throw new CliError('--bucket cannot be combined with the flags of a cluster. Ask either the cluster or the bucket.', exitCodes.usage);
   const readsBucket = !namesCluster && findBucketUrl(flags) !== undefined;

@@ -5,7 +5,7 @@ import { exitCodes, exitCodesHelp } from '../exit-codes.ts';
 import type { Command } from '../parser.ts';
 
 const clusterOnlyFlags = ['count', 'data', 'id', 'clusterId', 'replicationFactor', 'excludeTopic'];
-const topicOnlyFlags = ['as', 'offsets', 'bootstrapServer', 'meta', 'commandConfig'];
+const topicOnlyFlags = ['as', 'offsets', 'bootstrapServer', 'commandConfig'];
 
 /** Adds the `restore` command. */
 export function addRestoreCommand(program: Command): void {
@@ -33,7 +33,7 @@ Examples:
   kafka-lite-cluster restore --bucket=s3://backups/kafka
   kafka-lite-cluster restore --bucket=s3://backups/kafka --at=2026-11-25T08:30:00Z --count=1 --data=./copy
   kafka-lite-cluster restore --bucket=s3://backups/kafka --count=3 --id=1 --data=/var/lib/kafka-lite
-  kafka-lite-cluster restore --bucket=s3://backups/kafka --topic=orders --meta=localhost:8080
+  kafka-lite-cluster restore --bucket=s3://backups/kafka --topic=orders --bootstrap-server=localhost:8080
 ${exitCodesHelp({ 3: 'the restore point has no such topic', 4: 'the bucket or the cluster does not respond' })}`,
     )
     .runs(async () => {

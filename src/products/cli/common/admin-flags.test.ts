@@ -3,14 +3,13 @@ import { bootstrapServersOf, hasBootstrapServers, readBootstrapServers } from '.
 
 const localhostAddress = (port: number) => ({ host: 'localhost', port });
 
-test('--bootstrap-server and --meta override KAFKA_BOOTSTRAP_SERVERS', () => {
+test('--bootstrap-server overrides KAFKA_BOOTSTRAP_SERVERS', () => {
   const environment = { KAFKA_BOOTSTRAP_SERVERS: 'localhost:1' };
 
   expect(readBootstrapServers({ bootstrapServer: 'localhost:2, localhost:3,' }, environment)).toEqual([
     localhostAddress(2),
     localhostAddress(3),
   ]);
-  expect(readBootstrapServers({ meta: 'localhost:4' }, environment)).toEqual([localhostAddress(4)]);
   expect(readBootstrapServers({}, environment)).toEqual([localhostAddress(1)]);
   expect([hasBootstrapServers({}, environment), hasBootstrapServers({}, { KAFKA_BOOTSTRAP_SERVERS: '' })]).toEqual([true, false]);
 });
@@ -18,7 +17,7 @@ test('--bootstrap-server and --meta override KAFKA_BOOTSTRAP_SERVERS', () => {
 test('commands without an address use the first broker of `up`, unless they have client settings', () => {
   expect(bootstrapServersOf({}, {})).toEqual([localhostAddress(8080)]);
   expect(bootstrapServersOf({}, { KAFKA_BOOTSTRAP_SERVERS: 'localhost:1' })).toEqual([localhostAddress(1)]);
-  expect(() => bootstrapServersOf({}, { KAFKA_SECURITY_PROTOCOL: 'SASL_SSL' })).toThrow('--bootstrap-server (or --meta) is missing');
+  expect(() => bootstrapServersOf({}, { KAFKA_SECURITY_PROTOCOL: 'SASL_SSL' })).toThrow('--bootstrap-server is missing');
 });
 
 test("a protocol prefix in bootstrap servers is ignored, as in Kafka's clients", () => {

@@ -11,14 +11,13 @@ const localBroker: Address = { host: 'localhost', port: 8080 };
 
 /** Flags of all commands that connect to a running cluster. */
 export interface AdminFlags extends ClientSettingsFlags {
-  meta?: string;
   bootstrapServer?: string;
   json?: boolean;
 }
 
 /** True if a flag or the environment specifies bootstrap servers. */
 export function hasBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessEnv = process.env): boolean {
-  return flags.meta !== undefined || flags.bootstrapServer !== undefined || defaultBootstrapServers(flags, environment) !== undefined;
+  return flags.bootstrapServer !== undefined || defaultBootstrapServers(flags, environment) !== undefined;
 }
 
 /**
@@ -48,16 +47,13 @@ export function bootstrapServersOf(flags: AdminFlags, environment: NodeJS.Proces
   return usesLocalBroker(flags, environment) ? [localBroker] : readBootstrapServers(flags, environment);
 }
 
-/** Reads the bootstrap servers from --meta, --bootstrap-server, --command-config or KAFKA_BOOTSTRAP_SERVERS. @throws CliError, UsageError */
+/** Reads the bootstrap servers from --bootstrap-server, --command-config or KAFKA_BOOTSTRAP_SERVERS. @throws CliError, UsageError */
 export function readBootstrapServers(flags: AdminFlags, environment: NodeJS.ProcessEnv = process.env): Address[] {
-  const { meta, bootstrapServer: flag } = flags;
-  if (meta !== undefined && flag !== undefined)
-    throw new UsageError('--meta', meta, 'cannot be combined with --bootstrap-server', 'Remove one of the two flags');
-  if (meta !== undefined) return [parseAddress('--meta', meta)];
+  const flag = flags.bootstrapServer;
   const servers = flag === undefined ? defaultBootstrapServers(flags, environment) : { value: flag, source: '--bootstrap-server' };
   if (servers === undefined)
     throw new CliError(
-      `--bootstrap-server (or --meta) is missing. Use for example --bootstrap-server=localhost:8080, or set ${bootstrapServersVariable}.`,
+      `--bootstrap-server is missing. Use for example --bootstrap-server=localhost:8080, or set ${bootstrapServersVariable}.`,
       exitCodes.usage,
     );
   const { value, source } = servers;

@@ -10,7 +10,6 @@ export const connectionHeading = 'Flags for connecting, after the command:';
 /** The flags of all commands that connect to a running cluster. */
 export const connectionFlags = {
   '-b, --bootstrap-server <host:port,...>': 'brokers of the cluster (default: KAFKA_BOOTSTRAP_SERVERS, or localhost:8080)',
-  '--meta <host:port>': 'same as --bootstrap-server, for one broker',
   '--command-config <file>': commandConfigHelp,
 };
 

@@ -15,7 +15,7 @@ async function completeWords(...words: string[]): Promise<string[]> {
 
 test('completion suggests commands, subcommands and flags even if the cluster is unreachable', async () => {
   expect(await completeWords('to')).toEqual(['topic']);
-  expect(await completeWords('group', '--meta', '=', 'localhost', ':', '1', 'des')).toEqual(['describe']);
+  expect(await completeWords('group', '--bootstrap-server', '=', 'localhost', ':', '1', 'des')).toEqual(['describe']);
   expect(await completeWords('consume', '--isol')).toEqual(['--isolation-level']);
   expect(await completeWords('consume', '')).toEqual([]);
   expect(await completeWords('topic', 'create', '--partitions', '')).toEqual([]);

@@ -41,7 +41,7 @@ function isPlainWord(name: string): boolean {
  * Returns no names if the cluster does not respond in time.
  */
 async function fetchNames(kind: NameKind, words: readonly string[]): Promise<string[]> {
-  const bootstrapServer = flagValue(['--bootstrap-server', '-b', '--meta'], words);
+  const bootstrapServer = flagValue(['--bootstrap-server', '-b'], words);
   const commandConfig = flagValue(['--command-config'], words);
   const flags = { ...(bootstrapServer !== undefined && { bootstrapServer }), ...(commandConfig !== undefined && { commandConfig }) };
   const registry = flagValue(['--registry'], words);

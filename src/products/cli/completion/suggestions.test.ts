@@ -38,7 +38,7 @@ test('completion suggests the allowed values of arguments and flags', () => {
 });
 
 test('flagValue finds the value of a flag even if the shell has split the word at = and :', () => {
-  expect(flagValue(['--meta'], ['x', '--meta', '=', 'h', ':', '1'])).toBe('h:1');
-  expect(flagValue(['--meta', '-b'], ['-b', 'h:1', ''])).toBe('h:1');
-  expect(flagValue(['--meta'], ['consume'])).toBeUndefined();
+  expect(flagValue(['--bootstrap-server'], ['x', '--bootstrap-server', '=', 'h', ':', '1'])).toBe('h:1');
+  expect(flagValue(['--bootstrap-server', '-b'], ['-b', 'h:1', ''])).toBe('h:1');
+  expect(flagValue(['--bootstrap-server'], ['consume'])).toBeUndefined();
 });

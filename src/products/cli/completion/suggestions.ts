@@ -109,7 +109,7 @@ function findFlagWithValue(command: Command, word: string): Option | undefined {
   return command.options.find((option) => (option.short === word || option.long === word) && option.required);
 }
 
-/** Undoes word splitting: bash splits --meta=localhost:8080 into several words, and PowerShell passes an empty word as `""`. */
+/** Undoes word splitting: bash splits --topic=orders:0 into several words, and PowerShell passes an empty word as `""`. */
 function rejoinWords(words: readonly string[]): string[] {
   const joinedWords: string[] = [];
   let isOpen = false;

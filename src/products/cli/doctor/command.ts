@@ -16,7 +16,7 @@ Without an address or KAFKA_BOOTSTRAP_SERVERS, the command checks no cluster. Wa
 
 Examples:
   kafka-lite-cluster doctor
-  kafka-lite-cluster doctor --meta=localhost:8080
+  kafka-lite-cluster doctor --bootstrap-server=localhost:8080
   kafka-lite-cluster doctor --data=./kafka-lite-data/1
 ${exitCodesHelp({ 0: 'no check failed', 1: 'a check failed', 3: null, 4: null })}`,
     )

@@ -15,7 +15,7 @@ export async function dataFindings(path: string): Promise<Finding[]> {
     if (disk.stat(path) === undefined) return [{ what, level: 'warn', seen: `${path} does not exist, so there is nothing to verify` }];
     const { holder, isCopyOfLocked: isCopy } = inspectDirectoryLock(path);
     if (holder !== undefined) {
-      const advice = 'Stop the broker to verify its files. To check a running broker, use --meta or -b instead of --data.';
+      const advice = 'Stop the broker to verify its files. To check a running broker, use --bootstrap-server instead of --data.';
       return [{ what, level: 'fail', seen: `${path} is in use by ${holder}`, advice }];
     }
     const showProgress = async (totalBytes: number) => {

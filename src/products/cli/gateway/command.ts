@@ -21,7 +21,6 @@ export function addGatewayCommand(program: Command): void {
     .option('--json', 'print one line of JSON when the gateway is running, for scripts');
   gateway
     .addOption(gateway.createOption('--bootstrap-server <host:port,...>').hideHelp())
-    .addOption(gateway.createOption('--meta <host:port>').hideHelp())
     .addHelpText(
       'after',
       `

@@ -123,7 +123,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
   });
 
   test('`group reset` and `group delete` fail if the group has members', async () => {
-    const consumer = runMain(['consume', 'orders', `--meta=localhost:${port}`, '--group=busy']);
+    const consumer = runMain(['consume', 'orders', `--bootstrap-server=localhost:${port}`, '--group=busy']);
     running.push(consumer);
     await consumer.until('message 4\n');
 
@@ -185,7 +185,7 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
 });
 
 test('`group list` exits with code 4 immediately if no broker responds', async () => {
-  expect(await runCommand('group', 'list', '--meta=localhost:1')).toMatchObject({
+  expect(await runCommand('group', 'list', '--bootstrap-server=localhost:1')).toMatchObject({
     code: 4,
     errors: expect.stringMatching(/localhost:1 does not respond: .* Check that a broker is running at this address/),
   });

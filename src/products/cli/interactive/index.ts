@@ -1,7 +1,8 @@
 import { type Address, NodeClock, nodePlatform } from '#platform';
-import { UsageError } from '../cli-error.ts';
+import { parseAddress } from '../addresses.ts';
+import { CliError, UsageError } from '../cli-error.ts';
 import { type ClientSettingsFlags, describeLogin, loginHint, readCredentials } from '../client-settings.ts';
-import { bootstrapServersOf } from '../common/admin-flags.ts';
+import { bootstrapServersOf, hasBootstrapServers, usesLocalBroker } from '../common/admin-flags.ts';
 import { BrokerHttp } from '../common/broker-http.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
@@ -59,7 +60,9 @@ async function runClient(converse: typeof interactiveProducer, flags: Interactiv
  * Default: localhost:8080. @throws CliError, UsageError
  */
 function bootstrapServerOf(flags: InteractiveFlags): Address {
-  return bootstrapServersOf(flags)[0]!;
+  if (flags.meta !== undefined) return parseAddress('--meta', flags.meta);
+  if (hasBootstrapServers(flags) || usesLocalBroker(flags)) return bootstrapServersOf(flags)[0]!;
+  throw new CliError('--meta is missing. Use for example --meta=localhost:8080, or set KAFKA_BOOTSTRAP_SERVERS.', exitCodes.usage);
 }
 
 /** The URL of a reverse proxy. */

@@ -40,7 +40,7 @@ async function connect(flags: RegistryFlags): Promise<RemoteRegistry> {
     const scheme = credentials.tls === undefined ? 'http' : 'https';
     return createRegistry(addresses.map((address) => `${scheme}://${formatAddress(address)}`).join(), credentials);
   }
-  if (flags.bootstrapServer !== undefined || flags.meta !== undefined)
+  if (flags.bootstrapServer !== undefined)
     throw new CliError('--registry cannot be combined with --bootstrap-server. Remove one of the two flags.', exitCodes.usage);
   if (flags.commandConfig) throw new UsageError('--command-config', flags.commandConfig, 'is only for brokers', 'Use --registry-config');
   return connectToUrl(registry, '--registry-config', registryConfig);

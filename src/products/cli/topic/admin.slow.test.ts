@@ -176,7 +176,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     expect(coloured.output).toContain('\u001b[32mok  \u001b[39m');
     expect(coloured.output).toMatch(/Disk of not\/there\/yet: [\d.]+ GB free/);
 
-    const unreachable = await runCommand('doctor', '--meta=localhost:1', '--json');
+    const unreachable = await runCommand('doctor', '--bootstrap-server=localhost:1', '--json');
     expect(unreachable.code).toBe(1);
     expect(JSON.parse(unreachable.output)).toMatchObject({
       healthy: false,
@@ -200,7 +200,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
 });
 
 test('a command exits with code 4 and names the address if no broker responds', async () => {
-  const { code, errors } = await runCommand('topic', 'list', '--meta=localhost:1');
+  const { code, errors } = await runCommand('topic', 'list', '--bootstrap-server=localhost:1');
 
   expect(code).toBe(4);
   expect(errors).toBe(
@@ -215,7 +215,7 @@ test('a command says which brokers are missing if the cluster is not formed yet'
   const address = `localhost:${/:(\d+)\n/.exec(broker.output)?.[1]}`;
   await fetch(`http://${address}/readyz`); // the first response is slow on a busy machine
 
-  const { code, errors } = await runCommand('topic', 'list', `--meta=${address}`);
+  const { code, errors } = await runCommand('topic', 'list', `--bootstrap-server=${address}`);
 
   broker.signal('SIGKILL');
   await broker.ended;
@@ -224,9 +224,8 @@ test('a command says which brokers are missing if the cluster is not formed yet'
 });
 
 test.each([
-  { args: ['topic', 'list', '--meta=localhost:1', '--bootstrap-server=localhost:2'], error: 'Remove one of the two' },
   { args: ['topic', 'create'], error: "missing required argument 'name'" },
-  { args: ['topic', 'lst', '--meta=localhost:1'], error: 'Did you mean list?' },
+  { args: ['topic', 'lst', '--bootstrap-server=localhost:1'], error: 'Did you mean list?' },
 ])('the command $args exits with code 2: $error', async ({ args, error }) => {
   expect(await runCommand(...args)).toMatchObject({ code: 2, output: '', errors: expect.stringContaining(error) });
 });
@@ -255,7 +254,7 @@ describe('topic describe for a cluster with offline brokers', () => {
       },
     });
 
-    const { code, output } = await runCommand('topic', 'describe', 'orders', `--meta=localhost:${server.port}`);
+    const { code, output } = await runCommand('topic', 'describe', 'orders', `--bootstrap-server=localhost:${server.port}`);
 
     await server.close({ graceMs: 0 });
     expect(code).toBe(0);
@@ -287,7 +286,7 @@ describe('topic describe for a cluster with offline brokers', () => {
       }),
     });
 
-    const { code, output } = await runCommand('topic', 'describe', 'orders', `--meta=localhost:${server.port}`);
+    const { code, output } = await runCommand('topic', 'describe', 'orders', `--bootstrap-server=localhost:${server.port}`);
 
     await server.close({ graceMs: 0 });
     expect(code).toBe(0);
@@ -305,8 +304,8 @@ describe('topic describe for a cluster with offline brokers', () => {
       }),
     });
 
-    const listed = await runCommand('topic', 'list', `--meta=localhost:${server.port}`);
-    const described = await runCommand('topic', 'describe', `--meta=localhost:${server.port}`);
+    const listed = await runCommand('topic', 'list', `--bootstrap-server=localhost:${server.port}`);
+    const described = await runCommand('topic', 'describe', `--bootstrap-server=localhost:${server.port}`);
 
     await server.close({ graceMs: 0 });
     expect(listed.output).toMatch(/\norders +1 +2 +\? +\?\n$/);

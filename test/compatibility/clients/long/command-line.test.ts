@@ -216,7 +216,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
         'read',
         Array.from({ length: 9 }, (_, i) => ({ partition: i % 3, value: `message ${i}`, timestamp: Date.now() })),
       );
-      const consumer = runMain(['consume', 'read', `--meta=${cluster.bootstrap.split(',')[0]}`, '--group=readers']);
+      const consumer = runMain(['consume', 'read', `--bootstrap-server=${cluster.bootstrap.split(',')[0]}`, '--group=readers']);
       programs.push(consumer);
       await consumer.until('message ', { times: 9 });
       await until(async () => (await rowsByOurs('readers')).every(({ lag }) => lag === '0'), { forMs: 20_000 });
