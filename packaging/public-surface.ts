@@ -53,7 +53,9 @@ function listServer(): string[] {
   return [
     ...routes.map(({ method, path, isExperimental }) => `route ${method} ${path}${isExperimental ? ' (experimental)' : ''}`),
     ...errorCodes.map((code) => `error ${code}`),
-    ...Object.entries(tables).flatMap(([kind, table]) => Array.from(table.keys(), (name) => `${kind} config ${name}`)),
+    ...Object.entries(tables).flatMap(([kind, table]) => 
+      [...table.values()].filter(({ privateTo }) => privateTo === undefined).map(({ name }) => `${kind} config ${name}`),
+    ),
     ...metrics.map(({ name, type, labels }) => `metric ${name}{${labels.join(',')}} ${type}`),
   ];
 }

@@ -76,7 +76,7 @@ function renderConfiguration(): string {
 const scopeNotes = { broker: '', listener: ' Per listener.', mechanism: ' Per listener and mechanism.' };
 
 function configTable(definitions: ReadonlyMap<string, ConfigDefinition>): string[] {
-  const rows = [...definitions.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const rows = [...definitions.values()].filter(({ privateTo }) => privateTo === undefined).sort((a, b) => (a.name < b.name ? -1 : 1));
   return [
     '| name | type | default | has effect | |',
     '|---|---|---|---|---|',

@@ -50,11 +50,12 @@ function names(description: string, examples?: readonly string[]): Schema {
 
 function settings(description: string, example: string, definitions: ReadonlyMap<string, ConfigDefinition>): Schema {
   const value: Schema = { type: ['string', 'number', 'boolean'], rule: 'must be a string, a number, true or false. Write a list as "a,b"' };
+  const forUsers = [...definitions.values()].filter(({ privateTo }) => privateTo === undefined);
   return {
     type: ['object', 'null'],
     description,
     rule: `must be an object. Example: { ${example} }`,
-    properties: Object.fromEntries([...definitions.values()].map(({ name, doc }) => [name, { ...value, description: doc }])),
+    properties: Object.fromEntries(forUsers.map(({ name, doc }) => [name, { ...value, description: doc }])),
     additionalProperties: value,
   };
 }
