@@ -1,6 +1,6 @@
 /**
  * `npm run release:check -- TAG`: fails unless this checkout can be released as TAG. Prints the release notes from CHANGELOG.md.
- * Without a tag, it checks the version in package.json, and accepts a changelog that has no date yet. It also lists the public names
+ * Without a tag, it checks the version in package.json, and accepts a changelog that has no date yet. It also lists the stable names
  * that have disappeared since the last release. With a tag, it asks the registry whether our Node.js is up to date.
  */
 import { readFileSync } from 'node:fs';
@@ -43,10 +43,10 @@ export function releaseNotes(tag: string | undefined, { version, changelog, char
 
 async function describeRemovedNames(repository: string): Promise<string> {
   const last = await findLastRelease(repository);
-  if (last === undefined) return 'This checkout has no tag of an earlier release, so the public names were not compared.';
+  if (last === undefined) return 'This checkout has no tag of an earlier release, so the stable names were not compared.';
   const removed = listRemovedNames(repository, last);
-  if (removed.length === 0) return `All public names of ${last} still exist.`;
-  return [`These public names of ${last} are gone or have changed. Check that CHANGELOG.md says so:`, ...removed].join('\n  ');
+  if (removed.length === 0) return `All stable names of ${last} still exist.`;
+  return [`These stable names of ${last} are gone or have changed. Check that CHANGELOG.md says so:`, ...removed].join('\n  ');
 }
 
 if (process.argv[1] === import.meta.filename) {

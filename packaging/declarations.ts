@@ -38,7 +38,6 @@ const inlineImport = /\bimport\((['"])([^'"]+)\1\)\.(\w+)/g;
 
 export class Declarations {
   readonly #readText: (path: string) => string;
-  readonly #wholeFiles = new Set<string>();
   readonly #files = new Map<string, DeclarationFile>();
 
   /** @param readText returns the compiler's output for a path such as `embed/index.d.ts` */
@@ -48,16 +47,15 @@ export class Declarations {
 
   /** Includes everything in a file, such as `index.d.ts`. */
   includeFile(path: string): void {
-    this.#wholeFiles.add(path);
     const { statements, links, reexported } = this.#read(path);
     for (const statement of statements) this.#include(path, statement);
     for (const link of links) if (link.keyword !== 'import') this.#include(path, link);
     for (const specifier of reexported) this.includeFile(findFile(specifier, path)!);
   }
 
-  /** Whether users can import all exports of a file. */
-  isIncludedWhole(path: string): boolean {
-    return this.#wholeFiles.has(path);
+  /** Whether a file declares a name, or exports it from another file. */
+  isExported(path: string, name: string): boolean {
+    return this.#findDeclaration(path, name) !== undefined;
   }
 
   /** Returns the text of each included file. */

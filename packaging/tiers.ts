@@ -6,7 +6,7 @@ export const tiers = {
   base: [['util', 'text'], ['platform', 'protocol'], ['transport', 'schemas'], ['client']],
   engine: [['storage'], ['raft'], ['metadata'], ['replication', 'coordinators', 'security', 'bucket'], ['broker']],
   products: [
-    ['admin'],
+    ['admin', 'stability'],
     ['init', 'container', 'migrate'],
     ['metrics', 'certificates'],
     ['http'],

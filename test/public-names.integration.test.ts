@@ -6,7 +6,7 @@ import { startCluster } from '#embed';
 import { listRemovedNames, surfaceDirectory } from '../packaging/removed-names.ts';
 import { runSuccessfully } from './support/processes.ts';
 
-test('the check lists public names that a release had but the working tree lacks, even if their file was deleted', async () => {
+test('the check lists stable names that a release had but the working tree lacks, even if their file was deleted', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'public-names-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const path = (name: string) => join(cwd, surfaceDirectory, name);

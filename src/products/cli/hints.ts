@@ -86,7 +86,6 @@ export const hints: Readonly<Record<string, Advice>> = {
   'up|broker --replication-factor|--replicas|-r': (_, valuesOf) =>
     `For all new topics, use --config default.replication.factor=${valuesOf('COUNT', '--replication-factor', '--replicas', '-r')}.`,
   'up|broker --partitions': (_, valuesOf) => `For all new topics, use --config num.partitions=${valuesOf('COUNT', '--partitions')}.`,
-  'graduate --kafka': 'Remove --kafka. The command prints the commands that start Apache Kafka.',
   'cluster --id': 'Write the id without --id.',
   'topic create -c|--topic-config': 'Write each setting as --config SETTING=VALUE.',
   'topic create|alter --replicas': (_, valuesOf) => `Use --replication-factor=${valuesOf('COUNT', '--replicas')}.`,

@@ -44,7 +44,7 @@ test('--version prints the version and nothing else', async () => {
 test('without arguments, the program shows the commands for a new user first, and the interactive clients last', async () => {
   const { output } = await runInProcess([]);
 
-  expect(output).toMatch(/show this help\n\nStart here:\n {2}up .*\nOther commands:\n {2}completion .*\n {2}help /s);
+  expect(output).toMatch(/show this help\n\nStart here:\n {2}up .*\nOther commands:\n\* completion .*\n {2}help /s);
   expect(output).toMatch(/\nInteractive clients:\n {2}producer .*\n {2}consumer [^:]*\n\nFlags for connecting/s);
   expect(output).not.toContain('test-cluster');
 });

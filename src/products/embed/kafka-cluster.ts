@@ -49,7 +49,7 @@ export interface ClusterParts extends ResetParts {
 
 /**
  * A Kafka cluster in this process. Create it with {@link startCluster}. Close it with {@link close}, or with `await using` at the end of
- * the scope.
+ * the scope. Only the members that docs/compatibility.md lists are stable.
  */
 export class KafkaCluster implements AsyncDisposable {
   static {
@@ -213,7 +213,6 @@ export class KafkaCluster implements AsyncDisposable {
   /**
    * Finds bugs in a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka cluster may
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
-   * @experimental
    * @returns the faults that the test has survived
    * @throws ExploreError if a bug is found. The error describes each bug step by step
    */

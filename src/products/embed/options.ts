@@ -19,6 +19,7 @@ import { OptionError } from './option-error.ts';
 import { type RestoreOptions, restoreRule } from './restore-options.ts';
 import { type SecurityOptions, securityOptionsRule } from './security/security-options.ts';
 
+/** Only the options that docs/compatibility.md lists are stable. */
 export interface ClusterOptions {
   /** Number of brokers. Their ids start at 1. Default 1. */
   readonly brokers?: number;

@@ -7,7 +7,7 @@ import type { ExploreFlags } from './explore-command.ts';
 export function addExploreCommand(program: Command, words: readonly string[] | undefined): void {
   const explore = program.command('explore [command...]');
   explore
-    .description('find the bugs of a service: run it once for each fault that Kafka may cause (experimental)')
+    .description('find the bugs of a service: run it once for each fault that Kafka may cause')
     .usage('--init FILE [options] -- COMMAND')
     .requiredOption('--init <file>', 'topics of the service; their records are its input')
     .addOption(

@@ -1,6 +1,6 @@
 /**
  * Client of the HTTP API v1 for browsers, edge functions and servers. It needs only `fetch`, and no Node modules. Its methods and types are
- * generated from the route table.
+ * generated from the route table. The client is experimental: see docs/compatibility.md.
  */
 import type { Address } from './addresses.ts';
 import { followRecords } from './follow-records.ts';

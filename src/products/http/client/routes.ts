@@ -903,7 +903,7 @@ export interface RouteMethods {
     }[];
   }>;
   /**
-   * Read counters, memory and latencies of a broker (experimental).
+   * Read counters, memory and latencies of a broker.
    *
    * All counters start at 0 when the broker starts. Compare two responses to compute rates and quantiles. Not available in a gateway.
    */
@@ -911,7 +911,7 @@ export interface RouteMethods {
     broker: number;
   }, options?: RequestOptions): Promise<BrokerMetrics>;
   /**
-   * List the connections of Kafka clients, with their recent errors (experimental).
+   * List the connections of Kafka clients, with their recent errors.
    *
    * Connections with recent errors come first, even if they are closed. The others follow, newest first. `limit` applies to open and closed connections separately. Connections between brokers are not listed. Not available in a gateway.
    */
@@ -931,7 +931,7 @@ export interface RouteMethods {
     unreachable: number[];
   }>;
   /**
-   * List recent events: new leaders, new controllers, changes of broker states, and rebalances (experimental).
+   * List recent events: new leaders, new controllers, changes of broker states, and rebalances.
    *
    * The brokers keep events only while someone reads them: from the first request until a minute after the last one. Not available in a gateway.
    */
@@ -945,7 +945,7 @@ export interface RouteMethods {
     next: string;
   }>;
   /**
-   * Read the throughput, latency and resource use of the last hour, and list the busiest topics (experimental).
+   * Read the throughput, latency and resource use of the last hour, and list the busiest topics.
    *
    * Each broker keeps its history in memory, so a restart deletes it. Not available in a gateway.
    */
@@ -1458,7 +1458,7 @@ export interface RouteMethods {
     again?: boolean;
   }, options?: RequestOptions): Promise<ResendResult>;
   /**
-   * Decode keys or values that were read as bytes (experimental).
+   * Decode keys or values that were read as bytes.
    *
    * Uses the schema that the data names, or the schema in the request. If the response would be too large, it has fewer results than `data`. Send the rest again.
    */
@@ -1485,7 +1485,7 @@ export interface RouteMethods {
     messages: string[];
   }>;
   /**
-   * Generate an example for a schema (experimental).
+   * Generate an example for a schema.
    *
    * The example is JSON that the schema can encode. To write it, send it as a value with `valueSchemaId` and `valueMessage`.
    */
@@ -1497,7 +1497,7 @@ export interface RouteMethods {
     message?: string;
   }, options?: RequestOptions): Promise<SchemaExample>;
   /**
-   * Describe the schema registry (experimental).
+   * Describe the schema registry.
    *
    * Subjects and schemas have [the routes of Confluent's registry](#registry).
    */

@@ -83,7 +83,6 @@ const ClusterEvent = Type.Object(
 export const activityRoutes: readonly Route[] = [
   jsonRoute({
     id: 'getBrokerMetrics',
-    isExperimental: true,
     method: 'GET',
     path: '/v1/brokers/{broker}/metrics',
     tag: 'Cluster',
@@ -127,7 +126,6 @@ export const activityRoutes: readonly Route[] = [
   }),
   jsonRoute({
     id: 'listClients',
-    isExperimental: true,
     method: 'GET',
     path: '/v1/clients',
     tag: 'Cluster',
@@ -170,7 +168,6 @@ export const activityRoutes: readonly Route[] = [
   }),
   jsonRoute({
     id: 'listEvents',
-    isExperimental: true,
     method: 'GET',
     path: '/v1/events',
     tag: 'Cluster',

@@ -34,7 +34,6 @@ const TopicThroughput = Type.Object(
 
 export const historyRoute: Route = jsonRoute({
   id: 'getHistory',
-  isExperimental: true,
   method: 'GET',
   path: '/v1/history',
   tag: 'Cluster',

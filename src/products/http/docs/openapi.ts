@@ -1,5 +1,7 @@
 import type { TSchema } from 'typebox';
+import { stableNames } from '#stability';
 import { ProblemDetails } from '../errors/problem-format.ts';
+import { registryApi } from '../registry/registry-api.ts';
 import type { JsonSchema } from '../route/json-schema.ts';
 import type { Route, RouteTag } from '../route/route.ts';
 
@@ -17,6 +19,7 @@ export interface Operation {
   readonly operationId: string;
   readonly tags: readonly string[];
   readonly summary: string;
+  readonly 'x-stability': 'stable' | 'experimental';
   readonly description?: string;
   readonly parameters: readonly Parameter[];
   readonly requestBody?: { readonly required: boolean; readonly content: Content };
@@ -35,6 +38,11 @@ export interface OpenApiDocument {
 
 const tagOrder: readonly RouteTag[] = ['Topics', 'Records', 'Schemas', 'Groups', 'Transactions', 'Cluster', 'Security'];
 
+/** Whether Confluent has defined a route, or the list of stable names has it. */
+export function isStableRoute({ api, method, path }: Route): boolean {
+  return api === registryApi || Object.values(stableNames.routes).some((routes) => routes.split(', ').includes(`${method} ${path}`));
+}
+
 /** Creates the OpenAPI 3.1 document from the route table. Schemas with a title become components. */
 export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument {
   const routes = table.filter(({ tag }) => tag !== undefined);
@@ -49,7 +57,7 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
     info: {
       title: 'kafka-lite-cluster HTTP API',
       version: '1.0.0',
-      description: 'Every broker serves these routes, on the same port as the Kafka protocol. Errors are described by RFC 9457.',
+      description: "Every broker serves these routes on Kafka's port. Errors follow RFC 9457. Any version may change experimental routes.",
     },
     // Use a URL that is relative to this document, because a reverse proxy may serve the API under a path prefix.
     servers: [{ url: '.' }],
@@ -65,8 +73,7 @@ export function createOpenApiDocument(table: readonly Route[]): OpenApiDocument 
 }
 
 function describeRoute(route: Route, schemas: NamedSchemas): Operation {
-  const { id, tag, description, params, query, headers } = route;
-  const summary = route.isExperimental ? `${route.summary} (experimental)` : route.summary;
+  const { id, tag, summary, description, params, query, headers } = route;
   const content = (byType: Readonly<Record<string, TSchema>>): Content =>
     Object.fromEntries(Object.entries(byType).map(([type, schema]) => [type, { schema: schemas.refer(schema) }]));
   const requests = route.kind === 'raw' ? route.requests : route.body && { 'application/json': route.body };
@@ -78,6 +85,7 @@ function describeRoute(route: Route, schemas: NamedSchemas): Operation {
     operationId: id,
     tags: [tag!],
     summary,
+    'x-stability': isStableRoute(route) ? 'stable' : 'experimental',
     ...(description !== undefined && { description }),
     parameters: [
       ...pathNames.map((name): Parameter => {

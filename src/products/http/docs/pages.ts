@@ -1,19 +1,16 @@
 import { hash } from 'node:crypto';
-import { describeError, errorCodes } from '../errors/descriptions.ts';
+import { describeError, errorCodes, isKafkaError } from '../errors/descriptions.ts';
+import { registryApi } from '../registry/registry-api.ts';
 import type { JsonSchema } from '../route/json-schema.ts';
+import type { Route } from '../route/route.ts';
 import { exampleCommand, exampleServer } from './example-command.ts';
-import type { OpenApiDocument, Operation, Parameter } from './openapi.ts';
+import { isStableRoute, type OpenApiDocument, type Operation, type Parameter } from './openapi.ts';
 import { printType } from './print-type.ts';
 
 type Schemas = OpenApiDocument['components']['schemas'];
 
-/** A route outside `/v1`. */
-export interface UnversionedRoute {
-  readonly method: string;
-  readonly path: string;
-  readonly summary: string;
-  readonly query?: JsonSchema;
-}
+/** Follows the name of an experimental route or error code. */
+const experimentalMark = ' <span class="badge">experimental</span>';
 
 /** CSS classes of the badges for HTTP methods. Read-only methods have no class. */
 const methodClasses: Readonly<Record<string, string>> = { POST: 'good', PUT: 'warning', PATCH: 'warning', DELETE: 'bad' };
@@ -33,12 +30,10 @@ export function allowScript(script: string): string {
   return `script-src 'sha256-${hash('sha256', script, 'base64')}'`;
 }
 
-/** Renders the page with all routes. */
-export function renderRoutesPage(
-  { info, tags, paths, components: { schemas } }: OpenApiDocument,
-  unversionedRoutes: readonly UnversionedRoute[],
-  registryRoutes: readonly UnversionedRoute[],
-): string {
+/** Renders the page with all routes. @param table also has the routes that the OpenAPI document lacks */
+export function renderRoutesPage({ info, tags, paths, components: { schemas } }: OpenApiDocument, table: readonly Route[]): string {
+  const registryRoutes = table.filter(({ api }) => api === registryApi);
+  const unversionedRoutes = table.filter(({ tag, api }) => tag === undefined && api !== registryApi);
   const routes = Object.entries(paths).flatMap(([path, operations]) =>
     Object.entries(operations).map(([method, operation]) => ({ method: method.toUpperCase(), path, operation })),
   );
@@ -69,10 +64,11 @@ export function renderRoutesPage(
   );
 }
 
-function renderTable(routes: readonly UnversionedRoute[]): string {
-  const rows = routes.map(({ method, path, summary, query }) => {
+function renderTable(routes: readonly Route[]): string {
+  const rows = routes.map((route) => {
+    const { method, path, summary, query } = route;
     const parameters = Object.keys(query?.properties ?? {}).map((name) => `<code>${escapeHtml(name)}</code>`);
-    return `<tr><td>${renderMethod(method)} <code>${escapeHtml(path)}</code></td><td>${renderInline(summary)}</td><td>${parameters.join(' ')}</td></tr>`;
+    return `<tr><td>${renderMethod(method)} <code>${escapeHtml(path)}</code>${isStableRoute(route) ? '' : experimentalMark}</td><td>${renderInline(summary)}</td><td>${parameters.join(' ')}</td></tr>`;
   });
   return frame(rows);
 }
@@ -81,13 +77,13 @@ function renderTable(routes: readonly UnversionedRoute[]): string {
 export function renderErrorsPage(): string {
   const rows = errorCodes.map((code) => {
     const { meaning, hint } = describeError(code)!;
-    return `<tr id="${code}"><td><code>${code}</code></td><td>${renderInline(meaning)}</td><td>${renderInline(hint)}</td></tr>`;
+    return `<tr id="${code}"><td><code>${code}</code>${isKafkaError(code) ? '' : experimentalMark}</td><td>${renderInline(meaning)}</td><td>${renderInline(hint)}</td></tr>`;
   });
   return page(
     '/docs/errors',
     'Errors of the HTTP API',
     '',
-    '<p class="muted">Errors are JSON as described by RFC 9457.</p>',
+    '<p class="muted">Errors are JSON as described by RFC 9457. Any version may change an experimental code.</p>',
     frame(rows, '<thead><tr><th>Code</th><th>Meaning</th><th>What to do</th></tr></thead>'),
   );
 }
@@ -125,7 +121,7 @@ function renderRoute({ method, path, operation }: { method: string; path: string
     ),
   ];
   return [
-    `<article id="${operationId}"><h3>${renderMethod(method)} <code>${escapeHtml(path)}</code></h3>`,
+    `<article id="${operationId}"><h3>${renderMethod(method)} <code>${escapeHtml(path)}</code>${operation['x-stability'] === 'stable' ? '' : experimentalMark}</h3>`,
     renderText(`${summary}.`),
     description === undefined ? '' : renderText(description),
     parameters.length === 0 ? '' : frame(parameters.map(renderParameter)),

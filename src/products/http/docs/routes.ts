@@ -1,6 +1,5 @@
 import type { FastifyReply } from 'fastify';
 import { jsonContentType } from '../errors/problem-format.ts';
-import { registryApi } from '../registry/registry-api.ts';
 import { linkToRoot } from '../request/reverse-proxy.ts';
 import { sendPrepared } from '../request/send-prepared.ts';
 import { staticPage } from '../route/apis.ts';
@@ -26,16 +25,7 @@ const contentSecurityPolicy = [
 export function documentationRoutes(routes: () => readonly Route[]): Route[] {
   const document = lazy(() => createOpenApiDocument(routes()));
   const openapi = lazy(() => Buffer.from(JSON.stringify(document())));
-  const routesPage = lazy(() =>
-    preparePage(
-      '/docs',
-      renderRoutesPage(
-        document(),
-        routes().filter(({ tag, api }) => tag === undefined && api !== registryApi),
-        routes().filter(({ api }) => api === registryApi),
-      ),
-    ),
-  );
+  const routesPage = lazy(() => preparePage('/docs', renderRoutesPage(document(), routes())));
   const errorsPage = lazy(() => preparePage('/docs/errors', renderErrorsPage()));
   return [
     rawRoute({

@@ -20,7 +20,6 @@ const aboutServer = { method: 'GET', api: registryApi, worksWithoutController: t
 export const registryRoutes: readonly Route[] = [
   jsonRoute({
     id: 'getRegistry',
-    isExperimental: true,
     method: 'GET',
     path: '/v1/registry',
     tag: 'Schemas',

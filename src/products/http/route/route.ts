@@ -26,8 +26,6 @@ interface RouteDescription {
   readonly summary: string;
   /** A longer description that follows the summary, in Markdown. */
   readonly description?: string;
-  /** Set if any version may change or remove the route: see docs/compatibility.md. */
-  readonly isExperimental?: true;
   /** Set for a POST route that only reads, so that it also works in read-only mode. */
   readonly changesNothing?: true;
   /**

@@ -39,7 +39,6 @@ type Decode = (bytes: Buffer, header: Buffer | null) => Task<Static<typeof Resul
 
 export const decodeRoute: Route = jsonRoute({
   id: 'decodeData',
-  isExperimental: true,
   method: 'POST',
   path: '/v1/topics/{topic}/decode',
   tag: 'Records',

@@ -8,7 +8,6 @@ import { payloadRunnerOf } from './codecs.ts';
 
 export const exampleRoute: Route = jsonRoute({
   id: 'getSchemaExample',
-  isExperimental: true,
   method: 'GET',
   path: '/v1/subjects/{subject}/versions/{version}/example',
   tag: 'Schemas',
