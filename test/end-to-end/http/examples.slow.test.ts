@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { exampleServer } from '#http/docs/example-command.ts';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
 import { runSuccessfully } from '../../support/processes.ts';
 
@@ -15,8 +16,9 @@ afterAll(async () => {
 
 /** Returns the commands on the page /docs, with those that delete something at the end. */
 async function exampleCommands(): Promise<string[]> {
-  const page = await (await fetch(cluster.url(0, '/docs'))).text();
-  const commands = [...page.matchAll(/<pre>(curl [^<]*)<\/pre>/g)].map(([, command]) =>
+  // In a browser, the script of the page inserts the broker's address.
+  const page = (await (await fetch(cluster.url(0, '/docs'))).text()).replaceAll(exampleServer, new URL(cluster.url(0, '/')).host);
+  const commands = [...page.matchAll(/<pre class="command">(curl [^<]*)<\/pre>/g)].map(([, command]) =>
     command!.replaceAll('&quot;', '"').replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&'),
   );
   return [...commands.filter((command) => !command.includes('-X DELETE')), ...commands.filter((command) => command.includes('-X DELETE'))];
