@@ -10,7 +10,6 @@ test.each([
   ['topic add-partitions payments --num 3', 'topic alter payments --partitions=TOTAL\nThe number is the new total.'],
   ['topic alter-config payments --set retention.ms=1', 'config set topic payments retention.ms=1'],
   ['topic create payments -c cleanup.policy=compact', '--config SETTING=VALUE'],
-  ['topic create payments --replicas 3', 'Use --replication-factor=3.'],
   ['group seek billing --to start', 'group reset billing'],
   ['cluster health', 'kafka-lite-cluster doctor'],
   ['cluster info', 'kafka-lite-cluster cluster status'],

@@ -88,7 +88,6 @@ export const hints: Readonly<Record<string, Advice>> = {
   'up|broker --partitions': (_, valuesOf) => `For all new topics, use --config num.partitions=${valuesOf('COUNT', '--partitions')}.`,
   'cluster --id': 'Write the id without --id.',
   'topic create -c|--topic-config': 'Write each setting as --config SETTING=VALUE.',
-  'topic create|alter --replicas': (_, valuesOf) => `Use --replication-factor=${valuesOf('COUNT', '--replicas')}.`,
   'topic alter --config|--set': setTopicConfig,
   'topic list|describe --exclude-internal': 'Internal topics are hidden, unless you add --internal.',
   'topic describe -c|--print-configs': (name) => use(commandLine`config describe topic ${name}`),

@@ -5,6 +5,7 @@ import { runInProcess } from './testing-in-process.ts';
 test.each([
   ['consume orders --from-beginning --max-messages 5', 'consume orders --count 5'],
   ['consume orders --max-messages=5', 'consume orders --count=5'],
+  ['topic create orders --replicas=3', 'topic create orders --replication-factor=3'],
   ['consume orders -- --from-beginning', 'consume orders -- --from-beginning'],
   ['produce --broker-list localhost:1 --topic orders', 'produce --bootstrap-server localhost:1 --topic orders'],
   ['topic list --from-beginning', 'topic list --from-beginning'],

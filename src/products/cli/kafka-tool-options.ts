@@ -10,6 +10,8 @@ import { guardTranslation, optionValues } from './own-command.ts';
 const equivalentOptions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   // Translate --version. Otherwise, `schema delete NAME --version 1` would print the version of the program, and succeed.
   schema: { '--version': '--schema-version', '--schema-registry': '--registry' },
+  // This flag is from rpk.
+  topic: { '--replicas': '--replication-factor' },
   transaction: { '--broker-id': '', '--max-transaction-timeout': '' },
   consume: { '--from-beginning': '', '--max-messages': '--count', '-J': '--json' },
   produce: { '--broker-list': '--bootstrap-server', '--compression-codec': '--compression', '--request-required-acks': '--acks' },
