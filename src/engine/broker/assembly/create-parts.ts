@@ -339,7 +339,7 @@ export function createMonitoring(
   const { status } = replicas.membership;
   const isController = () => controller.isActive;
   const localHealth = new LocalHealth({ ...common, servers, raft, logDirectory, replicaManager: replicas.replicaManager, status });
-  const readReport = createReportReader({ cluster, client, raft, activity: { report: (name, query) => activity.report(name, query) } });
+  const readReport = createReportReader(cluster, client, raft, { report: (name, query) => activity.report(name, query) });
   const hasGroups = () => groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot()).flat().length > 0;
   const telemetry = createTelemetry({
     services: { ...common, logDirectory, raft, controller, partitions, groups, backup, memory, quotas, audit, clientLogins, clientMetrics },

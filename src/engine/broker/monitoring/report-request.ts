@@ -22,19 +22,9 @@ export type ReportReader = <Name extends keyof ActivityReports>(
   query: ActivityReports[Name]['query'],
 ) => Promise<ActivityReports[Name]['result']>;
 
-export function createReportReader({
-  cluster,
-  activity,
-  client,
-  raft,
-}: {
-  cluster: LocalCluster;
-  activity: ReportSource;
-  client: PeerClient;
-  raft: Pick<Raft, 'voters'>;
-}): ReportReader {
+export function createReportReader(cluster: LocalCluster, client: PeerClient, raft: Pick<Raft, 'voters'>, own: ReportSource): ReportReader {
   return async (id, name, query) => {
-    if (id === cluster.nodeId) return activity.report(name, query);
+    if (id === cluster.nodeId) return own.report(name, query);
     const address = cluster.addressOf(id) ?? raft.voters.find((voter) => voter.id === id)?.address;
     if (address === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} is not registered`);
     const request = { name, query: Buffer.from(JSON.stringify(query)) };

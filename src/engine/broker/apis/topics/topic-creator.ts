@@ -1,12 +1,12 @@
 import type { TopicToCreate } from '#coordinators';
-import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import { type Clock, type Logger, waitUpTo } from '#platform';
+import { waitUpTo } from '#platform';
 import { asKafkaError, type ErrorName, type RequestInput, type ResponseOf } from '#protocol';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import type { AuditLog } from '#security';
 import { BoundedMap } from '#util';
 import { auditedClient } from '../../requests/audited-changes.ts';
 import type { Caller } from '../../requests/caller.ts';
+import type { CommonDependencies } from '../../requests/handler.ts';
 import type { ClientQuotas } from '../../requests/quotas/client-quotas.ts';
 import type { Coordinators } from '../coordination/coordinators.ts';
 import { type InternalTopic, ownMinIsr } from '../coordination/internal-topics.ts';
@@ -18,15 +18,11 @@ type WantedTopic = RequestInput<typeof createTopics>['topics'][number];
 const maxTopicWaitMs = 3_000;
 const creationTimeoutMs = 5_000;
 
-export interface TopicCreatorOptions {
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface TopicCreatorOptions extends CommonDependencies {
   readonly audit: AuditLog;
-  readonly configs: EffectiveConfigs;
   readonly quotas: ClientQuotas;
   readonly coordinators: Coordinators;
   readonly newTopics: NewTopics;
-  readonly image: () => MetadataImage;
   /** Whether this broker's session with the controller is still active. If not, new topics may exist that this broker does not know. */
   readonly hasBrokerSession: () => boolean;
   readonly sendToController: (request: RequestInput<typeof createTopics>) => Promise<ResponseOf<typeof createTopics>>;
