@@ -69,7 +69,8 @@ export interface ReplicaParts {
 }
 
 /** The parts that admit clients: the gates that delay requests during the start, the advertised addresses, logins and ACLs. */
-export interface AccessParts extends Required<Pick<StageDependencies, 'catchUpGate' | 'initGate' | 'isOnlyForBrokers'>> {
+export interface AccessParts extends Pick<StageDependencies, 'catchUpGate' | 'initGate' | 'isOnlyForBrokers'> {
+  readonly isOnlyForBrokers: (listenerName: string) => boolean;
   readonly advertised: AdvertisedCluster;
   readonly authorizer: Authorizer;
   readonly brokerAuthenticator: BrokerAuthenticator;
