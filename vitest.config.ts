@@ -6,11 +6,7 @@ import { BlockedFiles } from './test/support/blocked-files.ts';
 import { CiNotes } from './test/support/ci-notes-reporter.ts';
 import { ownNetworkPool } from './test/support/own-network-pool.ts';
 
-/**
- * The gate never retries. `bash .ci/run --full` retries a test with real processes once, and its table names the test as flaky. Some tests
- * outside the gate measure real time, and can miss a limit on a busy machine.
- */
-const withProcesses = { globalSetup: 'packaging/test-program.ts', retry: process.env['CI_MODE'] === 'full' ? 1 : 0 };
+const withProcesses = { globalSetup: 'packaging/test-program.ts' };
 
 /**
  * The files of a project share their processes, so that the sources are loaded and optimized once per worker, not once per file. Node loads the modules
@@ -75,8 +71,8 @@ const projects: Project[] = [
   { name: 'differential', folders: ['test/compatibility/differential'], ...withProcesses, fileParallelism: false },
   { name: 'gateway', folders: ['test/compatibility/gateway'], ...withProcesses },
   { name: 'schema-files', folders: ['test/compatibility/schema-files'] },
-  { name: 'package', folders: ['test/packaging/package'], ...withProcesses, globalSetup: 'test/packaging/package/pack.ts' },
-  { name: 'python', folders: ['test/packaging/python'], retry: withProcesses.retry },
+  { name: 'package', folders: ['test/packaging/package'], globalSetup: 'test/packaging/package/pack.ts' },
+  { name: 'python', folders: ['test/packaging/python'] },
   { name: 'compose', folders: ['test/packaging/compose'], ...withProcesses },
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
   // The files run one after another, because compose.yaml and the recipes of the docs publish fixed ports.
@@ -87,11 +83,10 @@ const projects: Project[] = [
     fileParallelism: false,
     testTimeout: 240_000,
   },
-  // Each test continues with the cluster of the one before, so none can be retried.
-  { name: 'kubernetes', folders: ['test/packaging/kubernetes'], globalSetup: withProcesses.globalSetup },
+  { name: 'kubernetes', folders: ['test/packaging/kubernetes'], ...withProcesses },
 
   // `npm test`
-  { name: 'contract', files: ['test/contract.test.ts'], globalSetup: withProcesses.globalSetup, ...inSharedProcess, ...onAllCores },
+  { name: 'contract', files: ['test/contract.test.ts'], ...withProcesses, ...inSharedProcess, ...onAllCores },
   {
     name: 'unit-of-campaigns',
     files: [

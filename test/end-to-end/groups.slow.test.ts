@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Program, runMainInTerminal } from '#cli/testing.ts';
 import { until } from '../support/until.ts';
 import { Cluster, runCommand } from './cluster.ts';
@@ -6,13 +6,7 @@ import { Cluster, runCommand } from './cluster.ts';
 describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   let cluster: Cluster;
   const programs: Program[] = [];
-  /** Makes names unique, because a repeated test must not find the topics and groups of its first run. */
-  let uniqueName = (name: string): string => name;
 
-  beforeEach(({ task }) => {
-    const tries = task.result?.retryCount ?? 0;
-    uniqueName = (name) => (tries === 0 ? name : `again-${tries}-${name}`);
-  });
   beforeAll(async () => {
     cluster = await Cluster.start(3);
   }, 60_000);
@@ -27,13 +21,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   afterAll(() => cluster.destroy());
 
   function consumerArgs(topic: string, group: string, broker = 1): string[] {
-    return [
-      'consume',
-      uniqueName(topic),
-      `--bootstrap-server=${cluster.address(broker)}`,
-      `--group=${uniqueName(group)}`,
-      '--format=[Offset %o] %v\\n',
-    ];
+    return ['consume', topic, `--bootstrap-server=${cluster.address(broker)}`, `--group=${group}`, '--format=[Offset %o] %v\\n'];
   }
 
   function consumer(topic: string, group: string, broker = 1): Program {
@@ -43,14 +31,14 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   }
 
   async function create(topic: string, partitions: number): Promise<void> {
-    expect((await cluster.post(1, '/create-topic', { topic: uniqueName(topic), partitions })).status).toBe(200);
+    expect((await cluster.post(1, '/create-topic', { topic, partitions })).status).toBe(200);
   }
 
   /** Writes messages that contain their partition number, because the consumer does not print the partition of a message. */
   async function write(topic: string, partitions: number, from: number, to: number, broker = 1): Promise<void> {
     for (let i = from; i < to; i++)
       for (let partition = 0; partition < partitions; partition++) {
-        const { status } = await cluster.post(broker, '/produce', { topic: uniqueName(topic), partition, message: `${partition}/${i}` });
+        const { status } = await cluster.post(broker, '/produce', { topic, partition, message: `${partition}/${i}` });
         expect(status).toBe(200);
       }
   }
@@ -169,17 +157,17 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
     expect(await member.ended).toBe(130);
     const { state, offsets } = await stateOf('typists');
     expect(state).toBe('Empty');
-    expect(offsets).toMatchObject([{ topic: uniqueName('typed'), partition: 0, currentOffset: 1, lag: 0, lagSeconds: 0 }]);
+    expect(offsets).toMatchObject([{ topic: 'typed', partition: 0, currentOffset: 1, lag: 0, lagSeconds: 0 }]);
   });
 
   test('consume --group exits with code 3 when its topic is deleted', async () => {
     await create('deleted', 2);
     const member = consumer('deleted', 'left');
     await member.untilError('to this consumer');
-    expect(await runCommand(['topic', 'delete', uniqueName('deleted'), `--bootstrap-server=${cluster.address(2)}`]).ended).toBe(0);
+    expect(await runCommand(['topic', 'delete', 'deleted', `--bootstrap-server=${cluster.address(2)}`]).ended).toBe(0);
 
     expect(await member.ended).toBe(3);
-    expect(member.errors).toContain(`Topic ${uniqueName('deleted')} was deleted`);
+    expect(member.errors).toContain(`Topic deleted was deleted`);
   });
 
   test('consume --group exits silently and leaves the group when its output pipe is closed', async () => {
@@ -194,7 +182,7 @@ describe('consume --group with three brokers', { timeout: 120_000 }, () => {
   });
 
   async function stateOf(group: string) {
-    const program = runCommand(['group', 'describe', uniqueName(group), '--json', `--bootstrap-server=${cluster.address(3)}`]);
+    const program = runCommand(['group', 'describe', group, '--json', `--bootstrap-server=${cluster.address(3)}`]);
     expect(await program.ended, program.errors).toBe(0);
     return JSON.parse(program.output)[0];
   }

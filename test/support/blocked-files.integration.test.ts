@@ -31,9 +31,9 @@ test('a test file with an endless loop ends the test run, and the message names 
   expect(ended.code).toBe(1);
 });
 
-test('a test may use its whole timeout in each attempt, and then fails with its own error', async () => {
-  const ended = await runTests(`test('waits', { timeout: 1500, retry: 1 }, () => new Promise(() => {}));`);
+test('a test may use its whole timeout, and then fails with its own error', async () => {
+  const ended = await runTests(`test('waits', { timeout: 3000 }, () => new Promise(() => {}));`);
 
-  expect(ended.stderr).toContain('Test timed out in 1500ms');
+  expect(ended.stderr).toContain('Test timed out in 3000ms');
   expect(ended.stderr).not.toContain('blocks its process');
 });

@@ -20,7 +20,7 @@ export class BlockedFiles implements Reporter {
   readonly #endRun: (message: string) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param graceMs how long a file may exceed the longest timeout of its tests, with their retries */
+  /** @param graceMs how long a file may exceed the longest timeout of its tests */
   constructor(graceMs = defaultGraceMs, endRun = endProcess) {
     this.#graceMs = graceMs;
     this.#endRun = endRun;
@@ -54,16 +54,12 @@ export class BlockedFiles implements Reporter {
 
   #findBlocked(): void {
     for (const { module, progressMs, lastTest } of this.#running.values()) {
-      const timeouts = [...module.children.allTests()].map(({ options }) => (options.timeout ?? 0) * (1 + countRetries(options)));
+      const timeouts = [...module.children.allTests()].map(({ options }) => options.timeout ?? 0);
       if (performance.now() - progressMs < Math.max(0, ...timeouts) + this.#graceMs) continue;
       const position = lastTest === undefined ? 'no test has ended yet' : `the last test that ended was "${lastTest}"`;
       this.#endRun(`${module.relativeModuleId} blocks its process: ${position}. The test run ends, because it would wait forever.`);
     }
   }
-}
-
-function countRetries({ retry }: TestCase['options']): number {
-  return (typeof retry === 'object' ? retry.count : retry) ?? 0;
 }
 
 /** Exits. Vitest's watchdog then kills the processes of the tests. */

@@ -7,7 +7,7 @@ export interface ClusterUnderTest {
   readonly bootstrap: string;
   /** Our broker processes. Undefined for an external cluster. */
   readonly brokers: BrokerProcesses | undefined;
-  /** @returns the name of the topic. It has a suffix if the name may be taken, for example by the first attempt of a retried test */
+  /** @returns the name of the topic. It has a suffix if the name may be taken */
   createTopic(name: string, partitions: number): Promise<string>;
   stop(): Promise<void>;
 }

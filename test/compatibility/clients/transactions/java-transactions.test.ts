@@ -141,8 +141,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined)("transactions with Apache Ka
 
   test('a transactional Java producer loses and duplicates no record while leaders and coordinators are killed (T1, T2)', {
     timeout: 180_000,
-  }, async ({ task }) => {
-    const topic = `killed-${task.result?.retryCount ?? 0}`;
+  }, async () => {
+    const topic = 'killed';
     await tool('topics', '--create', '--topic', topic, '--partitions', '3');
     const records = 12_000;
 
