@@ -5,6 +5,7 @@ import { configDefaults, defineConfig, type TestProjectInlineConfiguration } fro
 import { BlockedFiles } from './test/support/blocked-files.ts';
 import { CiNotes } from './test/support/ci-notes-reporter.ts';
 import { ownNetworkPool } from './test/support/own-network-pool.ts';
+import { Progress } from './test/support/progress-reporter.ts';
 
 const withProcesses = { globalSetup: 'packaging/test-program.ts' };
 
@@ -130,6 +131,10 @@ function withPatterns({ files, folders = [], ...options }: Project, index: numbe
   return { extends: true, test: { ...options, include: [...folders.map(filesIn), ...bySuffix], exclude } };
 }
 
+/** `npm test` lists only failures, because it has hundreds of files. Other commands list each file with its duration. */
+const [listReporter, ...annotationReporters] = configDefaults.reporters;
+const outputReporters = process.env['npm_lifecycle_event'] === 'test' ? ['minimal', new Progress()] : [listReporter!];
+
 export default defineConfig({
   test: {
     testTimeout: 60_000,
@@ -141,7 +146,7 @@ export default defineConfig({
     maxWorkers: 2,
     // The table of .ci/run shows only the message of an assertion. By default, it has 40 characters of each value.
     chaiConfig: { truncateThreshold: 300 },
-    reporters: [...configDefaults.reporters, new BlockedFiles(), new CiNotes()],
+    reporters: [...outputReporters, ...annotationReporters, new BlockedFiles(), new CiNotes()],
     // With this variable, brokers check their HTTP responses against the schemas of the API.
     // Messages depend on the second one: commands start with `npx` if the user ran the program with npx.
     // Without the third one, bash takes itself for a remote shell, because its input is a socket. It then reads ~/.bashrc.
