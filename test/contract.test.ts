@@ -1,22 +1,8 @@
 /** The only file of `npm test` with real processes and sockets. It must work on Linux, macOS and Windows. */
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
 import { Cluster, type HttpResponse, http, runCommand } from './end-to-end/cluster.ts';
 import { message, metadataOf, offset, ok } from './end-to-end/contract-responses.ts';
-
-test('a broker that starts much later than the others joins the cluster, and returns all earlier topics and messages', async () => {
-  const cluster = await Cluster.plan(3);
-  onTestFinished(() => cluster.destroy());
-  await Promise.all([cluster.startBroker(1), cluster.startBroker(2)]);
-  await cluster.post(1, '/create-topic', { topic: 'early', partitions: 2 });
-  await cluster.post(1, '/produce', { topic: 'early', partition: 1, message: 'before you came' });
-
-  await cluster.startBroker(3);
-  await cluster.untilReady();
-
-  expect(await cluster.get(3, '/list-topics')).toEqual(ok('{"topics":["early"]}'));
-  expect(await cluster.get(3, '/consume?topic=early&partition=1&offset=0')).toEqual(message(0, 'before you came'));
-});
 
 describe.each([1, 2])('a cluster with %i broker(s)', (count) => {
   let cluster: Cluster;
@@ -34,7 +20,24 @@ describe.each([1, 2])('a cluster with %i broker(s)', (count) => {
   });
 });
 
-describe('a cluster of three brokers', () => {
+// This test runs at the same time as the next suite, because its first two brokers only wait for the third one for many seconds.
+test.concurrent('a broker that starts much later than the others joins the cluster, and returns all earlier topics and messages', async ({
+  onTestFinished,
+}) => {
+  const cluster = await Cluster.plan(3);
+  onTestFinished(() => cluster.destroy());
+  await Promise.all([cluster.startBroker(1), cluster.startBroker(2)]);
+  await cluster.post(1, '/create-topic', { topic: 'early', partitions: 2 });
+  await cluster.post(1, '/produce', { topic: 'early', partition: 1, message: 'before you came' });
+
+  await cluster.startBroker(3);
+  await cluster.untilReady();
+
+  expect(await cluster.get(3, '/list-topics')).toEqual(ok('{"topics":["early"]}'));
+  expect(await cluster.get(3, '/consume?topic=early&partition=1&offset=0')).toEqual(message(0, 'before you came'));
+});
+
+describe.concurrent('a cluster of three brokers', () => {
   let cluster: Cluster;
   let firstResponse: HttpResponse;
 
@@ -47,7 +50,7 @@ describe('a cluster of three brokers', () => {
   afterAll(() => cluster.destroy());
 
   // This test is the first one of the cluster, because the others add topics.
-  test('three brokers form one cluster when they start in the order 3, 1, 2', async () => {
+  test('three brokers form one cluster when they start in the order 3, 1, 2', { concurrent: false }, async () => {
     expect(firstResponse).toEqual(ok('{"status":"created"}'));
     for (const id of cluster.ids) {
       expect(await cluster.get(id, '/list-topics')).toEqual(ok('{"topics":["test"]}'));
@@ -73,7 +76,7 @@ describe('a cluster of three brokers', () => {
     for (const id of cluster.ids) expect(cluster.brokers.get(id)!.output).toBe(`Broker ${id} running on :${cluster.port(id)}\n`);
   });
 
-  describe('the HTTP API', () => {
+  describe('the HTTP API', { concurrent: false }, () => {
     beforeAll(async () => {
       await cluster.untilReady();
       await cluster.post(1, '/create-topic', { topic: 'api', partitions: 3 });
@@ -131,7 +134,7 @@ describe('a cluster of three brokers', () => {
     });
   });
 
-  describe('the interactive producer and consumer', () => {
+  describe('the interactive producer and consumer', { concurrent: false }, () => {
     const programs: Program[] = [];
 
     afterEach(async () => {
