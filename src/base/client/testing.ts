@@ -46,9 +46,11 @@ const maxTickMs = 10;
 
 /**
  * A clock for tests with short timeouts and real sockets or threads. Monotonic time advances only between turns of the event loop, and
- * timers fire in order. So slow code and stalls of the process do not use up a timeout. The clock is never faster than real time.
+ * timers fire in order. So slow code and stalls of the process do not use up a timeout. By default, the clock is never faster than real time.
  */
 export class TickClock extends NodeClock {
+  /** How many times faster than real time the clock may run. Raise it only if the test waits for no socket, thread or import. */
+  speed = 1;
   readonly #timers = new Set<{ at: number; readonly fire: () => void }>();
   /** Starts at a whole number, so that a test can add exactly one timeout. With fractions, `now + 10_000 - now` can be less than 10,000. */
   #nowMs = Math.floor(super.monotonic());
@@ -78,7 +80,7 @@ export class TickClock extends NodeClock {
     const at = Math.min(deadline, this.#nowMs + maxTickMs);
     if (this.#nextTick !== undefined && this.#nextTick.at <= at) return;
     this.#nextTick?.timer.cancel();
-    this.#nextTick = { at, timer: super.after(at - this.#nowMs, () => this.#tick(at)) };
+    this.#nextTick = { at, timer: super.after((at - this.#nowMs) / this.speed, () => this.#tick(at)) };
   }
 
   #tick(at: number): void {

@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
 import { commitOffsets, deleteOffsets, describeGroup, UnknownOutcomeError } from '#client';
-import { FakeCluster, idOf } from '#client/testing.ts';
+import { FakeCluster, idOf, TickClock } from '#client/testing.ts';
 import { NetworkError } from '#platform';
 import { deleteGroup } from './delete-group.ts';
 
+const createCluster = () => new FakeCluster(Object.assign(new TickClock(), { speed: 10 }));
+
 test('deleteGroup() succeeds if the first response was lost and the retry returns GROUP_ID_NOT_FOUND', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.offsets.set('readers', new Map());
   let attempts = 0;
   cluster.intercept = ({ api }) => {
@@ -22,7 +24,7 @@ test('deleteGroup() succeeds if the first response was lost and the retry return
 });
 
 test('a request for a group is sent again to the new coordinator if the coordinator has moved', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.offsets.set('readers', new Map());
   const errors = ['NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_PROGRESS', 'COORDINATOR_NOT_AVAILABLE'];
   cluster.intercept = ({ api }) =>
@@ -35,7 +37,7 @@ test('a request for a group is sent again to the new coordinator if the coordina
 });
 
 test('deleteGroup() throws UnknownOutcomeError if no coordinator responds', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.intercept = ({ api }) => {
     if (api === 'DeleteGroups') throw new NetworkError('ECONNRESET', 'reset');
   };
@@ -44,7 +46,7 @@ test('deleteGroup() throws UnknownOutcomeError if no coordinator responds', asyn
 });
 
 test('commitOffsets() throws UnknownOutcomeError if the first response was lost and the retry fails', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   let attempts = 0;
   cluster.intercept = ({ api }) => {
@@ -60,7 +62,7 @@ test('commitOffsets() throws UnknownOutcomeError if the first response was lost 
 });
 
 test('deleteOffsets() succeeds if the first response was lost and the group no longer exists', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   let attempts = 0;
   cluster.intercept = ({ api }) => {
     if (api !== 'OffsetDelete') return undefined;
@@ -74,7 +76,7 @@ test('deleteOffsets() succeeds if the first response was lost and the group no l
 });
 
 test('a read-only group request that gets no response fails with NETWORK_EXCEPTION', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.intercept = ({ api }) => {
     if (api === 'ConsumerGroupDescribe') throw new NetworkError('ECONNRESET', 'reset');
   };
@@ -83,7 +85,7 @@ test('a read-only group request that gets no response fails with NETWORK_EXCEPTI
 });
 
 test('commitOffsets() throws UnknownOutcomeError if every attempt fails with COORDINATOR_NOT_AVAILABLE', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.addTopic('orders', 1);
   cluster.intercept = ({ api }) =>
     api === 'OffsetCommit'
@@ -94,7 +96,7 @@ test('commitOffsets() throws UnknownOutcomeError if every attempt fails with COO
 });
 
 test('deleteGroup() fails and lists the members if the group is not empty', async () => {
-  const cluster = new FakeCluster();
+  const cluster = createCluster();
   cluster.members.set('readers', ['alice', 'bob', 'carol', 'dave']);
 
   await expect(deleteGroup(cluster, 'readers')).rejects.toMatchObject({

@@ -7,6 +7,7 @@ import { currentBackend, FakeBackend } from '../testing.ts';
 
 let backend: FakeBackend;
 const clock = new TickClock();
+clock.speed = 10;
 const listener = createHttpListener({
   backend: currentBackend(() => backend),
   clock,

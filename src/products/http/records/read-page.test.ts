@@ -6,12 +6,14 @@ import { MemoryBudget } from '#transport';
 import { createHttpListener, type HttpListener } from '../server/listener.ts';
 import { FakeBackend } from '../testing.ts';
 
+let clock: TickClock;
 let cluster: FakeCluster;
 let backend: FakeBackend;
 let listener: HttpListener;
 
 beforeEach(() => {
-  cluster = new FakeCluster(new TickClock());
+  clock = new TickClock();
+  cluster = new FakeCluster(clock);
   cluster.addTopic('orders', 2);
   backend = new FakeBackend();
   backend.clock = cluster.clock;
@@ -83,6 +85,8 @@ test.each(['', '&header=type:paid'])('a batch with many small records is decoded
 });
 
 test('a page ends early when the memory for HTTP is used up', async () => {
+  // The reader waits 5 s for memory.
+  clock.speed = 10;
   const memory = new MemoryBudget(4 * 1024 * 1024);
   listener = createHttpListener({ backend, memory, clock: backend.clock, log: silentLogger });
   for (let index = 0; index < 50; index++) append(0, ...Array<string>(4).fill('x'.repeat(10_000)));
@@ -187,6 +191,8 @@ describe('GET /v1/topics/{topic}/records', () => {
   });
 
   test('from=newest:N selects the newest records of all partitions, and continues after them', async () => {
+    // Each record needs its own fetch, which takes 5 ms.
+    clock.speed = 10;
     cluster.addTopic('events', 4);
     const write = (timestamp: number) =>
       // Most records are in partition 3, and the last ones of partition 1 are old.
