@@ -70,6 +70,13 @@ class Bench {
     this.directory = await openDirectory(this.world, { config: this.config, ...options });
   }
 
+  /** Copies the files of a stopped bench. That is much cheaper than writing the same log again. */
+  copy(): Bench {
+    const copy = Object.assign(new Bench(), { config: this.config });
+    for (const [file, bytes] of readFiles(this.disk, '/data')) writeFile(copy.world, `/data/${file}`, bytes);
+    return copy;
+  }
+
   remove(pattern: RegExp): void {
     for (const file of readFiles(this.disk, '/data').keys()) if (pattern.test(file)) this.disk.remove(`/data/${file}`);
   }
@@ -116,13 +123,15 @@ describe.each(endings)('after a %s', (ending) => {
       { position: 'last closed', index: -2, isActiveEmpty: false },
       { position: 'last non-empty', index: -2, isActiveEmpty: true },
     ])('a log that has lost its $position segment has a damaged range until it is repaired', async ({ index, isActiveEmpty }) => {
+      const intact = await new Bench().create(kind, { isActiveEmpty });
+      const { logStartOffset, logEndOffset, segments } = intact.log;
+      const expected = await listRecords(intact.log);
+      const copy = Buffer.concat((await readAllBatches(intact.log)).map(({ buffer }) => buffer));
+      const { location, endOffset } = segments.list.at(index)!;
+      await intact.stop(ending);
+
       for (const [loss, lose] of Object.entries(losses)) {
-        const bench = await new Bench().create(kind, { isActiveEmpty });
-        const { logStartOffset, logEndOffset, segments } = bench.log;
-        const expected = await listRecords(bench.log);
-        const copy = Buffer.concat((await readAllBatches(bench.log)).map(({ buffer }) => buffer));
-        const { location, endOffset } = segments.list.at(index)!;
-        await bench.stop(ending);
+        const bench = intact.copy();
         lose(bench, location);
 
         for (const _ of [1, 2]) {
@@ -144,10 +153,12 @@ describe.each(endings)('after a %s', (ending) => {
     });
 
     test('a log reports the loss of its active segment, so that the replica leaves the ISR', async () => {
+      const intact = await new Bench().create(kind);
+      await intact.stop(ending);
+
       for (const [loss, lose] of Object.entries(losses)) {
-        const bench = await new Bench().create(kind);
-        await bench.stop(ending);
-        lose(bench, bench.log.segments.active.location);
+        const bench = intact.copy();
+        lose(bench, intact.log.segments.active.location);
         const reported = recordFindings(bench.world);
 
         await bench.start();
