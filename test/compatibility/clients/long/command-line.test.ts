@@ -232,7 +232,8 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
 
       consumer.signal('SIGINT');
       expect(await consumer.ended).toBe(130);
-      await write('read', [{ partition: 1, value: 'unread', timestamp: Date.now() - 60_000 }]);
+      const timestamp = Date.now() - 60_000;
+      await write('read', [{ partition: 1, value: 'unread', timestamp }]);
       const after = await rowsByOurs('readers');
       expect(after.map(({ lag }) => lag)).toEqual(['0', '1', '0']);
       expect(await rowsByTheirs('readers')).toEqual(after);
@@ -253,7 +254,7 @@ describe.runIf(thirdParty.kafkaTools !== undefined).each(clusters)(
       }
       const [described] = JSON.parse(await succeed('group', 'describe', 'readers', '--json'));
       expect(described.lagSeconds).toBeGreaterThanOrEqual(60);
-      expect(described.lagSeconds).toBeLessThan(90);
+      expect(described.lagSeconds).toBeLessThanOrEqual(Math.ceil((Date.now() - timestamp) / 1000));
     });
 
     test('every option for resetting offsets has the same result in our CLI and in kafka-consumer-groups', async () => {
