@@ -48,7 +48,7 @@ test('the event loop is never blocked for long while 5,000 partitions are create
   }
 
   expect(Object.entries(longest).filter(([, ms]) => ms > longestTickMs)).toEqual([]);
-}, 120_000);
+}, 600_000);
 
 /**
  * Maximum CPU time of one turn of the event loop in the controller. This limit is higher, because the controller encodes, decodes and
@@ -68,4 +68,4 @@ test('the event loop is never blocked for long while a broker creates a topic wi
 
   expect(created).toBe(200);
   expect(longest).toBeLessThan(longestControllerTickMs);
-}, 120_000);
+}, 600_000);

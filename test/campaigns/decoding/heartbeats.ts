@@ -29,6 +29,8 @@ const client = new BrokerClient({
   sasl: plainClient('limited', 'secret'),
 });
 const readMainThreadCpuMs = () => Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8'), 10) / 1e6;
+/** How long this thread has waited for a core. */
+const readOwnDelayMs = () => Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6;
 const member = { groupId, memberId: 'member' };
 
 async function join(): Promise<number> {
@@ -46,9 +48,11 @@ let waits: Waits = { heartbeats: 0, maxCpuMs: 0, maxElapsedMs: 0 };
 let isAsked = false;
 parentPort!.on('message', () => (isAsked = true));
 for (;;) {
-  const [cpuBeforeMs, startedAt] = [readMainThreadCpuMs(), performance.now()];
+  const [delayBeforeMs, cpuBeforeMs, startedAt] = [readOwnDelayMs(), readMainThreadCpuMs(), performance.now()];
   const response = await client.send(address, consumerGroupHeartbeat, { ...member, memberEpoch });
-  waits.maxCpuMs = Math.max(waits.maxCpuMs, readMainThreadCpuMs() - cpuBeforeMs);
+  const cpuMs = readMainThreadCpuMs() - cpuBeforeMs;
+  // Subtract the delay of this thread. The broker works on while the request is not sent yet, or the response is not read yet.
+  waits.maxCpuMs = Math.max(waits.maxCpuMs, cpuMs - (readOwnDelayMs() - delayBeforeMs));
   waits.maxElapsedMs = Math.max(waits.maxElapsedMs, performance.now() - startedAt);
   waits.heartbeats++;
   assert.equal(response.errorCode, 'NONE');

@@ -7,6 +7,7 @@ import { buildRecordBatch } from '#protocol';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { freePorts } from '../../support/ports.ts';
+import { measureSlowdown } from '../../support/slowdown.ts';
 import { until } from '../../support/until.ts';
 import { acls, listenerEnvironment } from '../fuzz/users.ts';
 import type { Member, Waits } from './heartbeats.ts';
@@ -26,6 +27,7 @@ if (values.help || !(durationMs > 0)) {
 }
 
 const connections = 60;
+/** A slower machine gets more, in proportion to the CPU time of a control before and after each workload. */
 const maxCpuMs = 100;
 const maxRecordsPerRequest = 1_000;
 /** The broker may ask a client to retry. Any other error means that a workload does not measure what it should. */
@@ -123,20 +125,23 @@ const failures: string[] = [];
 let epoch = await admin.controllerEpoch();
 const printRow = (name: string, numbers: readonly (string | number)[], rest: string) =>
   console.log(`${name.padEnd(32)}${numbers.map((number) => String(number).padStart(12)).join('')}  ${rest}`);
-printRow('workload', ['max CPU ms', 'max wait ms', 'heartbeats', 'seconds'], 'responses');
+printRow('workload', ['max CPU ms', 'limit', 'max wait ms', 'heartbeats', 'seconds'], 'responses');
 for (const payload of payloads) {
   const selected = ['read', 'decode', 'produce'].filter((action) => new RegExp(values.only).test(`${payload.name} ${action}`));
   if (selected.length === 0) continue;
   const operations = await prepare(payload);
   for (const action of selected) {
     const name = `${payload.name} ${action}`;
+    const slowdownBefore = measureSlowdown();
     await takeWaits();
     const startedAt = performance.now();
     const outcomes = await runLoad(operations[action]!);
     const waits = await takeWaits();
-    const numbers = [waits.maxCpuMs, waits.maxElapsedMs, waits.heartbeats, (performance.now() - startedAt) / 1000].map(Math.round);
+    const seconds = (performance.now() - startedAt) / 1000;
+    const limitMs = Math.round(maxCpuMs * Math.max(slowdownBefore, measureSlowdown()));
+    const numbers = [waits.maxCpuMs, limitMs, waits.maxElapsedMs, waits.heartbeats, seconds].map(Math.round);
     printRow(name, numbers, [...outcomes].map(([outcome, count]) => `${count} ${outcome}`).join(', '));
-    if (waits.maxCpuMs > maxCpuMs) failures.push(`${name}: a heartbeat waited for more than ${maxCpuMs} ms of CPU time`);
+    if (waits.maxCpuMs > limitMs) failures.push(`${name}: a heartbeat waited for more than ${limitMs} ms of CPU time`);
     if (!outcomes.delete('ok')) failures.push(`${name}: no request succeeded`);
     for (const outcome of outcomes.keys()) if (!busyOutcomes.includes(outcome)) failures.push(`${name}: a request failed with ${outcome}`);
     const previousEpoch = epoch;
@@ -145,4 +150,4 @@ for (const payload of payloads) {
 }
 for (const failure of failures) console.error(failure);
 if (failures.length > 0) process.exitCode = 1;
-else console.log(`no election, and no heartbeat waited for more than ${maxCpuMs} ms of CPU time`);
+else console.log('no election, and no heartbeat waited for more CPU time than its limit');
