@@ -12,7 +12,7 @@ const backlogMb = 500;
 interface Load {
   readonly summary: string;
   readonly partitions?: number;
-  sessions(cluster: RemoteCluster, leaders: readonly LedPartitions[]): Promise<Session[]>;
+  sessions(cluster: RemoteCluster, leaders: readonly LedPartitions[], scale: number): Promise<Session[]>;
 }
 
 const small = { inFlight: 1, batches: 1, records: 1 };
@@ -58,10 +58,19 @@ export async function createLoadTopic(bootstrap: string, options: TopicOptions =
   return name;
 }
 
-/** Creates a new topic, and the sessions of a load for that topic. */
-export async function prepareLoad(name: LoadName, bootstrap: string, options: TopicOptions = {}, tls?: TlsListener): Promise<Session[]> {
-  const { partitions = partitionCount }: Load = loads[name];
-  const sessions = await prepareSessions(name, bootstrap, await createLoadTopic(bootstrap, { partitions, ...options }));
+/**
+ * Creates a new topic, and the sessions of a load for that topic.
+ * @param options.scale multiplies the backlog, and the partitions of a load that has many
+ */
+export async function prepareLoad(
+  name: LoadName,
+  bootstrap: string,
+  { scale = 1, ...options }: TopicOptions & { readonly scale?: number } = {},
+  tls?: TlsListener,
+): Promise<Session[]> {
+  const load: Load = loads[name];
+  const partitions = load.partitions === undefined ? partitionCount : Math.ceil(load.partitions * scale);
+  const sessions = await prepareSessions(name, bootstrap, await createLoadTopic(bootstrap, { partitions, ...options }), scale);
   if (name !== 'tls') return sessions;
   if (tls === undefined) throw new Error('the load tls needs a single broker that the benchmark has started');
   return sessions.map((session) => ({ ...session, address: { host: 'localhost', port: tls.port }, ca: tls.ca }));
@@ -73,7 +82,7 @@ export function canImitate(name: LoadName): boolean {
 }
 
 /** Creates the sessions of a load for a topic from {@link createLoadTopic}. */
-export async function prepareSessions(name: LoadName, bootstrap: string, topic: string): Promise<Session[]> {
+export async function prepareSessions(name: LoadName, bootstrap: string, topic: string, scale = 1): Promise<Session[]> {
   const client = newClient();
   try {
     const cluster = new RemoteCluster({ client, clock: new NodeClock(), bootstrap: [firstAddressOf(bootstrap)], retryTimeoutMs: 60_000 });
@@ -84,14 +93,14 @@ export async function prepareSessions(name: LoadName, bootstrap: string, topic: 
       topic,
       partitions: led.map(({ partition }) => partition),
     }));
-    return await loads[name].sessions(cluster, leaders);
+    return await loads[name].sessions(cluster, leaders, scale);
   } finally {
     client.close();
   }
 }
 
-function producers(connections: number, shape: ProducerShape): Load['sessions'] {
-  return (cluster, leaders) =>
+function producers(connections: number, shape: ProducerShape) {
+  return (cluster: RemoteCluster, leaders: readonly LedPartitions[]): Promise<Session[]> =>
     Promise.all(leaders.flatMap((led) => Array.from({ length: connections }, (_, index) => producerSession(cluster, led, shape, index))));
 }
 
@@ -119,9 +128,9 @@ async function tailConsumers(cluster: RemoteCluster, leaders: readonly LedPartit
   return [...consumers(1000, leaders, 'tail'), ...writers];
 }
 
-async function backlogConsumers(cluster: RemoteCluster, leaders: readonly LedPartitions[]): Promise<Session[]> {
+async function backlogConsumers(cluster: RemoteCluster, leaders: readonly LedPartitions[], scale: number): Promise<Session[]> {
   const writers = await producers(4, large)(cluster, leaders);
   const seconds = 0.5;
-  for (let mb = 0; mb < backlogMb; ) mb += (await runLoad(writers, [], seconds)).mbPerSecond * seconds;
+  for (let mb = 0; mb < backlogMb * scale; ) mb += (await runLoad(writers, [], seconds)).mbPerSecond * seconds;
   return consumers(partitionCount, leaders, 'older half');
 }

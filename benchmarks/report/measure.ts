@@ -29,7 +29,7 @@ import { isRising, warmUp } from './warm-up.ts';
 
 export interface Plan {
   readonly rounds: number;
-  /** Multiplies all durations and numbers of records. */
+  /** Multiplies all durations, the numbers of records, and the number of partitions of the load `partitions`. */
   readonly scale: number;
   /** Ends the run before the next measurement. */
   readonly interrupt: AbortSignal;
@@ -134,7 +134,7 @@ async function alternate(runners: Runners, { rounds: count, scale, interrupt }: 
 
 async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeconds: number, plan: Plan): Promise<CaseResult> {
   const prepare = async (cluster: BenchmarkedCluster, configs = {}) => {
-    const sessions = await prepareLoad(load, cluster.bootstrap, { configs }, cluster.tls);
+    const sessions = await prepareLoad(load, cluster.bootstrap, { configs, scale: plan.scale }, cluster.tls);
     return (seconds: number) => runLoad(sessions, cluster.pids, seconds);
   };
   const isDurable = durableLoads.includes(load);
@@ -144,7 +144,7 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeco
     const [runOurs, runKafka] = [await prepare(ours), await prepare(kafka)];
     const runners: Runners = { ours: runOurs, kafka: runKafka };
     if (Object.values<Row>(rows).some((row) => row.name === load && row.limit !== undefined))
-      runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap));
+      runners[limit] = await bare.imitate(await prepareLoad(load, ours.bootstrap, { scale: plan.scale }));
     if (load === 'single') runners.withoutFsync = await prepare(ours, { 'flush.mode': 'os' });
     if (rowsWithFsync.some(({ name }) => name === load)) runners.kafkaWithFsync = await prepare(kafka, { 'flush.messages': '1' });
     if (load === 'single') runners.disk = measureSyncedOverwrite;
