@@ -16,9 +16,10 @@ import type { ThreadMessage, ThreadTasks } from './thread-tasks.ts';
 const niceness = 5;
 const maxNiceness = 19;
 /**
- * Garbage is collected after a search that has processed more than this many bytes. Otherwise, V8 would keep about 100 MB of large buffers.
+ * Garbage is collected after a search that has processed more than this share of its limit, which is lower on a small broker. Otherwise, V8
+ * would keep about 100 MB of large buffers.
  */
-const maxGarbageBytes = 8 * 1024 * 1024;
+const maxGarbageShare = 0.5;
 /**
  * Number of messages that this thread handles before it lowers its priority. Starting at normal priority makes the first matches appear
  * sooner.
@@ -34,7 +35,7 @@ parentPort!.on('message', async ({ kind, task }: ThreadMessage) => {
   const outcome = await (kind === 'search' ? search(task) : workOnPayload(task));
   const { user, system } = process.threadCpuUsage(before);
   parentPort!.postMessage({ ...outcome, busyMs: (user + system) / 1000 });
-  if ('bytes' in outcome && outcome.bytes > maxGarbageBytes) collectGarbage();
+  if (kind === 'search' && 'bytes' in outcome && outcome.bytes > task.maxBytes * maxGarbageShare) collectGarbage();
 });
 
 async function search(task: BatchSearch): Promise<ThreadTasks['search']['outcome']> {
