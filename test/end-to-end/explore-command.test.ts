@@ -10,8 +10,11 @@ test('explore replays the run that KAFKA_FAULT specifies, and reports how a reco
   expect(result.stdout).toMatch(/^The service passes without faults, but fails if a write fails:\n/);
   expect(result.stdout).toContain('  > the next write to invoices fails, and so do its retries\n');
   expect(result.stdout).toContain('    relay commits offset 3 of orders-0\n');
-  expect(result.stdout).toContain('  invoices lacks: "bob: invoice for milk"\nThe input was committed, but its output was never written.');
-  expect(result.stdout).toMatch(/\nRepeat this run: KAFKA_FAULT='failed-write:invoices#2'\n$/);
+  expect(result.stdout).toContain('  invoices lacks: "bob: invoice for milk"\n');
+  expect(result.stdout).toContain('\nThe input was committed, but its output was never written.');
+  expect(result.stdout).toMatch(
+    /\nRepeat this run: KAFKA_FAULT='failed-write:invoices#2'\nThe last errors of the service:\n.*unexpected error/,
+  );
 });
 
 test('explore shows the last output of a service that exits at once', async () => {

@@ -4,15 +4,15 @@ import json
 import os
 import ssl
 import sys
-import threading
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing
 from dataclasses import replace
 from http.client import HTTPConnection, HTTPSConnection
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, Union
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar, Union, cast
 from urllib.parse import quote
 
+from ._database import wrap_database
 from ._errors import ClusterError, timeout_error
 from ._program import ClusterProcess
 from ._records import Position, Record, decode_record, encode, encode_value, names_schema
@@ -31,6 +31,18 @@ Schemas = Mapping[str, Union[_Schema, Sequence[_Schema]]]
 _HTTP_TIMEOUT_SECONDS = 60
 _MAX_WAIT_MS = 10_000
 _TOPIC_POLL_SECONDS = 0.01
+_WORDING = {
+    "subject": "test",
+    "judge": "its own assertions",
+    "start": "kafka.start()",
+    "input": "kafka.produce()",
+    "database": "kafka.database() or kafka.proxy()",
+    "include": 'include=["KIND"] to the marker',
+    "repeatAdvice": "Create all its state in the test or in function fixtures, and use waits instead of pauses.",
+}
+"""The words of Python, for the reports of `kafka_explore`."""
+
+_Store = TypeVar("_Store")
 
 
 class ClusterOptions(TypedDict, total=False):
@@ -95,7 +107,8 @@ class KafkaCluster:
         The service stops with the test. With the marker `kafka_explore`, some faults restart it from another thread.
         """
         if service is not None:
-            return self._start_service(service)
+            self._services.add(service)
+            return self
         if self._process is not None:
             raise ClusterError("The cluster is already running.")
         self._process = ClusterProcess()
@@ -280,6 +293,26 @@ class KafkaCluster:
         removal.callback(process.call, "removeFault", injection=injection)
         return removal
 
+    def database(self, store: _Store, *, error: Callable[[], BaseException] | None = None) -> _Store:
+        """Wraps an object that stands for the service's database, such as a dict. Give the result to the service.
+
+        During the fault "database-outage" of `kafka_explore`, its calls raise ConnectionError, or `error()`.
+        Calls from the test's own thread never fail. Without that marker, this returns `store` itself.
+        """
+        if not self._is_explored:
+            return store
+        process = self._running()
+        process.call("addDatabase")
+        return cast(_Store, wrap_database(store, lambda: bool(process.call("useDatabase")), error))
+
+    def proxy(self, address: str) -> str:
+        """Puts a TCP proxy in front of the service's database server, for the fault "database-outage".
+
+        `address` is `host:port`, or a URL that contains them. Returns it with the host and port of the proxy.
+        The test itself should connect to the server directly. Without the marker `kafka_explore`, nothing changes.
+        """
+        return str(self._running().call("proxy", text=address)) if self._is_explored else address
+
     def report(self) -> str:
         """Explains a failed test: records per topic, groups, and the errors that clients got since the last reset.
 
@@ -309,23 +342,14 @@ class KafkaCluster:
         message = problem.get("detail") or problem.get("error") or f"HTTP status {response.status}: {result}"
         raise ClusterError(message, problem.get("code"))
 
-    def _start_service(self, service: Service) -> Self:
-        is_first = not self._services
-        if self._is_explored:
-            self._services.on_exit = lambda reason: self._running().call("noteCrash", text=reason)
-        self._services.add(service)
-        if self._is_explored and is_first:
-            self._running().call("addService")
-            threading.Thread(target=self._services.obey, args=(self._running(),), daemon=True).start()
-        return self
-
     def _stop_services(self) -> None:
         services, self._services = self._services, Services()
         services.stop()
 
     def _begin_run(self, options: Mapping[str, object] | None) -> None:
         """Begins a run of `kafka_explore`. The first one has the options."""
-        self._running().call("beginRun", explore=options)
+        self._running().call("beginRun", explore=options, wording=_WORDING)
+        self._services = Services(self._running())
         self._is_explored = True
 
     def _end_run(self, error: object) -> Any:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import logging
+import sys
 import threading
 import time
-import warnings
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from typing import Any, Literal
@@ -16,6 +17,28 @@ from ._errors import ClusterError
 from ._services import describe_error
 
 exploration_key: pytest.StashKey[Exploration] = pytest.StashKey()
+
+
+class _LoggedErrors(logging.Handler):
+    def __init__(self) -> None:
+        super().__init__(logging.ERROR)
+        self.texts: list[str] = []
+
+    def emit(self, record: logging.LogRecord) -> None:
+        # The logging module reports a malformed message itself.
+        with suppress(Exception):
+            self.texts.append(self.format(record))
+
+
+def _peek_at_output(item: pytest.Item) -> str:
+    """Returns what pytest has captured in this run, also from child processes. Empty with `pytest -s`."""
+    capturing = item.config.pluginmanager.getplugin("capturemanager")
+    if capturing is None or not capturing.is_globally_capturing():
+        return ""
+    out, err = capturing.read_global_capture()
+    sys.stdout.write(out)
+    sys.stderr.write(err)
+    return f"{out}\n{err}"
 
 
 class Exploration:
@@ -90,6 +113,7 @@ class Exploration:
         assert self.cluster is not None
         cluster, previous_hook = self.cluster, threading.excepthook
         failure: BaseException | None = None
+        errors = _LoggedErrors()
 
         def tell(crash: threading.ExceptHookArgs) -> None:
             error = describe_error(crash.exc_value or crash.exc_type())["message"].partition("\n")[0]
@@ -98,12 +122,17 @@ class Exploration:
         def run_test() -> None:
             nonlocal failure
             threading.excepthook = tell
+            logging.root.addHandler(errors)
             try:
                 type(self._item).runtest(self._item)
             except (Exception, pytest.fail.Exception) as error:
                 failure = error
             finally:
                 threading.excepthook = previous_hook
+                logging.root.removeHandler(errors)
+            cluster._running().call("log", text=_peek_at_output(self._item))
+            for text in errors.texts:
+                cluster._running().call("log", text=text, isError=True)
             self._end_run(failure)
 
         # Within the hook, pytest captures the output of the services until they have stopped.
@@ -127,7 +156,5 @@ class Exploration:
             self._has_next_run = result is None
             if result is not None:
                 self._summary = result["summary"]
-                if not result["survived"]:
-                    warnings.warn(self._summary, stacklevel=1)
             return
         pytest.fail(story, pytrace=False)

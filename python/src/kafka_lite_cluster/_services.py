@@ -20,55 +20,72 @@ _STOP_SECONDS = 15
 
 
 class Services:
-    def __init__(self) -> None:
+    def __init__(self, explorer: ClusterProcess | None = None) -> None:
+        """With `explorer`, that process decides when the services stop and start."""
+        self._explorer = explorer
         self._services: list[Service] = []
-        self._running = ExitStack()
-        self._lock = threading.RLock()
-        self.on_exit: Callable[[str], object] = lambda reason: None
-        """Called when a process ends by itself."""
-
-    def __bool__(self) -> bool:
-        return bool(self._services)
+        self._running: dict[int, tuple[ExitStack, object]] = {}
+        """By instance: how to stop it, and what its start has returned."""
 
     def add(self, service: Service) -> None:
         if not callable(service) or hasattr(service, "__enter__") or hasattr(service, "__aenter__"):
             raise TypeError("start() needs a function, so that it can restart the service: start(lambda: billing(...))")
-        with self._lock:
-            self._start(service)
-            self._services.append(service)
+        self._services.append(service)
+        if self._explorer is None:
+            self._start(service, len(self._services))
+            return
+        if len(self._services) == 1:
+            threading.Thread(target=self._obey, args=(self._explorer,), daemon=True).start()
+        self._carry_out(self._explorer, self._explorer.call("addService"))
 
     def stop(self) -> None:
-        """Stops all services, the last one first. Does not wait for another thread that is stopping them."""
-        running, self._running = self._running, ExitStack()
-        running.close()
+        """Stops all services, the last one first. Does not wait for another thread that is stopping one."""
+        running, self._running = self._running, {}
+        with ExitStack() as stopping:
+            for stack, _ in running.values():
+                stopping.push(stack)
 
-    def obey(self, process: ClusterProcess) -> None:
+    def _obey(self, explorer: ClusterProcess) -> None:
         """Stops and starts the services as the explorer says, until its run ends. The test's thread is in a wait."""
-        error = None
         with suppress(ClusterError):
-            while (action := process.call("nextServiceAction", error=error)) != "end":
-                try:
-                    with self._lock:
-                        for service in self._services if action == "start" else []:
-                            self._start(service)
-                        if action == "stop":
-                            self.stop()
-                    error = None
-                except BaseException as failure:
-                    error = describe_error(failure)
+            while (action := explorer.call("nextServiceAction"))["type"] != "end":
+                # The explorer gets the error.
+                with suppress(BaseException):
+                    self._carry_out(explorer, action)
 
-    def _start(self, service: Service) -> None:
-        started = service()
+    def _carry_out(self, explorer: ClusterProcess, action: dict[str, Any]) -> None:
+        instance, started = action["instance"], None
+        try:
+            if action["type"] == "start":
+                started = self._start(self._services[action["service"]], instance)
+            elif instance in self._running:
+                stack, started = self._running.pop(instance)
+                if action["type"] == "kill" and isinstance(started, subprocess.Popen):
+                    started.kill()
+                stack.close()
+        except BaseException as error:
+            explorer.call("finishAction", instance=instance, error=describe_error(error))
+            raise
+        explorer.call("finishAction", instance=instance, canBeKilled=isinstance(started, subprocess.Popen))
+
+    def _start(self, service: Service, instance: int) -> object:
+        def note_exit(reason: str) -> None:
+            if self._explorer is not None:
+                self._explorer.call("noteExit", instance=instance, text=reason)
+
+        started, stack = service(), ExitStack()
         if isinstance(started, subprocess.Popen):
-            self._running.enter_context(_supervised(started, self.on_exit))
+            stack.enter_context(_supervised(started, note_exit))
         elif isinstance(started, AbstractContextManager):
-            self._running.enter_context(started)
+            stack.enter_context(started)
         elif isinstance(started, AbstractAsyncContextManager):
-            self._running.enter_context(_in_own_loop(started))
+            stack.enter_context(_in_own_loop(started))
         elif callable(started):
-            self._running.callback(started)
+            stack.callback(started)
         else:
             raise TypeError(f"A service must return a context manager, a Popen or a stop function, not {started!r}.")
+        self._running[instance] = stack, started
+        return started
 
 
 def describe_error(error: BaseException) -> dict[str, str]:

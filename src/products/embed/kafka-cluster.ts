@@ -8,7 +8,7 @@ import { BrokerHandle } from './broker-handle.ts';
 import { hasShapeOf, restoreConfigs } from './emptied-topics.ts';
 import { untilAllMarkersWritten } from './ending-transactions.ts';
 import type { Exploration, ExploreOptions, ExploreRun } from './explore/api.ts';
-import { Explorer } from './explore/explorer.ts';
+import { Explorer, type Front } from './explore/explorer.ts';
 import type { Fault, Injection } from './fault.ts';
 import type { FaultInjector } from './faults.ts';
 import { moveLeader } from './move-leader.ts';
@@ -29,7 +29,6 @@ import type { TemporaryDirectory } from './temporary-directory.ts';
 import { createTopics, deleteTopics, replaceTopics } from './topics.ts';
 import { WaitFor } from './wait-for.ts';
 import { forgetPendingWaits } from './wait-until.ts';
-import { warn } from './warn.ts';
 
 /** The brokers, clock, faults and data of a cluster, created by {@link startCluster}. */
 export interface ClusterParts extends ResetParts {
@@ -211,10 +210,10 @@ export class KafkaCluster implements AsyncDisposable {
   }
 
   /**
-   * Finds bugs in a service that consumes records. Runs a test without faults, and then once for each fault that a real Kafka cluster may
+   * Finds bugs in a service. Runs a test without faults, and then once for each fault that a real Kafka cluster may
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
    * @returns the faults that the test has survived
-   * @throws ExploreError if a bug is found. The error describes each bug step by step
+   * @throws ExploreError if a bug is found, or no fault can be tried. The error describes each bug step by step
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
     const declared = this.#description;
@@ -226,15 +225,15 @@ export class KafkaCluster implements AsyncDisposable {
       { partitions: partitions.length, config: Object.fromEntries(image.configs.of('topic', name)) },
     ]);
     const description = await extendDescription(declared, { topics: Object.fromEntries(topics) }, this.#handles.length);
-    const exploration = await this.createExplorer(options).explore(test, () => this.#resetTo(description));
-    // Warn if no fault was injected. The test then passes, but proves nothing.
-    if (options.onProgress === undefined && exploration.survived.length === 0) warn(undefined, exploration.summary);
-    return exploration;
+    return this.createExplorer(options).explore(
+      (run) => test(run),
+      () => this.#resetTo(description),
+    );
   }
 
-  /** Creates the driver of `explore` for a test that runs in another process. @internal */
-  createExplorer(options: ExploreOptions): Explorer {
-    return new Explorer({ ...this.#parts, producer: this.#producer }, options);
+  /** Creates the driver of `explore` for the command, or for a test that runs in another process. @internal */
+  createExplorer(options: ExploreOptions, front?: Front): Explorer {
+    return new Explorer({ ...this.#parts, producer: this.#producer }, options, front);
   }
 
   /**

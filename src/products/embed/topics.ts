@@ -22,7 +22,11 @@ export async function createTopics(cluster: DirectCluster, topics: readonly Desc
  * connected client could auto-create its topic in between, with the default number of partitions.
  * @throws KafkaError, UnknownOutcomeError
  */
-export async function replaceTopics(cluster: DirectCluster, deleted: readonly string[], topics: readonly DescribedTopic[]): Promise<void> {
+export async function replaceTopics(
+  cluster: DirectCluster,
+  deleted: readonly string[],
+  topics: readonly Parameters<typeof toTopicCreation>[0][],
+): Promise<void> {
   let names = deleted;
   let creations: readonly TopicCreation[] = topics.map(toTopicCreation);
   for (let attempt = 1; attempt <= maxReplaceAttempts; attempt++) {

@@ -163,7 +163,7 @@ export function mergeDescriptions(...all: readonly Partial<Description>[]): Desc
 }
 
 /** Converts a topic to an element of a CreateTopics request, in which -1 selects the default of the cluster. */
-export function toTopicCreation(topic: DescribedTopic): RequestInput<typeof createTopics>['topics'][number] {
+export function toTopicCreation(topic: Omit<DescribedTopic, 'records' | 'place'>): RequestInput<typeof createTopics>['topics'][number] {
   const { name, partitions: numPartitions = -1, replicationFactor = -1 } = topic;
   return { name, numPartitions, replicationFactor, assignments: [], configs: [...topic.configs].map(([name, value]) => ({ name, value })) };
 }

@@ -1,11 +1,7 @@
-import type { ReadRecord } from '#embed';
 import { listFirst } from '#text';
+import { fieldsOf, formatResult, isGeneratedId, isRecentTime, type Result } from './fields.ts';
 
 const maxListed = 3;
-const maxLength = 100;
-
-/** The parts of a record's key and value, by their position. The parts are the fields of JSON, or the words of other text. */
-type Fields = Map<string, string>;
 
 /** The guarantees that a correct service gives for output records with the same key. */
 export interface KeyRules {
@@ -22,122 +18,127 @@ export interface KeyRules {
 }
 
 /**
- * The expected output of one topic, from runs without faults. Comparing two runs shows which fields may vary, such as times and random ids.
+ * The expected content of one topic or of the dump, from runs without faults. Comparing two runs shows which fields may vary, such as times
+ * and random ids.
  */
 export class ExpectedOutput {
-  readonly #topic: string;
-  readonly #records: readonly ReadRecord[];
+  readonly #name: string;
+  readonly #records: readonly Result[];
   readonly #rules: KeyRules;
+  /** The paths of the fields that the user has chosen to ignore. */
+  readonly #ignored: readonly string[];
   readonly #varying = new Set<string>();
 
-  constructor(topic: string, records: readonly ReadRecord[], rules: KeyRules) {
-    this.#topic = topic;
+  constructor(name: string, records: readonly Result[], rules: KeyRules, ignored: readonly string[] = []) {
+    this.#name = name;
     this.#rules = rules;
+    this.#ignored = ignored;
     this.#records = this.#resultsIn(records);
   }
 
-  get count(): number {
-    return this.#records.length;
-  }
-
-  /**
-   * The paths of the fields that comparisons ignore, such as `value.id`. In plain text, a field is a word, and words are numbered from 0.
-   */
+  /** The paths of the fields that vary between runs, such as `value.id`. In plain text, a field is a word, and words are numbered from 0. */
   get varying(): string[] {
     return [...this.#varying];
   }
 
-  isAsLongAs(records: readonly ReadRecord[]): boolean {
-    return this.#resultsIn(records).length >= this.count;
+  hasField(path: string): boolean {
+    return this.#records.some((record) =>
+      fieldsOf(record)
+        .keys()
+        .some((place) => isWithin(place, path)),
+    );
+  }
+
+  isAsLongAs(records: readonly Result[]): boolean {
+    return this.#resultsIn(records).length >= this.#records.length;
   }
 
   /**
    * Learns which fields to ignore. Compares each record of a second run with the most similar expected record. Later comparisons ignore
-   * every field that differs here.
+   * every field that differs here, or that has the current time: two runs may share their second or minute.
    */
-  learnFrom(records: readonly ReadRecord[]): void {
-    const expected = this.#records.map(fieldsOf);
-    for (const fields of this.#resultsIn(records).map(fieldsOf)) {
-      const differences = expected.map((other) =>
-        [...new Set([...fields.keys(), ...other.keys()])].filter((at) => fields.get(at) !== other.get(at)),
-      );
-      for (const place of differences.sort((a, b) => a.length - b.length)[0] ?? []) this.#varying.add(place);
+  learnFrom(records: readonly Result[], now: number): void {
+    for (const record of this.#resultsIn(records)) {
+      for (const place of this.#findDifferences(record, this.#records)) this.#varying.add(place);
+      for (const [place, value] of this.#fieldsOf(record)) if (isRecentTime(value, now)) this.#varying.add(place);
     }
   }
 
-  isCompleteIn(records: readonly ReadRecord[]): boolean {
-    return this.#subtract(this.#records, this.#resultsIn(records)).length === 0;
+  /** Returns a text that is equal for records that differ only in ignored fields. */
+  readonly identify = (record: Result): string => JSON.stringify(this.#fieldsOf(record).sort());
+
+  isCompleteIn(written: readonly Result[]): boolean {
+    return this.#findMismatches(this.#resultsIn(written))[0].length === 0;
   }
 
   /** Compares written records with the expected output. @returns one line for each difference */
-  compare(written: readonly ReadRecord[]): string[] {
+  compare(written: readonly Result[]): string[] {
     const records = this.#resultsIn(written);
-    const describe = (problem: string, some: readonly ReadRecord[]) =>
-      some.length === 0 ? [] : `${this.#topic} ${problem}: ${listFirst(some.map(formatRecord), maxListed)}`;
-    const lines = [
-      describe('lacks', this.#subtract(this.#records, records)),
-      describe('also has', this.#subtract(records, this.#records)),
-    ].flat();
-    if (lines.length > 0) return lines;
-    const orderOf = (all: readonly ReadRecord[], key: string) =>
-      all
-        .filter((record) => record.key === key)
-        .map((record) => this.#textOf(record))
-        .join();
-    const hasStableKeys = ![...this.#varying].some((place) => place.startsWith('key'));
-    const { ordered } = this.#rules;
-    const isOrdered = (key: string) => hasStableKeys && (ordered === 'all' || ordered.has(key));
-    const moved = records.find(({ key }) => key !== null && isOrdered(key) && orderOf(records, key) !== orderOf(this.#records, key));
+    const isSame = subtractBoth(this.#records, records, this.identify).flat().length === 0;
+    if (isSame) return this.#describe('has another order', this.#findReordered(records));
+    const [lacking, extra] = this.#findMismatches(records);
+    const changed = lacking.length > 0 ? this.#findDifferences(lacking[0]!, extra) : [];
     return [
-      describe(
-        'has another order',
-        records.filter(({ key }) => key === moved?.key),
-      ),
-    ].flat();
+      ...this.#describe('lacks', lacking),
+      ...this.#describe('also has', extra),
+      ...(changed.length > 0 && changed.length <= maxListed
+        ? [`They differ in ${changed.join(',')}. If that is no bug, add it to --ignore.`]
+        : []),
+    ];
   }
 
-  #resultsIn(records: readonly ReadRecord[]): readonly ReadRecord[] {
+  /**
+   * Returns the expected records that are missing, and the records that are not expected. Accepts other numbers as ids: a database skips
+   * numbers after a rollback, and Hibernate skips 50 after a restart.
+   */
+  #findMismatches(records: readonly Result[]): [Result[], Result[]] {
+    const fieldsWithoutIds = (record: Result) => this.#fieldsOf(record).filter((field) => !isGeneratedId(...field));
+    return subtractBoth(...subtractBoth(this.#records, records, this.identify), (record) =>
+      JSON.stringify(fieldsWithoutIds(record).sort()),
+    );
+  }
+
+  #describe(problem: string, records: readonly Result[]): string[] {
+    return records.length === 0 ? [] : [`${this.#name} ${problem}: ${listFirst(records.map(formatResult), maxListed)}`];
+  }
+
+  /** Returns the records of a key that are in another order than expected. */
+  #findReordered(records: readonly Result[]): Result[] {
+    const { ordered } = this.#rules;
+    if ([...this.#varying, ...this.#ignored].some((place) => isWithin(place, 'key'))) return [];
+    const ofKey = (all: readonly Result[], key: string | null) => all.filter((record) => record.key === key);
+    const isMoved = (key: string) => ofKey(records, key).map(this.identify).join() !== ofKey(this.#records, key).map(this.identify).join();
+    const moved = records.find(({ key }) => key !== null && (ordered === 'all' || ordered.has(key)) && isMoved(key));
+    return moved === undefined ? [] : ofKey(records, moved.key);
+  }
+
+  /** Returns the fields in which a record differs from the most similar of the others. */
+  #findDifferences(record: Result, others: readonly Result[]): string[] {
+    const own = new Map(this.#fieldsOf(record));
+    const differences = others
+      .map((other) => new Map(this.#fieldsOf(other)))
+      .map((other) => [...new Set([...own.keys(), ...other.keys()])].filter((place) => own.get(place) !== other.get(place)));
+    return differences.sort((a, b) => a.length - b.length)[0] ?? [];
+  }
+
+  #resultsIn(records: readonly Result[]): readonly Result[] {
     if (!this.#rules.isTable) return records;
     const latest = new Map(records.map((record) => [record.keyBytes?.toString('hex') ?? record, record]));
     return [...latest.values()].filter(({ value }) => value !== null);
   }
 
-  #subtract(records: readonly ReadRecord[], others: readonly ReadRecord[]): ReadRecord[] {
-    const remaining = Map.groupBy(others, (record) => this.#textOf(record));
-    return records.filter((record) => remaining.get(this.#textOf(record))?.pop() === undefined);
-  }
-
-  #textOf(record: ReadRecord): string {
-    return JSON.stringify([...fieldsOf(record)].filter(([place]) => !this.#varying.has(place)).sort());
+  #fieldsOf(record: Result): [place: string, value: string][] {
+    const ignored = [...this.#varying, ...this.#ignored];
+    return [...fieldsOf(record)].filter(([place]) => !ignored.some((path) => isWithin(place, path)));
   }
 }
 
-function fieldsOf(record: ReadRecord): Fields {
-  const fields: Fields = new Map();
-  const add = (place: string, value: unknown): void => {
-    if (typeof value === 'object' && value !== null) for (const [name, inner] of Object.entries(value)) add(`${place}.${name}`, inner);
-    else fields.set(place, JSON.stringify(value));
-  };
-  for (const [part, text, bytes] of [
-    ['key', record.key, record.keyBytes],
-    ['value', record.value, record.valueBytes],
-  ] as const) {
-    // Compare binary data as one hex string. It has no words, and decoding it as UTF-8 could turn different bytes into the same text.
-    if (text === null || /[\0\uFFFD]/.test(text)) add(part, bytes?.toString('hex') ?? null);
-    else add(part, parseStructure(text) ?? text.split(/[\s,;|=]+/));
-  }
-  return fields;
+function isWithin(place: string, path: string): boolean {
+  return place === path || place.startsWith(`${path}.`);
 }
 
-function parseStructure(text: string): object | undefined {
-  try {
-    return /^\s*[{[]/.test(text) ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function formatRecord({ key, value }: ReadRecord): string {
-  const text = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
-  return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text;
+/** Returns the records that only `a` has, and those that only `b` has. Repeats count. */
+function subtractBoth(a: readonly Result[], b: readonly Result[], identify: (record: Result) => string): [Result[], Result[]] {
+  const remaining = Map.groupBy(b, identify);
+  return [a.filter((record) => remaining.get(identify(record))?.shift() === undefined), [...remaining.values()].flat()];
 }

@@ -1,41 +1,38 @@
 import { tmpdir } from 'node:os';
-import { isSystemTopic } from '#admin';
-import { nameOf } from '#client';
 import { clientEnvironment } from '#container';
-import {
-  type Exploration,
-  ExploreError,
-  type ExploreOptions,
-  type KafkaCluster,
-  OptionError,
-  type ReadRecord,
-  startCluster,
-  TimeoutError,
-} from '#embed';
-import { type Clock, ignoreError, nodePlatform } from '#platform';
+import { type Exploration, ExploreError, type ExploreOptions, type KafkaCluster, OptionError, startCluster } from '#embed';
+import { type Address, type Clock, ignoreError, nodePlatform, waitUpTo } from '#platform';
+import { durationExamples, parseDuration } from '#text';
 import { parseInteger, parsePort } from '../addresses.ts';
-import { CliError } from '../cli-error.ts';
+import { CliError, UsageError } from '../cli-error.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
-import { printExplanation, printJson, printNotice } from '../print.ts';
+import { printExplanation, printJson, printNotice, printNotices } from '../print.ts';
 import { onStopSignals } from '../signals.ts';
 import { checkCommand } from '../up/child-command.ts';
-import { ExpectedOutput, type KeyRules } from './expected-output.ts';
-import { ServiceProcess } from './service-process.ts';
+import { OutputTest, type Run } from './output-test.ts';
+import { type ProcessOptions, ServiceProcess } from './service-process.ts';
 
 export interface ExploreFlags {
-  readonly init: string;
+  readonly init?: string;
+  readonly input?: string;
+  readonly database?: string;
+  readonly reset?: string;
+  readonly dump?: string;
+  readonly ignore?: string;
   readonly guarantee: NonNullable<ExploreOptions['guarantee']>;
   readonly skip?: string;
+  readonly include?: string;
   readonly fault?: string;
+  readonly timeout?: string;
+  readonly startTimeout: string;
   readonly count: string;
   readonly port?: string;
   readonly verbose?: boolean;
   readonly json?: boolean;
 }
 
-const startTimeoutMs = 60_000;
-/** Kafka Streams commits every 30 s by default. */
-const commitTimeoutMs = 40_000;
+type Environment = ProcessOptions['environment'];
+
 /** How long a service may take to stop. The value is the default of `docker stop`. */
 const stopGraceMs = 10_000;
 /**
@@ -43,12 +40,22 @@ const stopGraceMs = 10_000;
  * each stop of that service would take the full grace period.
  */
 const shortGraceMs = 200;
-const minOutputTimeoutMs = 10_000;
+/** How long --input, --reset and --dump may take. */
+const commandTimeoutMs = 120_000;
 const shownLines = 10;
 
+const wording = {
+  subject: 'service',
+  start: 'a command',
+  input: '--init',
+  database: '--database',
+  include: '--include=KIND',
+  repeatAdvice: 'Reset its database with --reset, or keep its state in KAFKA_STATE_DIR, so that each run starts anew.',
+} as const;
+
 /**
- * `explore -- COMMAND`: tests a service with injected faults. The records of the init file are the input. The output of runs without faults
- * is the expected output.
+ * `explore -- COMMAND`: tests a service with injected faults. The records of the init file are the input. The results of runs without faults
+ * are the expected results.
  */
 export async function runExplore(words: readonly string[], flags: ExploreFlags): Promise<ExitCode> {
   try {
@@ -59,208 +66,191 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   const { clock, disk, random } = nodePlatform();
   const directory = `${tmpdir().replaceAll('\\', '/')}/kafka-lite-explore-${random.uuid()}`;
   const port = flags.port === undefined ? 0 : parsePort('--port', flags.port);
-  const processes: ServiceProcess[] = [];
+  // A service with a database may wait for a lease there, before it sends an event again.
+  const defaultTimeout = (flags.database ?? flags.reset ?? flags.dump ?? flags.input) ? '1m' : '12s';
+  const timeouts = {
+    timeoutMs: parseTimeout('--timeout', flags.timeout ?? defaultTimeout),
+    startTimeoutMs: parseTimeout('--start-timeout', flags.startTimeout),
+  };
+  const programs = new Programs(clock, flags.verbose === true);
   const interruption = Promise.withResolvers<ExitCode>();
   // The service has its own process group, so no signal of the terminal reaches it.
   const handlers = { onFirstSignal: interruption.resolve, onRepeatedSignal: interruption.resolve };
   const removeHandlers = onStopSignals(clock, handlers, ['SIGINT', 'SIGBREAK', 'SIGQUIT', 'SIGTERM', 'SIGHUP']);
   let cluster: KafkaCluster | undefined;
-  let isOver = false;
   const explore = async (started: KafkaCluster) => {
-    const test = new OutputTest(started, await takeInputs(started, flags.init), clock);
+    const { inputs, reset } = await takeInputs(started, flags);
+    const commandOf = (flag: 'input' | 'reset' | 'dump') =>
+      flags[flag] === undefined ? undefined : () => programs.runCommand(`--${flag}`, flags[flag]!);
+    const test = new OutputTest(started, clock, {
+      inputs,
+      input: commandOf('input'),
+      dump: commandOf('dump'),
+      ignored: split(flags.ignore),
+      ...timeouts,
+    });
+    const explorer = started.createExplorer(toOptions(flags), {
+      identify: test.identify,
+      wording: {
+        ...wording,
+        get judge() {
+          return test.judge;
+        },
+      },
+    });
+    const proxied = flags.database === undefined ? undefined : await explorer.database.proxy(flags.database);
     const addresses = clientEnvironment({ servers: started.bootstrap, oneServer: started.brokers[0]!, url: started.httpUrl });
-    return started.explore(
-      async (run) => {
-        if (processes.length === 0) printNotice('Running the service twice without faults.');
-        const environment = { ...addresses, KAFKA_STATE_DIR: `${directory}/${processes.length}` };
-        disk.makeDirectory(environment.KAFKA_STATE_DIR);
-        await run.start(() => {
-          if (isOver) throw new Error('interrupted');
-          const ignoresSigterm = processes[0]?.hasIgnoredSigterm;
-          if (ignoresSigterm && processes.length === 1)
-            printNotice(`The service has not ended ${stopGraceMs / 1000} s after SIGTERM, so each stop kills it.`);
-          const graceMs = ignoresSigterm ? shortGraceMs : stopGraceMs;
-          processes.push(new ServiceProcess(words, { clock, environment, graceMs, isVerbose: flags.verbose === true }));
-          return processes.at(-1)!;
-        });
-        await test.run(run.fault !== undefined);
-      },
-      {
-        guarantee: flags.guarantee,
-        ...(flags.fault !== undefined && { fault: flags.fault }),
-        skip: (flags.skip?.split(',') ?? []) as NonNullable<ExploreOptions['skip']>,
-        onProgress: ({ fault, done, total }) => printNotice(`${done + 1}/${total} ${fault}`),
-      },
-    );
+    let runs = 0;
+    const prepareRun = async () => {
+      const KAFKA_STATE_DIR = `${directory}/${runs++}`;
+      disk.makeDirectory(KAFKA_STATE_DIR);
+      programs.environment = { ...addresses, KAFKA_STATE_DIR, ...(proxied && describeDatabase(flags.database!, proxied.server)) };
+      await reset();
+      await commandOf('reset')?.().catch(({ message }) => Promise.reject(new ExploreError(message)));
+    };
+    printNotice('Running the service twice without faults.');
+    await prepareRun();
+    const { summary, ...lists } = await explorer.explore(async ({ start }, run) => {
+      await start(() => programs.startService(words, run, proxied && describeDatabase(proxied.text, proxied.proxy)));
+      await test.run(run);
+    }, prepareRun);
+    return { ...lists, summary: [summary, ...test.blindSpots].join('\n') };
   };
   try {
-    cluster = await startCluster({ init: flags.init, brokers: parseInteger(flags.count) ?? (flags.count as never), port });
+    cluster = await startCluster({
+      ...(flags.init !== undefined && { init: flags.init }),
+      brokers: parseInteger(flags.count) ?? (flags.count as never),
+      port,
+    });
     const result = await Promise.race([explore(cluster), interruption.promise]);
     return typeof result === 'number' ? result : printResult(result, flags);
   } catch (error) {
     if (error instanceof OptionError) throw new CliError(nameFlag(error.message), exitCodes.usage);
     if (!(error instanceof ExploreError)) throw error;
-    const output = error.faults.length > 0 || flags.verbose ? [] : (processes.at(-1)?.tail(shownLines) ?? []);
-    const message = [
-      nameService(error.message),
-      ...(output.length === 0 ? [] : ['The last output of the service:', ...output.map((line) => `  ${line}`)]),
-    ].join('\n');
+    const output = error.faults.length > 0 || error.cause === undefined || flags.verbose ? [] : programs.lastOutput;
+    const message = [error.message, ...(output.length === 0 ? [] : ['The last output of the service:', ...output.map(indent)])].join('\n');
     if (flags.json) printJson({ passed: false, faults: error.faults, message });
     else printExplanation(`${message}\n`);
     return exitCodes.failed;
   } finally {
-    isOver = true;
-    await Promise.all(processes.map((each) => each.kill()));
+    await programs.close();
     await cluster?.close();
     await disk.removeInBackground(directory).catch(ignoreError);
     removeHandlers();
   }
 }
 
+/** The processes that the command starts: the service, and the user's shell commands. */
+class Programs {
+  /** The variables of the current run. */
+  environment: Environment = {};
+  readonly #clock: Clock;
+  readonly #isVerbose: boolean;
+  readonly #services: ServiceProcess[] = [];
+  readonly #commands = new Set<ServiceProcess>();
+  #isClosed = false;
+
+  constructor(clock: Clock, isVerbose: boolean) {
+    this.#clock = clock;
+    this.#isVerbose = isVerbose;
+  }
+
+  get lastOutput(): string[] {
+    return this.#services.at(-1)?.tail(shownLines) ?? [];
+  }
+
+  startService(words: readonly string[], run: Run, variables: Environment = {}): ServiceProcess {
+    const ignoresSigterm = this.#services[0]?.hasIgnoredSigterm;
+    if (ignoresSigterm && this.#services.length === 1)
+      printNotice(`The service has not ended ${stopGraceMs / 1000} s after SIGTERM, so each stop kills it.`);
+    const KAFKA_INSTANCE = String(this.#services.filter(({ hasEnded }) => !hasEnded).length + 1);
+    const service = this.#start(words, {
+      environment: { ...this.environment, ...variables, KAFKA_INSTANCE },
+      graceMs: ignoresSigterm ? shortGraceMs : stopGraceMs,
+      onLine: (line) => {
+        run.story.log(line);
+        if (this.#isVerbose) printNotices(`${line}\n`);
+      },
+    });
+    this.#services.push(service);
+    return service;
+  }
+
+  /** Runs a shell command. @returns the lines of its stdout that are not empty. @throws with its last output, if it fails */
+  async runCommand(flag: string, command: string): Promise<string[]> {
+    const lines: string[] = [];
+    const onLine = (line: string, stream: string) => stream === 'stdout' && line.trim() !== '' && lines.push(line);
+    const child = this.#start([command], { environment: this.environment, graceMs: 0, usesShell: true, onLine });
+    this.#commands.add(child);
+    await waitUpTo(this.#clock, commandTimeoutMs, child.exited);
+    const reason = child.hasEnded ? await child.exited : `it has not ended after ${commandTimeoutMs / 1000} s`;
+    await child.kill();
+    this.#commands.delete(child);
+    if (child.hasSucceeded) return lines;
+    throw new Error([`The command of ${flag} has failed: ${reason}.`, ...child.tail(shownLines).map(indent)].join('\n'));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#services, ...this.#commands].map((each) => each.kill()));
+  }
+
+  #start(words: readonly string[], options: Omit<ProcessOptions, 'clock'>): ServiceProcess {
+    if (this.#isClosed) throw new Error('interrupted');
+    return new ServiceProcess(words, { ...options, clock: this.#clock });
+  }
+}
+
+function toOptions({ guarantee, fault, skip, include }: ExploreFlags): ExploreOptions {
+  return {
+    guarantee,
+    ...(fault !== undefined && { fault }),
+    skip: split(skip) as NonNullable<ExploreOptions['skip']>,
+    include: split(include) as NonNullable<ExploreOptions['include']>,
+    onProgress: ({ fault, done, total }) => printNotice(`${done + 1}/${total} ${fault}`),
+  };
+}
+
+function describeDatabase(url: string, { host, port }: Address): Environment {
+  return { DATABASE_URL: url, DATABASE_HOST: host, DATABASE_PORT: String(port) };
+}
+
+function parseTimeout(flag: string, text: string): number {
+  const ms = parseDuration(text);
+  if (!ms) throw new UsageError(flag, text, 'not a duration above 0', `Examples: ${durationExamples}`);
+  return ms;
+}
+
 /** Replaces an option name in an error with its flag. The cluster validates the flags, but its errors use the option names. */
 function nameFlag(message: string): string {
-  const option = /^(?:explore\(\): options\.)?(brokers|port|fault|skip)(?:\[\d+\])?=/;
-  return message.replace(option, (_, name) => `--${name === 'brokers' ? 'count' : name}=`);
+  const option = /^(?:createExplorer\(\): options\.)?(brokers|port|fault|skip|include|address)(?:\[\d+\])?=/;
+  const flags: Record<string, string> = { brokers: 'count', address: 'database' };
+  return message.replace(option, (_, name) => `--${flags[name] ?? name}=`);
 }
 
-/** Replaces "test" with "service" in a message of the explorer, because the user of this command supplies a service, not a test. */
-function nameService(message: string): string {
-  return message
-    .replaceAll(/^The test /gm, 'The service ')
-    .replace(/Create all its state.*/, 'Keep all its state in Kafka or in KAFKA_STATE_DIR, so that each run starts anew.');
-}
-
-/**
- * Prints the result. The service passes only if it has survived at least one fault. If no fault has affected the service, the command
- * fails.
- */
 function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags): ExitCode {
-  const passed = lists.survived.length > 0;
-  if (json) printJson({ passed, ...lists });
-  else printExplanation(`${nameService(summary)}\n`);
-  return passed ? exitCodes.ok : exitCodes.failed;
+  if (json) printJson({ passed: true, ...lists, summary });
+  else printExplanation(`${summary}\n`);
+  return exitCodes.ok;
 }
 
 /**
- * Returns the records of the init file, and removes them from their topics. They are written again later, because a service that starts at
- * the latest offset would miss existing records.
+ * Returns the records of the init file, and a reset that leaves their topics empty. They are written again later, because a service that
+ * starts at the latest offset would miss existing records.
  */
-async function takeInputs(cluster: KafkaCluster, file: string): Promise<Map<string, ReadRecord[]>> {
+async function takeInputs(cluster: KafkaCluster, { init, input }: ExploreFlags) {
   const topics = cluster.declaredTopics.filter(({ records }) => records.length > 0);
-  if (topics.length === 0) throw new CliError(`${file} has no records. Add some to the input topics of the service.`, exitCodes.usage);
+  if (topics.length === 0 && input === undefined)
+    throw new CliError(`${init} has no records. Add some to the input topics of the service, or add --input.`, exitCodes.usage);
   const inputs = await Promise.all(topics.map(async ({ name }) => [name, await cluster.records(name)] as const));
   const emptied = topics.map(({ name, partitions, configs }) => [name, { partitions, config: Object.fromEntries(configs) }]);
-  await cluster.reset({ topics: Object.fromEntries(emptied) });
-  return new Map(inputs);
+  return { inputs: new Map(inputs), reset: () => cluster.reset({ topics: Object.fromEntries(emptied) }) };
 }
 
-/** A generated test for a service that has no test of its own. It learns the expected output from runs without faults. */
-class OutputTest {
-  readonly #cluster: KafkaCluster;
-  readonly #inputs: ReadonlyMap<string, readonly ReadRecord[]>;
-  readonly #expected = new Map<string, ExpectedOutput>();
-  readonly #clock: Clock;
-  #runs = 0;
-  /** True if the service uses state stores of Kafka Streams. The caches of these stores hold back output until the next commit. */
-  #hasStores = false;
-  #timeoutMs = commitTimeoutMs;
-
-  constructor(cluster: KafkaCluster, inputs: ReadonlyMap<string, readonly ReadRecord[]>, clock: Clock) {
-    this.#cluster = cluster;
-    this.#clock = clock;
-    this.#inputs = inputs;
-  }
-
-  async run(hasFault: boolean): Promise<void> {
-    const cluster = this.#cluster;
-    const number = ++this.#runs;
-    const groups = await this.#untilConsuming();
-    // Remember the records that the service writes before it gets any input, such as a status record at startup. They are not results of
-    // the input.
-    const unrelated = this.#findWritten();
-    for (const [topic, records] of this.#inputs) {
-      const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
-        return { key, value, partition, timestamp, headers: Object.fromEntries(headerList.map((header) => [header.key, header.value])) };
-      });
-      await cluster.produce(topic, copies);
-    }
-    if (number === 1) return this.#learn(groups, new Set([...unrelated, ...this.#inputs.keys()]));
-    const problems: string[] = [];
-    const startedAt = this.#clock.monotonic();
-    if (this.#hasStores) await this.#untilCommitted(groups);
-    let hasTimedOut = false;
-    for (const [topic, expected] of this.#expected) {
-      const until = (records: readonly ReadRecord[]) => (hasFault ? expected.isCompleteIn(records) : expected.isAsLongAs(records));
-      const found: ReadRecord[] | undefined = hasTimedOut
-        ? undefined
-        : await cluster.records(topic, { until, timeout: this.#timeoutMs }).catch(ignoreTimeout);
-      hasTimedOut ||= found === undefined;
-      const records = found ?? (await cluster.records(topic).catch(ignoreError)) ?? [];
-      const ignored = expected.varying.length;
-      // Use every run without faults to find the fields that vary between runs. Two runs are not enough, because a coarse timestamp, such
-      // as the minute, may change only later.
-      if (!hasFault) expected.learnFrom(records);
-      if (expected.varying.length > ignored)
-        printNotice(`Ignoring what differs between these runs in ${topic}: ${expected.varying.join(', ')}.`);
-      problems.push(...expected.compare(records));
-    }
-    if (number === 2) this.#timeoutMs = Math.max(minOutputTimeoutMs, Math.ceil(2 * (this.#clock.monotonic() - startedAt)));
-    if (problems.length > 0) throw new (hasTimedOut ? TimeoutError : Error)(problems.join('\n'));
-  }
-
-  /** Waits until the service consumes. @returns the groups of the service */
-  async #untilConsuming(): Promise<string[]> {
-    const cluster = this.#cluster;
-    const topics = [...this.#inputs.keys()];
-    const until = () => cluster.requests({ api: 'Fetch' }).some((fetch) => fetch.topics.some((topic) => topics.includes(topic)));
-    if (!(await cluster.records(topics[0]!, { until, timeout: startTimeoutMs }).catch(ignoreTimeout)))
-      throw new TimeoutError(
-        `The service has not fetched from ${topics.join(' or ')}. It must connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port.`,
-      );
-    const joins = cluster.requests().filter(({ api }) => api === 'JoinGroup' || api.endsWith('GroupHeartbeat'));
-    const groups = [...new Set(joins.map(({ request }) => request['groupId'] as string))];
-    for (const group of groups) await cluster.waitFor.group(group, 'stable', { timeout: startTimeoutMs });
-    return groups;
-  }
-
-  #findWritten(): string[] {
-    return this.#cluster.requests({ api: 'Produce' }).flatMap(({ topics }) => topics);
-  }
-
-  async #untilCommitted(groups: readonly string[]): Promise<void> {
-    await Promise.all(groups.map((group) => this.#cluster.waitFor.lag(group, 0, { timeout: this.#timeoutMs }).catch(ignoreTimeout)));
-  }
-
-  /**
-   * Records the service's output as the expected output. First waits until the service has committed its input offsets, or until a timeout.
-   */
-  async #learn(groups: readonly string[], ignored: ReadonlySet<string>): Promise<void> {
-    const cluster = this.#cluster;
-    await this.#untilCommitted(groups);
-    const isOutput = (topic: string) => !ignored.has(topic) && !isSystemTopic(topic) && !/-(changelog|repartition)$/.test(topic);
-    const findOutputs = () => new Set(this.#findWritten().filter(isOutput));
-    // Also wait for output records, because a service may commit its offsets before it writes its output.
-    const [anyTopic] = this.#inputs.keys();
-    await cluster.records(anyTopic!, { until: () => findOutputs().size > 0 }).catch(ignoreTimeout);
-    await cluster.records(anyTopic!, { until: () => false, timeout: 1_000 }).catch(ignoreTimeout);
-    this.#hasStores = this.#findWritten().some((topic) => topic.endsWith('-changelog'));
-    const ordered = findOrderedKeys([...this.#inputs.values()].flat());
-    for (const topic of findOutputs()) {
-      const policy = cluster.declaredTopics.find(({ name }) => name === topic)?.configs.get('cleanup.policy');
-      const isTable = this.#hasStores || policy?.includes('compact') === true;
-      this.#expected.set(topic, new ExpectedOutput(topic, await cluster.records(topic), { isTable, ordered }));
-    }
-    if ([...this.#expected.values()].every(({ count }) => count === 0))
-      throw new Error('The service has written no record. Without an output topic, explore it in a test, which can check its results.');
-  }
+function split(list: string | undefined): string[] {
+  return list?.split(',') ?? [];
 }
 
-function findOrderedKeys(inputs: readonly ReadRecord[]): KeyRules['ordered'] {
-  const isOnePartition = (records: readonly ReadRecord[]) => new Set(records.map(nameOf)).size === 1;
-  if (isOnePartition(inputs)) return 'all';
-  return new Set([...Map.groupBy(inputs, ({ key }) => key)].filter(([, records]) => isOnePartition(records)).map(([key]) => key));
-}
-
-function ignoreTimeout(error: unknown): undefined {
-  if (!(error instanceof TimeoutError)) throw error;
+function indent(line: string): string {
+  return `  ${line}`;
 }

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { spawn } from 'cross-spawn';
 import type { Service } from '#embed';
 import { type Clock, waitUpTo } from '#platform';
 import { escapeControlCharacters } from '#util';
-import { printNotices } from '../print.ts';
 
 const keptCharacters = 4_000;
 const isWindows = process.platform === 'win32';
@@ -13,7 +13,9 @@ export interface ProcessOptions {
   readonly environment: Readonly<Record<string, string>>;
   /** The time from SIGTERM to SIGKILL. */
   readonly graceMs: number;
-  readonly isVerbose: boolean;
+  /** True to run the first word as a command of the shell. */
+  readonly usesShell?: boolean;
+  onLine(line: string, stream: 'stdout' | 'stderr'): void;
 }
 
 /**
@@ -35,12 +37,13 @@ export class ServiceProcess implements Service {
       // their output.
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
+      shell: options.usesShell === true,
       env: { ...process.env, ...options.environment },
     });
-    for (const stream of [this.#child.stdout!, this.#child.stderr!])
-      stream.setEncoding('utf8').on('data', (text: string) => {
-        this.#output = (this.#output + text).slice(-keptCharacters);
-        if (options.isVerbose) printNotices(text);
+    for (const stream of ['stdout', 'stderr'] as const)
+      createInterface({ input: this.#child[stream]! }).on('line', (line) => {
+        this.#output = `${this.#output}${line}\n`.slice(-keptCharacters);
+        options.onLine(line, stream);
       });
     // Wait until all processes that hold the output pipes have ended. Then kill the rest of the process group, so that no process survives
     // into the next run.
@@ -51,6 +54,14 @@ export class ServiceProcess implements Service {
       if (!isWindows) this.#signal('SIGKILL');
       this.#hasEnded = true;
     });
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  get hasSucceeded(): boolean {
+    return this.#child.exitCode === 0;
   }
 
   /** The last lines that the service has printed. */

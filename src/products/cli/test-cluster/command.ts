@@ -22,7 +22,7 @@ Requests:
   {"command":"removeFault","injection":0}
   {"command":"waitForGroup","group":"billing","state":"stable"}      wait while later requests run; "wait" has the options of waitFor
   {"command":"waitForLag","group":"billing","lag":0}
-  {"command":"beginRun","explore":{}}                                explore a test; also addService, nextServiceAction, produce, records, tell, noteCrash and endRun
+  {"command":"beginRun","explore":{}}                                explore a test, with further requests until endRun
   {"command":"report"}                                               describe the cluster, for a failed test
   {"command":"close"}                                                stop the cluster and exit, without a response
 ${exitCodesHelp({ 0: 'stdin was closed, or the request was close', 3: null, 4: null })}`,

@@ -1,4 +1,5 @@
-import type { Exploration, ExploreOptions, KafkaCluster, ProduceRecord } from '#embed';
+import { PassThrough } from 'node:stream';
+import type { Exploration, ExploreOptions, KafkaCluster, ProduceRecord, Service } from '#embed';
 
 type Explorer = ReturnType<KafkaCluster['createExplorer']>;
 
@@ -8,7 +9,16 @@ export interface RemoteError {
   readonly message: string;
 }
 
-type Action = 'start' | 'stop' | 'end';
+/** What the parent must do with a service. `service` counts the calls of `addService` in this run from 0. Each start has a new `instance`. */
+type Action = { readonly type: 'start' | 'stop' | 'kill'; readonly service: number; readonly instance: number } | { readonly type: 'end' };
+
+/** The parent's report on an action. */
+export interface ActionResult {
+  readonly instance: number;
+  readonly error?: RemoteError | null;
+  /** True if the started instance is a process. */
+  readonly canBeKilled?: boolean;
+}
 
 /**
  * Implements `explore` for a test that runs in the parent process. `explore` runs the test once for each fault. The parent resets the
@@ -17,63 +27,90 @@ type Action = 'start' | 'stop' | 'end';
 export class RemoteExploration {
   readonly #explorer: Explorer;
   #run: ReturnType<Explorer['beginRun']> | undefined;
-  #nextAction = Promise.withResolvers<Action>();
-  #done: PromiseWithResolvers<void> | undefined;
+  #actions = new PassThrough({ objectMode: true });
+  #nextActions = this.#actions[Symbol.asyncIterator]();
+  /** By instance: the action that the parent is carrying out, and the exit of the instance. */
+  readonly #pending = new Map<number, PromiseWithResolvers<ActionResult>>();
+  readonly #exits = new Map<number, PromiseWithResolvers<string>>();
+  #services = 0;
+  #instances = 0;
 
-  constructor(cluster: KafkaCluster, options: ExploreOptions) {
-    this.#explorer = cluster.createExplorer(options);
+  constructor(cluster: KafkaCluster, options: ExploreOptions, front: Parameters<KafkaCluster['createExplorer']>[1]) {
+    this.#explorer = cluster.createExplorer(options, front);
+  }
+
+  get database(): Explorer['database'] {
+    return this.#explorer.database;
   }
 
   beginRun(): void {
     this.#run = this.#explorer.beginRun();
-    this.#nextAction = Promise.withResolvers();
+    this.#actions = new PassThrough({ objectMode: true });
+    this.#nextActions = this.#actions[Symbol.asyncIterator]();
+    this.#services = 0;
   }
 
-  /** Called when the parent process has started its first service. From then on, the parent must keep calling {@link nextAction}. */
-  addService(): Promise<void> {
-    let isFirst = true;
-    return this.#run!.start(async () => {
-      if (!isFirst) await this.#ask('start');
-      isFirst = false;
-      return () => this.#ask('stop');
-    });
+  /**
+   * Adds a service. From then on, the parent must keep calling {@link nextAction}.
+   * @returns the first start. The test carries it out itself, so that it gets the error of a failed start
+   */
+  addService(): Promise<Action> {
+    const first = Promise.withResolvers<Action>();
+    const service = this.#services++;
+    let send = first.resolve;
+    const start = async (): Promise<Service> => {
+      const instance = ++this.#instances;
+      const exit = Promise.withResolvers<string>();
+      const ask = (type: 'start' | 'stop' | 'kill') => {
+        const result = Promise.withResolvers<ActionResult>();
+        this.#pending.set(instance, result);
+        send({ type, service, instance });
+        send = (action) => void this.#actions.write(action);
+        return result.promise;
+      };
+      this.#exits.set(instance, exit);
+      const { canBeKilled } = await ask('start');
+      return { stop: () => ask('stop'), exited: exit.promise, ...(canBeKilled && { kill: () => ask('kill') }) };
+    };
+    this.#run!.supervisor.add(start).catch(first.reject);
+    return first.promise;
   }
 
-  /** Waits until the parent must stop or start all its services. @param error the error of the previous action, if it failed */
-  async nextAction(error: RemoteError | null | undefined): Promise<Action> {
-    if (error) this.#done?.reject(toError(error));
-    else this.#done?.resolve();
-    const action = await this.#nextAction.promise;
-    if (action !== 'end') this.#nextAction = Promise.withResolvers();
-    return action;
+  /** Waits until the parent must start or stop a service, or until the run has ended. */
+  async nextAction(): Promise<Action> {
+    return (await this.#nextActions.next()).value ?? { type: 'end' };
+  }
+
+  finishAction(result: ActionResult): void {
+    if (result.error) this.#pending.get(result.instance)?.reject(toError(result.error));
+    else this.#pending.get(result.instance)?.resolve(result);
+  }
+
+  /** Called when the process of an instance has ended by itself. */
+  noteExit(instance: number, reason: string): void {
+    this.#exits.get(instance)?.resolve(reason);
   }
 
   tell(text: string): void {
-    this.#run?.trace.tell(text);
+    this.#run?.story.tell(text);
   }
 
-  /** Called when a process of a service has ended by itself. */
-  noteCrash(reason: string): void {
-    this.#run?.noteCrash(reason);
+  /** Adds what the services have printed. @param isError true if the first line is known to be an error */
+  log(text: string, isError: boolean): void {
+    this.#run?.story.log(text, isError);
   }
 
   /**
    * Ends the current run of the test.
    * @param error the error of the test, if it failed
    * @returns the result of the exploration, which is undefined if another run follows
-   * @throws ExploreError
+   * @throws ExploreError, OptionError
    */
   async endRun(error: RemoteError | null | undefined): Promise<{ exploration: Exploration | undefined }> {
     const result = await this.#explorer.endRun(this.#run!, error ? { error: toError(error) } : undefined);
     this.#run = undefined;
-    this.#nextAction.resolve('end');
+    this.#actions.end();
     return { exploration: this.#explorer.judge(result) };
-  }
-
-  #ask(action: Action): Promise<void> {
-    this.#done = Promise.withResolvers();
-    this.#nextAction.resolve(action);
-    return this.#done.promise;
   }
 }
 

@@ -11,10 +11,10 @@ import {
 } from '#embed';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
-import { type RemoteError, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
+import { type ActionResult, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
 
 /** A request, read from one line of stdin. The library API validates the values. */
-interface Request {
+interface Request extends ActionResult {
   /** Any value; the response repeats it. With this id, a caller can recognize and skip a late response to an abandoned request. */
   readonly id?: unknown;
   readonly command: string;
@@ -36,8 +36,10 @@ interface Request {
   readonly atLeast: number;
   /** Starts a new exploration. */
   readonly explore?: ExploreOptions | null;
-  readonly error?: RemoteError | null;
+  /** The words of the caller's language, for the reports of a new exploration. */
+  readonly wording?: NonNullable<Parameters<KafkaCluster['createExplorer']>[1]>['wording'];
   readonly text: string;
+  readonly isError?: boolean;
 }
 
 /** The state that is kept between requests, so that later requests can refer to it. */
@@ -63,7 +65,8 @@ const waits = new Map<string, Command>([
     async (cluster, { topic, atLeast, wait }) =>
       toPlaces(await cluster.records(topic, { ...wait, ...(atLeast > 0 && { until: ({ length }) => length >= atLeast }) })),
   ],
-  ['nextServiceAction', (_, { error }, { exploration }) => exploration!.nextAction(error)],
+  ['addService', (_, __, { exploration }) => exploration!.addService()],
+  ['nextServiceAction', (_, __, { exploration }) => exploration!.nextAction()],
   ['endRun', (_, { error }, { exploration }) => exploration!.endRun(error)],
 ]);
 
@@ -80,12 +83,21 @@ const commands = new Map<string, Command>([
   ['report', (cluster) => cluster.report()],
   [
     'beginRun',
-    (cluster, { explore }, state) =>
-      (explore ? (state.exploration = new RemoteExploration(cluster, explore)) : state.exploration!).beginRun(),
+    async (cluster, { explore, wording }, state) => {
+      if (explore) {
+        await state.exploration?.database.close();
+        state.exploration = new RemoteExploration(cluster, explore, { wording });
+      }
+      state.exploration!.beginRun();
+    },
   ],
-  ['addService', (_, __, { exploration }) => exploration!.addService()],
+  ['finishAction', (_, result, { exploration }) => exploration!.finishAction(result)],
+  ['noteExit', (_, { instance, text }, { exploration }) => exploration?.noteExit(instance, text)],
+  ['addDatabase', (_, __, { exploration }) => exploration!.database.add()],
+  ['useDatabase', (_, __, { exploration }) => exploration!.database.use()],
+  ['proxy', async (_, { text }, { exploration }) => (await exploration!.database.proxy(text)).text],
   ['tell', (_, { text }, { exploration }) => exploration?.tell(text)],
-  ['noteCrash', (_, { text }, { exploration }) => exploration?.noteCrash(text)],
+  ['log', (_, { text, isError = false }, { exploration }) => exploration?.log(text, isError)],
   ...waits,
 ]);
 

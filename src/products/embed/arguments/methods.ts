@@ -2,7 +2,8 @@
 
 import { apiNames, errorNames } from '#protocol';
 import { builtInTypeOf, isBytes } from '#util';
-import { type ExploreOptions, faultKinds } from '../explore/api.ts';
+import type { ExploreOptions } from '../explore/api.ts';
+import { faultKinds } from '../explore/faults.ts';
 import type { Fault } from '../fault.ts';
 import { OptionError } from '../option-error.ts';
 import type { RecordsOptions } from '../read-records.ts';
@@ -107,6 +108,10 @@ const exploreOptions = options<ExploreOptions>({
     rule('an array', Array.isArray)(value, name);
     oneOrMore((each, path) => faultKind(String(each).split(':')[0], path))(value, name);
   },
+  include: (value, name) => {
+    rule('an array', Array.isArray)(value, name);
+    oneOrMore(faultKind)(value, name);
+  },
   fault: text,
   onProgress: aFunction,
 });
@@ -131,7 +136,7 @@ export const clusterMethods = {
     broker: { id: broker },
     inject: { fault },
     requests: { filter: optional(options<RequestFilter>(requestFilter)) },
-    createExplorer: { options: exploreOptions },
+    createExplorer: { options: exploreOptions, front: checkedElsewhere },
     now: {},
     ref: {},
     unref: {},

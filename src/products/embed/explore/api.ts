@@ -1,30 +1,37 @@
 /** The public types of {@link KafkaCluster.explore}. */
 
-/** The kinds of fault, in the order in which they are tried. docs/explore.md describes each. */
-export const faultKinds = [
-  'restart',
-  'redelivery',
-  'duplicate',
-  'session-expiry',
-  'failed-write',
-  'retriable-error',
-  'lost-response',
-  'crash',
-  'offset-gaps',
-  'tombstone',
-  'late-partition',
-] as const;
-
-export type FaultKind = (typeof faultKinds)[number];
+/** The kinds of fault. docs/explore.md describes each. */
+export type FaultKind =
+  | 'restart'
+  | 'redelivery'
+  | 'duplicate'
+  | 'session-expiry'
+  | 'downtime'
+  | 'database-outage'
+  | 'failed-write'
+  | 'retriable-error'
+  | 'lost-response'
+  | 'crash'
+  | 'offset-gaps'
+  | 'tombstone'
+  | 'unparsable-record'
+  | 'late-partition'
+  | 'added-partition'
+  | 'second-instance';
 
 export interface ExploreOptions {
   /**
-   * The service's delivery guarantee for its output. With 'at-least-once' (the default), `records` hides identical duplicates. With
-   * 'exactly-once', it shows them.
+   * The service's delivery guarantee for its output. With 'at-least-once' (the default), `records` hides repeats that differ at most
+   * in their times. With 'exactly-once', it shows them.
    */
   readonly guarantee?: 'at-least-once' | 'exactly-once';
   /** The faults to skip: whole kinds, such as 'duplicate', or single faults, such as 'failed-write:invoices#2'. */
   readonly skip?: readonly (FaultKind | `${FaultKind}:${string}`)[];
+  /**
+   * The faults to try that need your consent. 'second-instance' calls the start function while the service still runs. 'unparsable-record'
+   * expects that the service goes on after such a record.
+   */
+  readonly include?: readonly FaultKind[];
   /** Runs only this fault. Default: the variable KAFKA_FAULT, or all faults. */
   readonly fault?: string;
   /** Called before each run that injects a fault. */
@@ -51,6 +58,21 @@ export interface ExploreRun {
    * @param start returns `{ stop }`, or just the function that stops the service
    */
   start(start: () => Service | (() => unknown) | Promise<Service | (() => unknown)>): Promise<void>;
+  /**
+   * Wraps an object that stands for the service's database, such as a Map or a repository. Give the result to the service. During the fault
+   * 'database-outage', its calls and assignments throw, or reject. Calls of the test itself never fail.
+   * @param options.error creates the error, if the service recognizes an outage by its type. Default: an Error with the code ECONNREFUSED
+   */
+  database<Store extends object>(store: Store, options?: { readonly error?: () => unknown }): Store;
+  /**
+   * Puts a TCP proxy in front of the service's database server. During the fault 'database-outage', the proxy closes the connections that
+   * the service uses. The test itself should connect to the server directly.
+   * @param address `host:port`, or a URL that contains them
+   * @returns the same text with the host and port of the proxy, for the service
+   */
+  proxy(address: string): Promise<string>;
+  /** Adds output of a service in another process, as in `child.stderr.on('data', run.log)`. A report shows its last errors. */
+  log(output: string | Uint8Array): void;
 }
 
 /** The result of a test that has passed all runs. */
@@ -63,7 +85,7 @@ export interface Exploration {
   readonly summary: string;
 }
 
-/** Thrown if a fault has made the test fail, or if the test cannot be explored. The message describes what happened, step by step. */
+/** Thrown if a fault has made the test fail, or if no fault could be tried. The message describes what happened, step by step. */
 export class ExploreError extends Error {
   readonly code = 'EXPLORE_FAILED';
   /** One fault for each bug that was found. Empty if the test fails without faults, or could not be explored. */

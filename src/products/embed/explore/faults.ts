@@ -1,338 +1,500 @@
-/** The faults that `explore` injects. Each fault has only effects that a real Kafka cluster or a real restart of the service can have. */
-import type { InterceptedRequest, Outcome } from '#broker';
-import { nameOf, Producer, sendToTransactionCoordinator } from '#client';
-import { ignoreError, sleep } from '#platform';
-import { type ErrorName, KafkaError } from '#protocol';
-import { endTxn } from '#protocol/apis/end-txn.ts';
-import { initProducerId } from '#protocol/apis/init-producer-id.ts';
-import type { ProduceRequest } from '#protocol/apis/produce.ts';
-import { leaderOf } from '../emptied-topics.ts';
-import { untilAllMarkersWritten } from '../ending-transactions.ts';
-import { createErrorResponse } from '../error-response.ts';
-import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
-import type { FaultKind } from './api.ts';
-import { contentOfRecord, restoreOrderAcrossKeys } from './repeats.ts';
-import type { FaultHooks, Stage } from './stage.ts';
-import type { Write } from './trace.ts';
-
 /**
- * How long a producer may retry before its service is restarted. A correct service survives any restart, so this value only affects which
- * bugs are found.
+ * The faults that `explore` injects, in the order in which it tries them. Each has only effects that a real Kafka cluster, a real restart or
+ * a real database can have.
  */
-const retryMs = 1_500;
+import type { InterceptedRequest } from '#broker';
+import { addPartitions, lookUpTopic, nameOf } from '#client';
+import { ignoreError } from '#platform';
+import type { ProduceRequest } from '#protocol/apis/produce.ts';
+import { untilSameMetadata } from '../apply-set-up.ts';
+import type { ProducedRecord } from '../produce-records.ts';
+import type { FaultKind } from './api.ts';
+import { diagnoseRepeat, diagnoseWrite, excuseDeadLetter } from './evidence.ts';
+import type { Input } from './observation.ts';
+import { restoreOrderAcrossKeys } from './repeats.ts';
+import {
+  atInput,
+  autoCommitMs,
+  beforeInput,
+  damage,
+  findWrite,
+  onWrite,
+  playOutage,
+  recreateTopic,
+  reject,
+  restartAndEnd,
+  retryMs,
+  untilRetried,
+  withholdRecords,
+  writeInTransaction,
+} from './scripts.ts';
+import type { FaultDefinition, PlanContext } from './stage.ts';
+import * as targets from './targets.ts';
+import { topicOf, type Write } from './trace.ts';
+
 /**
  * How long writes keep failing after the service was asked to stop. After this time they succeed, so that a handler that retries forever
  * can finish.
  */
 const outageAfterStopMs = 500;
-/** How long to wait for a commit. It is longer than the default interval of automatic commits, 5 s. */
-const autoCommitMs = 5_500;
 /**
  * Extra time for a producer to recover from an aborted transaction. The producer may need a new epoch, and librdkafka backs off for 0.5 s
  * before it asks again.
  */
 const abortMs = 700;
 const maxLateMs = 3_000;
-const refetchMs = 10;
+const deadLetterName = /dead|poison|parking|(\b|_)dl[qt](\b|_)/i;
 
-type CreateFault = (stage: Stage, place: string, at: number) => FaultHooks;
-
-export const faults: Record<FaultKind, CreateFault> = {
-  restart: (stage, topic, number) =>
-    afterInput(stage, topic, number, async () => {
-      await stage.untilIdle();
-      stage.happen('the service is restarted');
-      await stage.restart();
-    }),
-
-  duplicate: (stage, topic, number) =>
-    afterInput(stage, topic, number, async (last) => {
-      stage.happen('the producer retries, and writes the last record again');
-      await stage.write(last);
-    }),
-
-  redelivery(stage, partition, offset) {
-    let state: 'armed' | 'handling' | 'committed' | 'refused' | 'over' = 'armed';
-    const covers = (commit: { partition: string; offset: number }) => commit.partition === partition && commit.offset > offset;
-    return {
-      async deliver(delivery) {
-        if (delivery.partition !== partition || delivery.until <= offset) return undefined;
-        // Keep the record for the new instance. The old one may rejoin its group before it stops, and the result would depend on that race.
-        if (state === 'refused' && delivery.from <= offset) return withholdRecords(stage);
-        if (state !== 'armed') return undefined;
-        state = 'handling';
-        void stage.play(async () => {
-          // Restart the service when it begins to commit, or when it is idle. Do not wait for an auto-commit, because a client with
-          // auto-commit also commits when it stops.
-          await stage.until(() => state !== 'handling' || isQuiet(stage, stage.quietMs), autoCommitMs);
-          await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
-        });
-        return undefined;
-      },
-      commit(commits) {
-        if (state === 'armed' || state === 'over' || !commits.some(covers)) return undefined;
-        return stage.expireSessions(partition);
-      },
-      committed(commits, error) {
-        if (state !== 'handling' || !commits.some(covers)) return;
-        state = error === undefined ? 'committed' : 'refused';
-        // Count the fault as injected only if the commit fails. The commit still succeeds for a consumer without a group, and for an old
-        // transactional client.
-        if (error !== undefined) stage.happen(', because its session has expired');
-      },
-    };
+export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
+  restart: {
+    condition: 'the service is restarted between two records',
+    target: targets.inputs,
+    plan: restarting,
+    inject: (stage, topic, number) =>
+      atInput(stage, topic, number, async ({ write }) => {
+        await write();
+        await stage.progress.untilIdle();
+        stage.story.happen('the service is restarted');
+        await stage.supervisor.restart();
+      }),
+    diagnosis: (evidence) =>
+      evidence.hasRedelivered || evidence.lacksDelivery
+        ? diagnoseRepeat(evidence)
+        : 'Each record was delivered once, so the restart itself has changed the result. A service loses what it keeps in memory. Store that state before the commit, or rebuild it at the start.',
   },
 
-  'session-expiry'(stage, partition, offset) {
-    let isArmed = true;
-    return {
-      async deliver(delivery): Promise<undefined> {
-        if (!isArmed || delivery.partition !== partition || delivery.until <= offset) return;
-        isArmed = false;
-        const expiring = stage.expireSessions(partition);
-        void stage.play(async () => {
-          if (!(await expiring)) return;
-          stage.happen('the session of the consumer expires, as after a long pause');
-          await stage.untilBack();
-        });
-        await expiring.catch(ignoreError);
-      },
-    };
-  },
-
-  'failed-write'(stage, topic, number) {
-    let state: 'armed' | 'failing' | 'over' = 'armed';
-    const failed = new Set<string>();
-    // Let the writes of other records succeed, so that a later commit can skip the failed record. But fail writes to a dead-letter topic,
-    // or the service would save the record there and the fault would test nothing.
-    const isUsual = (write: Write, content: string) =>
-      write.topic === topic || stage.baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
-    const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
-    return {
-      write(writes, received) {
-        const hit = state === 'armed' ? findWrite(writes, topic, number) : state === 'failing' ? writes.find(isAffected) : undefined;
-        if (hit === undefined) return undefined;
-        for (const content of hit.contents) failed.add(content);
-        if (state === 'armed') {
-          state = 'failing';
-          stage.happen(`the next write to ${topic} fails, and so do its retries`);
-          void stage.play(async () => {
-            // Wait for the periodic commit before restarting the service, because the service may not commit when it stops. Without a
-            // commit, the record would be redelivered, and its loss would go unnoticed.
-            if (stage.baseline.trace.committedAt === 0) await stage.until(() => stage.trace.committedAt > 0, autoCommitMs);
-            const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
-            await stage.until(() => isQuiet(stage, 2 * stage.quietMs + recoveryMs), retryMs + recoveryMs);
-            await restartAndEnd(stage, outageAfterStopMs, () => (state = 'over'));
+  redelivery: {
+    condition: 'a commit fails, and another instance gets the records again',
+    target: targets.offsets,
+    plan: restarting,
+    inject(stage, partition, offset) {
+      const { progress, story } = stage;
+      let state: 'armed' | 'handling' | 'committed' | 'refused' | 'over' = 'armed';
+      const covers = (commit: { partition: string; offset: number }) => commit.partition === partition && commit.offset > offset;
+      return {
+        async deliver(delivery) {
+          if (delivery.partition !== partition || delivery.until <= offset) return undefined;
+          // Keep the record for the new instance. The old one may rejoin its group before it stops, and the result would depend on that race.
+          if (state === 'refused' && delivery.from <= offset) return withholdRecords(stage);
+          if (state === 'over' && delivery.from <= offset) story.happen('the service has stopped without a commit');
+          if (state !== 'armed') return undefined;
+          state = 'handling';
+          void progress.play(async () => {
+            // Restart the service when it begins to commit, or when it is idle. Do not wait for an auto-commit, because a client with
+            // auto-commit also commits when it stops.
+            await progress.until(() => state !== 'handling' || progress.isQuiet(), autoCommitMs);
+            await restartAndEnd(stage, autoCommitMs, () => (state = 'over'));
           });
-        }
-        return reject(stage, received, hit.topic, 'UNKNOWN_SERVER_ERROR');
-      },
-    };
-  },
-
-  'retriable-error': (stage, topic, number) =>
-    onWrite(topic, number, (received) => {
-      const error = (received.request as ProduceRequest).acks === -1 ? 'NOT_ENOUGH_REPLICAS' : 'NOT_LEADER_OR_FOLLOWER';
-      stage.happen(`the next write to ${topic} fails once, as when a broker restarts`);
-      void stage.play(() => untilRetried(stage));
-      return reject(stage, received, topic, error);
-    }),
-
-  'lost-response': (stage, topic, number) =>
-    onWrite(topic, number, async (received) => {
-      stage.happen(`the next write to ${topic} succeeds, but its response is lost`);
-      void stage.play(() => untilRetried(stage));
-      await received.serve();
-      // With acks=all, return a timeout error instead of closing the connection. If the cluster has only one broker, a closed connection
-      // makes the client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
-      return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
-    }),
-
-  crash(stage, topic, number) {
-    let killed: Promise<'close'> | undefined;
-    let isOver = false;
-    return {
-      write(writes) {
-        if (isOver || (killed === undefined && findWrite(writes, topic, number) === undefined)) return undefined;
-        if (killed !== undefined) return killed;
-        const { promise, resolve } = Promise.withResolvers<'close'>();
-        const heldAt = stage.trace.now;
-        killed = promise;
-        stage.trace.tell(`the service sends a write to ${topic}, which is slow`);
-        void stage
-          .play(async () => {
-            await stage.until(() => stage.trace.committedAt > heldAt, stage.baseline.commitsPromptly ? 2 * stage.quietMs : autoCommitMs);
-            stage.happen('the service is killed, and the write never arrives');
-            await stage.restart('kill', () => {
-              isOver = true;
-              resolve('close');
-            });
-          })
-          .then(() => resolve('close'));
-        return killed;
-      },
-    };
-  },
-
-  'offset-gaps': (stage, topic) => ({
-    async produce(input) {
-      if (input.topic.name !== topic) return stage.write(input);
-      stage.happen(`the producer of ${topic} uses transactions, whose markers take offsets`);
-      const produced: ProducedRecord[] = [];
-      for (const record of input.records) produced.push(await writeInTransaction(stage, input.topic, record));
-      return produced;
+          return undefined;
+        },
+        commit(commits) {
+          if (state === 'armed' || state === 'over' || !commits.some(covers)) return undefined;
+          return stage.supervisor.expireSessions(partition);
+        },
+        committed(commits, error) {
+          if (state !== 'handling' || !commits.some(covers)) return;
+          state = error === undefined ? 'committed' : 'refused';
+          // Count the fault as injected only if the commit fails. The commit still succeeds for a consumer without a group, and for an old
+          // transactional client.
+          if (error !== undefined) story.happen(', because its session has expired');
+        },
+      };
     },
-  }),
-
-  tombstone(stage, topic) {
-    let reactions = new Set<string>();
-    return {
-      async produce(input, before) {
-        const [first] = input.records;
-        if (input.topic.name === topic && before === 0 && first?.key != null)
-          await stage.play(async () => {
-            const known = stage.trace.writes.length;
-            stage.happen(`a tombstone for the key of the first record arrives in ${topic}`);
-            await stage.write({ ...input, records: [{ ...first, value: null }] });
-            await stage.untilIdle();
-            reactions = new Set(stage.trace.writes.slice(known).flatMap(({ contents }) => contents));
-          });
-        return stage.write(input);
-      },
-      // Hide the extra output records that the injected tombstone has caused. They are no bug, because a correct service may forward the
-      // deletion.
-      show: (records, expected) =>
-        records.filter(
-          (record) => expected.includes(contentOfRecord(record)) || !(record.value === null || reactions.has(contentOfRecord(record))),
-        ),
-    };
+    diagnosis: diagnoseRepeat,
   },
 
-  'late-partition'(stage, partition) {
-    let state: 'armed' | 'withholding' | 'over' = 'armed';
-    const overtaking = new Set<string>();
-    const hasBeenOvertaken = (since: number) => stage.trace.deliveries.slice(since).some((each) => overtaking.has(each.partition));
-    const withhold = async () => {
-      const known = stage.trace.deliveries.length;
-      state = 'withholding';
-      await stage.until(
-        () => (overtaking.size === 0 ? stage.isTestWaiting : hasBeenOvertaken(known)) && isQuiet(stage, stage.quietMs),
-        maxLateMs,
-      );
-      if (hasBeenOvertaken(known)) stage.happen(`the records of ${partition} arrive only now, although they were written first`);
-      state = 'over';
-    };
-    return {
-      produce(input) {
-        for (const record of input.records) {
-          const name = nameOf({ topic: input.topic.name, partition: record.partition });
-          if (state === 'armed' && name === partition) void stage.play(withhold);
-          else if (state === 'withholding' && name !== partition) overtaking.add(name);
-        }
-        return stage.write(input);
+  duplicate: {
+    condition: 'an input record was written twice',
+    target: targets.inputs,
+    // Transactions do not remove duplicates that another producer has written, so exactly once assumes that there are none.
+    plan: ({ places, isExactlyOnce }) => (isExactlyOnce ? [] : places),
+    inject: (stage, topic, number) =>
+      atInput(stage, topic, number, async ({ input, write }) => {
+        await write();
+        stage.story.happen('the producer retries, and writes the last record again');
+        await stage.write(input);
+      }),
+    diagnosis: ({ lacksOutput }) =>
+      lacksOutput
+        ? undefined
+        : "A producer that retries can write a record twice, at two offsets. Recognize a repeat by an id in the record. If your producers never do that, skip the fault 'duplicate'.",
+  },
+
+  'session-expiry': {
+    condition: 'the session of its consumer expires',
+    target: targets.offsets,
+    plan: ({ baseline }) =>
+      targets.some(targets.someOfEach(baseline.trace.deliveries.map(({ partition: place, from: at }) => ({ place, at })))),
+    inject({ baseline, progress, story, supervisor }, partition, offset) {
+      let isArmed = true;
+      return {
+        async deliver(delivery): Promise<undefined> {
+          if (!isArmed || delivery.partition !== partition || delivery.until <= offset) return;
+          isArmed = false;
+          const expiring = supervisor.expireSessions(partition);
+          void progress.play(async () => {
+            const groups = await expiring;
+            if (groups === 0) return;
+            story.happen('the session of the consumer expires, as after a long pause');
+            await progress.untilBack(supervisor.expiredAt, Math.min((await progress.countReaders()) + groups, baseline.readers));
+          });
+          await expiring.catch(ignoreError);
+        },
+      };
+    },
+    diagnosis: diagnoseRepeat,
+  },
+
+  downtime: {
+    condition: 'a record arrives while the service is down',
+    target: targets.inputs,
+    plan: (test) => restarting({ ...test, places: lastInputs(test) }),
+    inject: (stage, topic, number) =>
+      atInput(stage, topic, number, async ({ partition, write }) => {
+        await stage.progress.untilReadyFor(partition);
+        await stage.supervisor.restart('stop', () => {
+          stage.story.happen('input arrives while the service is down');
+          return write();
+        });
+      }),
+    diagnosis: (evidence) =>
+      evidence.lacksDelivery
+        ? "The service has never fetched that record. Commit offsets in a group with a fixed id, and continue from them. If the service needs only live records, skip the fault 'downtime'."
+        : diagnoseRepeat(evidence),
+  },
+
+  'database-outage': {
+    condition: 'the database is unavailable for a moment',
+    target: targets.work,
+    plan(test) {
+      if (test.baseline.database === 'unknown') return `the explorer sees no database: use ${test.wording.database}`;
+      if (test.baseline.database === 'unused') return `the service has not used the database from ${test.wording.database}`;
+      return restarting({ ...test, places: targets.someOfEach(test.places, 2) });
+    },
+    inject(stage, topic, number) {
+      const { baseline, progress } = stage;
+      if (targets.consumedInputs(baseline).length > 0)
+        return atInput(stage, topic, number, async ({ partition, write }) => {
+          await progress.untilReadyFor(partition);
+          await playOutage(stage, write);
+        });
+      return onWrite(topic, number, async (received) => {
+        const { promise: begun, resolve } = Promise.withResolvers<void>();
+        // Hold the write until the test only waits. Otherwise the outage could fail a call of the test to the service.
+        const playing = progress.play(
+          async () => (await progress.until(() => progress.isTestWaiting, retryMs)) && playOutage(stage, resolve),
+        );
+        await Promise.race([begun, playing]);
+        return received.serve();
+      });
+    },
+    excuse: excuseDeadLetter,
+    diagnosis: ({ hasCommitted, hasRedelivered }) =>
+      hasCommitted && !hasRedelivered
+        ? 'The record was committed, although the database has failed. Let such an error through to the client, or retry until the database is back. Commit only after that.'
+        : undefined,
+  },
+
+  'failed-write': {
+    condition: 'a write fails',
+    target: targets.writes,
+    plan: restarting,
+    inject(stage, topic, number) {
+      const { baseline, progress, trace } = stage;
+      let state: 'armed' | 'failing' | 'over' = 'armed';
+      const failed = new Set<string>();
+      // Let the writes of other records succeed, so that a later commit can skip the failed record. But fail writes to a dead-letter topic,
+      // or the service would save the record there and the fault would test nothing.
+      const isUsual = (write: Write, content: string) =>
+        write.topic === topic || baseline.trace.writes.some((usual) => usual.topic === write.topic && usual.contents.includes(content));
+      const isAffected = (write: Write) => write.contents.some((each) => failed.has(each) || !isUsual(write, each));
+      return {
+        write(writes, received) {
+          const hit = state === 'armed' ? findWrite(writes, topic, number) : state === 'failing' ? writes.find(isAffected) : undefined;
+          if (hit === undefined) return undefined;
+          for (const content of hit.contents) failed.add(content);
+          if (state === 'armed') {
+            state = 'failing';
+            stage.story.happen(`the next write to ${topic} fails, and so do its retries`);
+            void progress.play(async () => {
+              // Wait for the periodic commit before restarting the service, because the service may not commit when it stops. Without a
+              // commit, the record would be redelivered, and its loss would go unnoticed.
+              if (baseline.readers > 0 && baseline.trace.committedAt === 0) await progress.until(() => trace.committedAt > 0, autoCommitMs);
+              const recoveryMs = (received.request as ProduceRequest).transactionalId ? abortMs : 0;
+              await progress.until(
+                () => progress.isTestWaiting && progress.isQuiet(2 * progress.quietMs + recoveryMs),
+                retryMs + recoveryMs,
+              );
+              await restartAndEnd(stage, outageAfterStopMs, () => (state = 'over'));
+            });
+          }
+          return reject(stage, received, hit.topic, 'UNKNOWN_SERVER_ERROR');
+        },
+      };
+    },
+    excuse: excuseDeadLetter,
+    diagnosis: diagnoseWrite,
+  },
+
+  'retriable-error': {
+    condition: 'a write fails once with a retriable error',
+    target: targets.writes,
+    plan: restarting,
+    inject: (stage, topic, number) =>
+      onWrite(topic, number, (received) => {
+        const error = (received.request as ProduceRequest).acks === -1 ? 'NOT_ENOUGH_REPLICAS' : 'NOT_LEADER_OR_FOLLOWER';
+        stage.story.happen(`the next write to ${topic} fails once, as when a broker restarts`);
+        void stage.progress.play(() => untilRetried(stage));
+        return reject(stage, received, topic, error);
+      }),
+    excuse: excuseDeadLetter,
+    diagnosis: diagnoseWrite,
+  },
+
+  'lost-response': {
+    condition: 'the response to a write is lost',
+    target: targets.writes,
+    plan: (test) => (test.isExactlyOnce ? restarting(test) : []),
+    inject: (stage, topic, number) =>
+      onWrite(topic, number, async (received) => {
+        stage.story.happen(`the next write to ${topic} succeeds, but its response is lost`);
+        void stage.progress.play(() => untilRetried(stage));
+        await received.serve();
+        // With acks=all, return a timeout error instead of closing the connection. If the cluster has only one broker, a closed connection
+        // makes the client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
+        return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
+      }),
+    diagnosis: (evidence) => diagnoseWrite({ ...evidence, lacksOutput: false }),
+  },
+
+  crash: {
+    condition: 'the service is killed during a write',
+    target: targets.writes,
+    plan: ({ baseline, places }) =>
+      baseline.services === 'killable' ? places.filter(({ place }, index) => place !== places[index - 1]?.place) : [],
+    inject({ baseline, progress, story, supervisor, trace }, topic, number) {
+      let killed: Promise<'close'> | undefined;
+      let isOver = false;
+      return {
+        write(writes) {
+          if (isOver || (killed === undefined && findWrite(writes, topic, number) === undefined)) return undefined;
+          if (killed !== undefined) return killed;
+          const { promise, resolve } = Promise.withResolvers<'close'>();
+          const heldAt = trace.now;
+          const commitMs = baseline.commitsPromptly || baseline.readers === 0 ? 2 * progress.quietMs : autoCommitMs;
+          killed = promise;
+          story.tell(`the service sends a write to ${topic}, which is slow`);
+          void progress
+            .play(async () => {
+              await progress.until(() => trace.committedAt > heldAt, commitMs);
+              await progress.until(() => progress.isTestWaiting, retryMs);
+              story.happen('the service is killed, and the write never arrives');
+              await supervisor.restart('kill', () => {
+                isOver = true;
+                resolve('close');
+              });
+            })
+            .then(() => resolve('close'));
+          return killed;
+        },
+      };
+    },
+    diagnosis: diagnoseWrite,
+  },
+
+  'offset-gaps': {
+    condition: 'the offsets of its input have gaps',
+    target: targets.inputTopics,
+    plan: ({ places }) => places,
+    inject: (stage, topic) => ({
+      async produce(input) {
+        if (input.topic.name !== topic) return stage.write(input);
+        stage.story.happen(`the producer of ${topic} uses transactions, whose markers take offsets`);
+        const produced: ProducedRecord[] = [];
+        for (const record of input.records) produced.push(await writeInTransaction(stage, input.topic, record));
+        return produced;
       },
-      async deliver(delivery) {
-        return state === 'withholding' && delivery.partition === partition ? withholdRecords(stage) : undefined;
-      },
-      show: restoreOrderAcrossKeys,
-    };
+    }),
+    diagnosis: 'Transactions and compaction leave gaps between offsets. Use the offsets that you have received, and never count them.',
+  },
+
+  tombstone: {
+    condition: 'a compacted topic has a tombstone',
+    target: targets.inputTopics,
+    plan: ({ baseline: { compactedTopics }, places }) => places.filter(({ place }) => compactedTopics.includes(place)),
+    inject: (stage, topic) =>
+      beforeInput(stage, topic, 1, { text: `a tombstone for the key of the first record arrives in ${topic}`, createValue: () => null }),
+    diagnosis: 'In a compacted topic, a record without a value deletes its key. Handle a null value.',
+  },
+
+  'unparsable-record': {
+    condition: 'a record cannot be parsed',
+    target: targets.inputTopics,
+    plan({ baseline, places }) {
+      const damageable = places.filter(({ place }) => damage(baseline.inputs.find(({ topic }) => topic === place)!.record));
+      return damageable.length > 0 ? damageable : 'the input is plain text, which has no format to violate';
+    },
+    // A dead-letter topic shows that the service is meant to go on.
+    consent: ({ contents }) =>
+      contents.keys().some((topic) => deadLetterName.test(topic))
+        ? undefined
+        : 'the service must go on after a record that it cannot parse',
+    inject: (stage, topic) =>
+      beforeInput(stage, topic, 1, {
+        text: `a damaged copy of the first record arrives in ${topic}`,
+        createValue: (record) => damage(record)!,
+      }),
+    excuse: ({ failure, isStalled }) =>
+      failure.type === 'test' && !isStalled ? 'the service has gone on, but its reaction to the record changes the result' : undefined,
+    diagnosis:
+      "One bad record stops its partition. Catch the error, write the record to a dead-letter topic, and go on. If stopping is intended, skip the fault 'unparsable-record'.",
+  },
+
+  'late-partition': {
+    condition: 'one partition is read later than the others',
+    target: targets.inputPartitions,
+    plan: ({ places }) => targets.some(places.slice(0, -1)),
+    inject(stage, partition) {
+      const { progress, trace } = stage;
+      let state: 'armed' | 'withholding' | 'over' = 'armed';
+      const overtaking = new Set<string>();
+      const hasBeenOvertaken = (since: number) => trace.deliveries.slice(since).some((each) => overtaking.has(each.partition));
+      const withhold = async () => {
+        const known = trace.deliveries.length;
+        state = 'withholding';
+        await progress.until(
+          () => (overtaking.size === 0 ? progress.isTestWaiting : hasBeenOvertaken(known)) && progress.isQuiet(),
+          maxLateMs,
+        );
+        if (hasBeenOvertaken(known)) stage.story.happen(`the records of ${partition} arrive only now, although they were written first`);
+        state = 'over';
+      };
+      return {
+        produce(input) {
+          for (const record of input.records) {
+            const name = nameOf({ topic: input.topic.name, partition: record.partition });
+            if (state === 'armed' && name === partition) void progress.play(withhold);
+            else if (state === 'withholding' && name !== partition) overtaking.add(name);
+          }
+          return stage.write(input);
+        },
+        async deliver(delivery) {
+          return state === 'withholding' && delivery.partition === partition ? withholdRecords(stage) : undefined;
+        },
+        show: restoreOrderAcrossKeys,
+      };
+    },
+    diagnosis:
+      'Kafka keeps an order only within one partition. Keep a record until the one that it depends on has arrived, or write both with the same key to the same topic.',
+  },
+
+  'added-partition': {
+    condition: 'a partition is added to its input',
+    target: targets.inputs,
+    plan(test) {
+      // Kafka Streams refuses a topic whose partitions no longer match its internal topics.
+      if (test.baseline.contents.keys().some((topic) => /-(changelog|repartition)$/.test(topic))) return [];
+      // Move only a record whose key occurs once. No service can keep the order or the state of a key that changes its partition.
+      const keyOf = ({ record }: Input) => (record.key == null ? undefined : Buffer.from(record.key).toString('hex'));
+      const isAlone = (input: Input) =>
+        keyOf(input) === undefined || test.baseline.inputs.every((other) => other === input || keyOf(other) !== keyOf(input));
+      const places = lastInputs(test, (input, index) => index > 0 && isAlone(input));
+      return places.length > 0 ? restarting({ ...test, places }) : 'it needs a later input record with a key of its own';
+    },
+    inject(stage, topic, number) {
+      const { cluster, progress, trace } = stage;
+      let added = 0;
+      return {
+        ...atInput(stage, topic, number, async ({ input, record, partition, write }) => {
+          added = input.topic.partitions.length;
+          const name = nameOf({ topic, partition: added });
+          await progress.untilReadyFor(partition);
+          // Restart the service, because a client takes minutes to notice a new partition.
+          await stage.supervisor.restart('stop', async () => {
+            await addPartitions(cluster, topic, added + 1);
+            await untilSameMetadata(cluster);
+            stage.story.happen(`${topic} gets another partition`);
+          });
+          if (!(await progress.until(() => trace.fetched.has(name), progress.patienceMs)))
+            throw new Error(`the service does not read ${name}`);
+          await write({ topic: (await lookUpTopic(cluster, topic))!, records: [{ ...record, partition: added }] });
+          await progress.until(() => trace.positions.has(name), progress.patienceMs);
+          await progress.untilReadyFor(name);
+        }),
+        show: restoreOrderAcrossKeys,
+        undo: async () => void (added > 0 && (await recreateTopic(stage, topic, added))),
+      };
+    },
+    diagnosis: (evidence) =>
+      diagnoseRepeat(evidence) ??
+      'The result changes if a record is in a new partition. Each partition has its own offsets, from 0. So store an offset together with its partition.',
+  },
+
+  'second-instance': {
+    condition: 'a second instance takes a partition, and gives it back',
+    target: targets.inputs,
+    plan(test) {
+      if (test.baseline.readers === 0) return 'the service has no consumer group';
+      // Prefer a record between two others. The first instance then works before and after the second one.
+      const middle = test.places.filter(({ at }) => at === 2);
+      return restarting({ ...test, places: middle.length > 0 ? middle : test.places });
+    },
+    consent: () => 'two instances of the service can run side by side',
+    inject(stage, topic, number) {
+      const { progress, story, supervisor, trace } = stage;
+      const ofFirst = new WeakSet<object>();
+      const { promise: returned, resolve: giveBack } = Promise.withResolvers<void>();
+      let state: 'armed' | 'starting' | 'moved' | 'over' = 'armed';
+      let moving = '';
+      return {
+        ...atInput(stage, topic, number, async ({ partition, write }) => {
+          await progress.untilReadyFor(partition);
+          const readers = await progress.countReaders();
+          [state, moving] = ['starting', partition];
+          await supervisor
+            .withSecondInstance(async () => {
+              const hasMoved = async () => state === 'moved' && (await progress.countReaders()) >= readers;
+              if (!(await progress.until(hasMoved, progress.returnMs))) throw new Error('the second instance has not taken over');
+              story.happen(`the first instance loses its session, and the second one takes ${partition}`);
+              await write();
+              await progress.untilReadyFor(partition);
+            })
+            .finally(giveBack);
+          await progress.untilBack(trace.now, readers);
+          state = 'over';
+        }),
+        // Move the partition when the second instance joins, and keep the first one out until the second one has stopped.
+        request(received) {
+          if (state === 'armed') ofFirst.add(received.connection);
+          else if (isJoin(received) && ofFirst.has(received.connection)) return state === 'moved' ? returned : undefined;
+          else if (isJoin(received) && state === 'starting') return supervisor.expireSessions(moving).then(() => (state = 'moved'));
+          return undefined;
+        },
+        deliver: async (delivery, { connection }) =>
+          state === 'moved' && ofFirst.has(connection) && topicOf(delivery.partition) === topic ? withholdRecords(stage) : undefined,
+      };
+    },
+    diagnosis: (evidence) =>
+      evidence.hasRedelivered || evidence.lacksDelivery
+        ? diagnoseRepeat(evidence)
+        : 'Each record was delivered once, but not to the same instance. State in memory is stale after a partition has been elsewhere. Drop that state when partitions are assigned.',
   },
 };
 
-/** Leaves the records out of a fetch response. Delays the response, because the client fetches again at once. */
-async function withholdRecords(stage: Stage): Promise<'withhold'> {
-  await sleep(stage.cluster.clock, refetchMs);
-  return 'withhold';
+export const faultKinds = Object.keys(faults) as FaultKind[];
+
+/** Plans a fault that restarts the services. */
+function restarting({ baseline, places, wording }: PlanContext): ReturnType<FaultDefinition['plan']> {
+  return baseline.services === 'none' ? `the explorer cannot restart the service: use ${wording.start}` : places;
 }
 
-function isQuiet({ trace }: Stage, ms: number): boolean {
-  return trace.now - trace.activeAt >= ms;
+/** Returns the last suitable record of each input topic. */
+function lastInputs({ baseline }: PlanContext, isSuitable = (_input: Input, _index: number) => true): targets.Place[] {
+  return [...Map.groupBy(targets.consumedInputs(baseline), ({ topic }) => topic)]
+    .map(([place, inputs]) => ({ place, at: inputs.findLastIndex(isSuitable) + 1 }))
+    .filter(({ at }) => at > 0);
 }
 
-/**
- * Restarts the services. Calls `end` to end the fault as soon as the services have stopped, or after `maxMs` at the latest. The limit is
- * needed, because a service may try to finish its work before it stops.
- */
-async function restartAndEnd(stage: Stage, maxMs: number, end: () => void): Promise<void> {
-  const timer = stage.cluster.clock.after(maxMs, end);
-  await stage.restart('stop', end).finally(() => timer.cancel());
-}
-
-/** Runs the fault's `script` between two records that the test produces to `topic`: after record `number`, and before the next record. */
-function afterInput(stage: Stage, topic: string, number: number, script: (last: PlacedRecords) => Promise<void>): FaultHooks {
-  return {
-    async produce(input, before) {
-      const count = number - before;
-      if (input.topic.name !== topic || count < 1 || count > input.records.length) return stage.write(input);
-      const first = await stage.write({ ...input, records: input.records.slice(0, count) });
-      await stage.play(() => script({ ...input, records: input.records.slice(count - 1, count) }));
-      return [...first, ...(await stage.write({ ...input, records: input.records.slice(count) }))];
-    },
-  };
-}
-
-function findWrite(writes: readonly Write[], topic: string, number: number): Write | undefined {
-  return writes.find((write) => write.topic === topic && write.before + write.contents.length >= number);
-}
-
-/** Intercepts the Produce request in which the services write record number `number` of the topic. */
-function onWrite(topic: string, number: number, handle: (received: InterceptedRequest) => Outcome): FaultHooks {
-  let isArmed = true;
-  return {
-    write(writes, received) {
-      if (!isArmed || findWrite(writes, topic, number) === undefined) return undefined;
-      isArmed = false;
-      return handle(received);
-    },
-  };
-}
-
-/** With acks=0, a broker can report an error only by closing the connection. */
-function reject({ cluster }: Stage, received: InterceptedRequest, topic: string, error: ErrorName): Outcome {
-  if ((received.request as ProduceRequest).acks === 0) return 'close';
-  return createErrorResponse(received, new KafkaError(error), topic, (topicId) => cluster.image.topics.byId(topicId)?.name);
-}
-
-/**
- * Waits until the service retries its last write. If no retry comes, restarts the service, because the failed write may have stopped it.
- */
-async function untilRetried(stage: Stage): Promise<void> {
-  const { writes } = stage.trace;
-  const [known, [content]] = [writes.length, writes.at(-1)!.contents];
-  const hasRetried = await stage.until(() => writes.slice(known).some(({ contents }) => contents.includes(content!)), retryMs);
-  if (!hasRetried) await stage.restart();
-}
-
-async function writeInTransaction(
-  stage: Stage,
-  topic: PlacedRecords['topic'],
-  record: PlacedRecords['records'][number],
-): Promise<ProducedRecord> {
-  const { cluster } = stage;
-  const { partition } = record;
-  const transactionalId = 'kafka-lite-cluster-explore';
-  const request = { transactionalId, transactionTimeoutMs: 60_000 };
-  const { producerId, producerEpoch } = await sendToTransactionCoordinator(
-    cluster,
-    transactionalId,
-    initProducerId,
-    request,
-    ({ errorCode }) => errorCode,
-  );
-  const identity = { producerId, producerEpoch };
-  // No AddPartitionsToTxn is needed. In-process requests use the latest API versions, so the Produce request adds its partition to the
-  // transaction (KIP-890).
-  const producer = new Producer({ cluster, topic, identity, transactionalId });
-  const offset = leaderOf(cluster, topic.name, partition).log.logEndOffset;
-  producer.add(partition, record);
-  await producer.flush();
-  await sendToTransactionCoordinator(
-    cluster,
-    transactionalId,
-    endTxn,
-    { transactionalId, ...identity, committed: true },
-    ({ errorCode }) => errorCode,
-  );
-  await untilAllMarkersWritten(cluster);
-  return { partition, offset };
+function isJoin({ api, request }: InterceptedRequest): boolean {
+  return api.name === 'JoinGroup' || (api.name.endsWith('GroupHeartbeat') && (request as { memberEpoch: number }).memberEpoch === 0);
 }

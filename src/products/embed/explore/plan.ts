@@ -1,83 +1,76 @@
-import { type FaultKind, faultKinds } from './api.ts';
-import type { PlannedFault } from './fault-name.ts';
-import type { Baseline } from './stage.ts';
+import { listFirst } from '#text';
+import { OptionError } from '../option-error.ts';
+import type { Exploration, ExploreOptions, FaultKind } from './api.ts';
+import { nameOfFault, type PlannedFault, parseFault } from './fault-name.ts';
+import { faultKinds, faults } from './faults.ts';
+import type { Observation } from './observation.ts';
+import { someOfEach } from './targets.ts';
+import type { Wording } from './wording.ts';
 
-/** Maximum number of input records at which faults are tried: the first few and the last. The limit keeps tests with many records fast. */
-const maxInputs = 3;
-const maxWrites = 6;
-
-type Places = Omit<PlannedFault, 'kind'>[];
-
-/**
- * Lists the faults that apply to a test, based on its runs without faults. If a kind of fault does not apply, the entry for that kind
- * contains the reason instead.
- */
-export function planFaults(baseline: Baseline, isExactlyOnce: boolean): Map<FaultKind, PlannedFault[] | string> {
-  const { inputs, trace, services, compactedTopics } = baseline;
-  const consumed = [...inputs].filter(([, partitions]) => partitions.some((partition) => trace.positions.has(partition)));
-  const records = consumed.flatMap(([topic, partitions]) =>
-    some(
-      partitions.map((_, index) => index + 1),
-      maxInputs,
-    ).map((at) => ({ place: topic, at })),
-  );
-  const topics = consumed.map(([place]) => ({ place }));
-  const ofPartitions = [...Map.groupBy(trace.deliveries, ({ partition }) => partition)];
-  const deliveries = ofPartitions.flatMap(([place, all]) =>
-    some(
-      all.map(({ from }) => from),
-      maxInputs,
-    ).map((at) => ({ place, at })),
-  );
-  // Inject faults at the commits of the first and the last record of each delivered batch. Every service commits the last record, whether
-  // it commits per record or per batch.
-  const commits = ofPartitions.flatMap(([place, all]) =>
-    some(
-      all.flatMap(({ from, until }) => [from, until - 1]),
-      maxInputs,
-    ).map((at) => ({ place, at })),
-  );
-  const ofTopics = [...Map.groupBy(trace.writes, ({ topic }) => topic)];
-  const writes = ofTopics.flatMap(([place, all]) =>
-    some(
-      all.map(({ before }) => before + 1),
-      maxWrites,
-    ).map((at) => ({ place, at })),
-  );
-  const partitions = [...new Set(consumed.flatMap(([, each]) => each))];
-  const orElse = (places: Places, reason: string) => (places.length > 0 ? places : reason);
-  const restarting = (places: Places | string) => (services === 'none' ? 'the test does not say how its service starts and stops' : places);
-  const noInput = 'no service has fetched a record from produce()';
-  const noFetch = 'no service has fetched a record';
-  const noWrite = 'no service has written a record after a fetch';
-  const plan: Record<FaultKind, Places | string> = {
-    restart: restarting(orElse(records, noInput)),
-    redelivery: restarting(orElse(some(commits, maxWrites), noFetch)),
-    // Do not inject duplicate records into an exactly-once service. Transactions do not remove duplicates that another producer has
-    // written.
-    duplicate: isExactlyOnce ? [] : orElse(records, noInput),
-    'session-expiry': orElse(some(deliveries, maxInputs), noFetch),
-    'failed-write': restarting(orElse(writes, noWrite)),
-    'retriable-error': restarting(orElse(writes, noWrite)),
-    'lost-response': isExactlyOnce ? restarting(orElse(writes, noWrite)) : [],
-    crash:
-      services === 'killable'
-        ? orElse(
-            writes.filter(({ at }) => at === 1),
-            noWrite,
-          )
-        : [],
-    'offset-gaps': orElse(topics, noInput),
-    tombstone: topics.filter(({ place }) => compactedTopics.includes(place)),
-    'late-partition': some(partitions.slice(0, -1), maxInputs).map((place) => ({ place })),
-  };
-  return new Map(
-    faultKinds.map((kind) => [kind, typeof plan[kind] === 'string' ? plan[kind] : plan[kind].map((each) => ({ kind, ...each }))]),
-  );
+export interface Plan {
+  readonly faults: readonly PlannedFault[];
+  readonly notTried: Exploration['notTried'];
 }
 
-/** Returns at most `count` distinct items: the first few, and the last item. */
-function some<Item>(items: readonly Item[], count: number): Item[] {
-  const distinct = [...new Set(items)];
-  return distinct.length <= count ? distinct : [...distinct.slice(0, count - 1), distinct.at(-1)!];
+/** Chooses the faults for a test, from its options and its runs without faults. */
+export class Planner {
+  readonly #options: ExploreOptions;
+  readonly #wording: Wording;
+  /** The one fault to try. */
+  readonly #only: PlannedFault | undefined;
+  /** The faults that the user has named, each with its option. */
+  readonly #named: [option: string, fault: PlannedFault][];
+
+  /** @throws OptionError for a malformed name */
+  constructor(options: ExploreOptions, wording: Wording) {
+    const [option, name] = options.fault === undefined ? ['KAFKA_FAULT', process.env['KAFKA_FAULT']] : ['fault', options.fault];
+    this.#options = options;
+    this.#wording = wording;
+    this.#only = name ? parseFault(option, name) : undefined;
+    this.#named = (options.skip ?? []).filter((each) => each.includes(':')).map((each) => ['skip', parseFault('skip', each)]);
+    if (this.#only !== undefined) this.#named.push([option, this.#only]);
+  }
+
+  /** @throws OptionError if the user has named a fault that does not exist in this test */
+  plan(baseline: Observation): Plan {
+    for (const [option, fault] of this.#named) checkExists(option, fault, baseline);
+    const only = this.#only;
+    if (only !== undefined) {
+      const found = this.#findFaults(only.kind, baseline);
+      if (typeof found !== 'string' && found.length > 0) return { faults: [only], notTried: [] };
+      return {
+        faults: [],
+        notTried: [{ fault: nameOfFault(only), reason: String(found) || 'it cannot happen with these options and services' }],
+      };
+    }
+    const skipped: readonly string[] = this.#options.skip ?? [];
+    const entries = faultKinds.flatMap((kind): (PlannedFault | Plan['notTried'][number])[] => {
+      if (skipped.includes(kind)) return [{ fault: kind, reason: 'skipped' }];
+      const found = this.#findFaults(kind, baseline);
+      if (typeof found === 'string') return [{ fault: kind, reason: found }];
+      const consent = found.length > 0 && !this.#options.include?.includes(kind) && faults[kind].consent?.(baseline);
+      if (consent) return [{ fault: kind, reason: `next step: if ${consent}, add ${this.#wording.include.replace('KIND', kind)}` }];
+      return found.map((fault) => (skipped.includes(nameOfFault(fault)) ? { fault: nameOfFault(fault), reason: 'skipped' } : fault));
+    });
+    return { faults: entries.filter((entry) => 'kind' in entry), notTried: entries.filter((entry) => 'reason' in entry) };
+  }
+
+  /** @returns the faults of a kind, or why there are none */
+  #findFaults(kind: FaultKind, baseline: Observation): PlannedFault[] | string {
+    const { target, plan } = faults[kind];
+    const places = target.choose?.(baseline) ?? someOfEach(target.all(baseline));
+    const isExactlyOnce = this.#options.guarantee === 'exactly-once';
+    const planned =
+      places.length === 0 ? target.explainNone(this.#wording) : plan({ baseline, places, isExactlyOnce, wording: this.#wording });
+    return typeof planned === 'string' ? planned : planned.map((place) => ({ kind, ...place }));
+  }
+}
+
+function checkExists(option: string, fault: PlannedFault, baseline: Observation): void {
+  const { kind } = fault;
+  const names = [...new Set(faults[kind].target.all(baseline).map((place) => nameOfFault({ kind, ...place })))];
+  if (names.includes(nameOfFault(fault))) return;
+  const others = names.length === 0 ? `It has no place for '${kind}'` : `It has ${listFirst(names, 6)}`;
+  const scope = option === 'KAFKA_FAULT' ? '. The variable applies to every explored test, so run only the one from the report' : '';
+  throw new OptionError(option, nameOfFault(fault), 'the run without faults has no such record', others + scope);
 }

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { ReadRecord } from '../record.ts';
-import { contentOfRecord, hideRepeats, restoreOrderAcrossKeys } from './repeats.ts';
+import { chooseIdentity, contentOfRecord, hideRepeats, restoreOrderAcrossKeys } from './repeats.ts';
 
 /** Each word is a record. Its first letter is the key. */
 const recordsOf = (text: string) =>
   text.split(' ').map((value) => ({ value, keyBytes: Buffer.from(value[0]!), valueBytes: Buffer.from(value) }) as ReadRecord);
 
 function show(view: typeof hideRepeats, written: string, expected: string): string {
-  return view(recordsOf(written), recordsOf(expected).map(contentOfRecord))
+  return view(recordsOf(written), recordsOf(expected).map(contentOfRecord), contentOfRecord)
     .map(({ value }) => value)
     .join(' ');
 }
@@ -29,4 +29,19 @@ test.each([
   { written: 'b1 c1 a1', shown: 'b1 c1 a1', because: 'a record is new' },
 ])('if one partition is delayed and a service writes $written, the test sees $shown: $because', ({ written, shown }) => {
   expect(show(restoreOrderAcrossKeys, written, 'a1 a2 b1')).toBe(shown);
+});
+
+test.each([
+  { expected: ['{"id":1,"at":1798888888123}'], repeat: '{"id":1,"at":1798888889999}', isHidden: true },
+  { expected: ['{"id":1,"at":"2027-01-02T10:00:00.120Z"}'], repeat: '{"id":1,"at":"2027-01-02T10:00:01.003Z"}', isHidden: true },
+  { expected: ['{"id":1,"at":1798888888123}'], repeat: '{"id":2,"at":1798888888123}', isHidden: false },
+  { expected: ['{"cents":1700}'], repeat: '{"cents":1800}', isHidden: false },
+  { expected: ['{"at":1798888888}', '{"at":1798888889}'], repeat: '{"at":1798888890}', isHidden: false },
+])('after $expected, the record $repeat counts as a repeat: $isHidden', ({ expected, repeat, isHidden }) => {
+  const usual = expected.flatMap(recordsOf);
+  const identify = chooseIdentity(usual);
+
+  const shown = hideRepeats([...usual, ...recordsOf(repeat)], usual.map(identify), identify);
+
+  expect(shown).toHaveLength(expected.length + (isHidden ? 0 : 1));
 });

@@ -7,21 +7,40 @@ import { contentOf } from './trace.ts';
 
 export const contentOfRecord = ({ keyBytes, valueBytes }: ReadRecord): string => contentOf(keyBytes, valueBytes);
 
+/** Returns a text that is equal for a record and its repeats. */
+export type Identify = (record: ReadRecord) => string;
+
+/** A date with a time, or the seconds, milliseconds, microseconds or nanoseconds from 1970 to a time between 2023 and 2033. */
+const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*|\b1[7-9]\d{8}(\d{3}){0,3}(\.\d+)?\b/g;
+
+const contentWithoutTimes: Identify = ({ key, value, keyBytes, valueBytes }) =>
+  // Keep the bytes of binary data, because decoding can turn different bytes into the same text.
+  `${key}${value}`.includes('\uFFFD') ? contentOf(keyBytes, valueBytes) : JSON.stringify([key, value?.replaceAll(time, '')]);
+
 /**
- * Hides the identical duplicates that at-least-once delivery allows. A repeated record stays visible if its key or value differs.
- * @param expected the keys and values from the run without faults. Duplicates that also occur there stay visible, because a service may
- * write them on purpose
+ * Chooses how to recognize the repeats in a topic. Most events contain the time of their write, which a repeat cannot keep. So times do not
+ * count, unless they are all that distinguishes two of the expected records.
  */
-export function hideRepeats(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[] {
+export function chooseIdentity(expected: readonly ReadRecord[]): Identify {
+  const countDistinct = (identify: Identify) => new Set(expected.map(identify)).size;
+  return countDistinct(contentWithoutTimes) === countDistinct(contentOfRecord) ? contentWithoutTimes : contentOfRecord;
+}
+
+/**
+ * Hides the duplicates that at-least-once delivery allows. A repeated record stays visible if its identity differs.
+ * @param expected the identities from the run without faults. Duplicates that also occur there stay visible, because a service may write
+ * them on purpose
+ */
+export function hideRepeats(records: readonly ReadRecord[], expected: readonly string[], identify: Identify): ReadRecord[] {
   const allowed = Map.groupBy(expected, (content) => content);
   // Look for the expected order among all records, including duplicates. After a redelivery, the first copies may be out of order. For
   // example, A, B becomes B, A, B if the first write of A failed.
   let matched = 0;
-  const inOrder = new Set(records.filter((record) => contentOfRecord(record) === expected[matched] && ++matched));
+  const inOrder = new Set(records.filter((record) => identify(record) === expected[matched] && ++matched));
   const isComplete = matched === expected.length;
   const counts = new Map<string, number>();
   return records.filter((record) => {
-    const content = contentOfRecord(record);
+    const content = identify(record);
     if (isComplete && allowed.has(content)) return inOrder.has(record);
     counts.set(content, (counts.get(content) ?? 0) + 1);
     return counts.get(content)! <= (allowed.get(content)?.length ?? 1);
@@ -29,10 +48,10 @@ export function hideRepeats(records: readonly ReadRecord[], expected: readonly s
 }
 
 /** Sorts records with different keys back into the expected order, because Kafka does not guarantee an order across partitions. */
-export function restoreOrderAcrossKeys(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[] {
+export function restoreOrderAcrossKeys(records: readonly ReadRecord[], expected: readonly string[], identify: Identify): ReadRecord[] {
   const remaining: (string | undefined)[] = [...expected];
   const ranked = records.map((record) => {
-    const rank = remaining.indexOf(contentOfRecord(record));
+    const rank = remaining.indexOf(identify(record));
     remaining[rank] = undefined;
     return { record, rank };
   });

@@ -1,18 +1,24 @@
 import { expect, test } from 'vitest';
-import { ExploreError, type ExploreOptions } from './api.ts';
+import { type Exploration, ExploreError, type ExploreOptions } from './api.ts';
+import { diagnoses } from './evidence.ts';
 import { nameOfFault, parseFault } from './fault-name.ts';
-import type { RunResult, Trial } from './run.ts';
+import type { Observation, RunResult } from './observation.ts';
+import type { Trial } from './run.ts';
 import { Search } from './search.ts';
-import type { Baseline } from './stage.ts';
+import { javaScriptWording } from './wording.ts';
+
+const order = { topic: 'orders', partition: 'orders-0', record: { partition: 0, key: null, value: '{"id":1}', timestamp: 0 } };
 
 /** A service that reads one order, and writes one invoice. */
-const seen: Baseline = {
-  inputs: new Map([['orders', ['orders-0']]]),
+const seen: Observation = {
+  inputs: [order],
   trace: {
     deliveries: [{ partition: 'orders-0', from: 0, until: 1 }],
-    writes: [{ topic: 'invoices', before: 0, contents: ['invoice'] }],
+    writes: [{ topic: 'invoices', before: 0, contents: ['invoice'], isAtStart: false }],
     written: new Map([['invoices', 1]]),
+    sent: new Map([['orders-0', 1]]),
     positions: new Map([['orders-0', 1]]),
+    redeliveries: 0,
     reactionMs: 1,
     committedAt: 1,
   },
@@ -20,19 +26,29 @@ const seen: Baseline = {
   steps: [],
   compactedTopics: [],
   services: 'stoppable',
-  groups: 1,
+  database: 'used',
+  readers: 1,
+  hasLag: false,
   commitsPromptly: true,
-  durationMs: 1,
+  restarts: 0,
+  crashes: 0,
+  startMs: 1,
+  workMs: 1,
+  errors: new Map(),
 };
 const failure = { type: 'test', error: new Error('expected 2 to be 1') } as const;
+
+const seeing = (trace: Partial<Observation['trace']>, more: Partial<Observation> = {}) => ({
+  seen: { ...seen, ...more, trace: { ...seen.trace, ...trace } },
+});
 
 /** @param resultOf gets the name of the fault, and the number of the run */
 function search(
   resultOf: (fault: string | undefined, trial: Trial, run: number) => Partial<RunResult> | false,
   options: ExploreOptions = {},
-) {
-  const trials = new Search(options, options.fault === undefined ? undefined : parseFault('fault', options.fault)).trials();
-  const passed = { hasHappened: true, hasWaited: true, hasRestarted: false, hasRedelivered: true, hasCrashed: false, story: [], seen };
+): Partial<Exploration & ExploreError> {
+  const trials = new Search(options, javaScriptWording).trials();
+  const passed = { hasHappened: true, hasWaited: true, story: [], errors: [], seen };
   try {
     let next = trials.next();
     for (let run = 1; !next.done; run++) {
@@ -46,18 +62,22 @@ function search(
   }
 }
 
+const notTried = (fault: string, reason: string) => expect.arrayContaining([{ fault, reason: expect.stringContaining(reason) }]);
+
 test('the search injects each fault that is relevant to the test, and each fault has a name that can be parsed', () => {
   const survived = [
     'restart:orders#1',
     'redelivery:orders-0@0',
     'duplicate:orders#1',
     'session-expiry:orders-0@0',
+    'downtime:orders#1',
+    'database-outage:orders#1',
     'failed-write:invoices#1',
     'retriable-error:invoices#1',
     'offset-gaps:orders',
   ];
 
-  expect(search(() => false)).toMatchObject({ survived, notTried: [] });
+  expect(search(() => false)).toMatchObject({ survived });
   expect(survived.map((name) => nameOfFault(parseFault('fault', name)))).toEqual(survived);
 });
 
@@ -94,16 +114,78 @@ test('no fault is blamed if a test begins to fail with and without faults', () =
 
 test('if a flaky test fails twice in a row, the search does not report an injected fault as the cause', () => {
   expect(search((_fault, _trial, run) => (run === 3 || run === 4) && { failure })).toMatchObject({
-    notTried: [{ fault: 'restart:orders#1', reason: expect.stringContaining('only in some') }],
+    notTried: notTried('restart:orders#1', 'only in some'),
   });
 });
 
-test('a crash that the user has selected is not tried if the service has no kill method', () => {
-  expect(search(() => false, { fault: 'crash:invoices#1' })).toMatchObject({ survived: [], notTried: [{ fault: 'crash:invoices#1' }] });
+test('a test fails if its only fault cannot be tried, as a crash without a kill method', () => {
+  expect(search(() => false, { fault: 'crash:invoices#1' }).message).toMatch(/^No fault could be tried.*\nNot tried: crash:invoices#1 \(/);
+});
+
+test('a test without input and output fails, with the reasons and their remedies', () => {
+  const { message } = search(() => seeing({ deliveries: [], writes: [], positions: new Map() }));
+
+  expect(message).toContain('No fault could be tried');
+  expect(message).toContain('no service has fetched a record from cluster.produce()');
+});
+
+test('a service that only writes gets the faults of writes, but not for what it writes at its start', () => {
+  const writes = [{ topic: 'status', before: 0, contents: ['up'], isAtStart: true }, ...seen.trace.writes];
+
+  const { survived } = search(() => seeing({ deliveries: [], positions: new Map(), writes }, { inputs: [] }));
+
+  expect(survived).toEqual(['database-outage:invoices#1', 'failed-write:invoices#1', 'retriable-error:invoices#1']);
+});
+
+test('the summary says what has judged the runs, that no database was seen, and which faults need consent', () => {
+  const { summary } = search(() => seeing({}, { database: 'unknown' }));
+
+  expect(summary).toContain('judged only by its own assertions');
+  expect(summary).toContain('database-outage (the explorer sees no database: use run.database() or run.proxy())');
+  expect(summary).toMatch(/second-instance \(next step: .*include: \['second-instance'\]/);
+  expect(summary).toMatch(/unparsable-record \(next step: /);
+});
+
+test.each([
+  { fault: 'second-instance:orders#1', options: { include: ['second-instance'] }, topic: 'invoices' },
+  { fault: 'unparsable-record:orders', options: { include: ['unparsable-record'] }, topic: 'invoices' },
+  { fault: 'unparsable-record:orders', options: {}, topic: 'orders.DLT' },
+] as const)('$fault is tried with the options $options and the topic $topic', ({ fault, options, topic }) => {
+  expect(search(() => seeing({}, { contents: new Map([[topic, []]]) }), options).survived).toContain(fault);
+});
+
+test.each([
+  { skip: ['failed-write:invoces#1'] },
+  { skip: ['failed-write:invoices#2'] },
+  { skip: ['failed-write:orders#1'] },
+  { fault: 'redelivery:orders-1@0' },
+] as const)('%j is an error that lists the existing faults', (options) => {
+  expect(() => search(() => false, options)).toThrow(/has no such record. It has (failed-write:invoices#1|redelivery:orders-0@0)\./);
+});
+
+const lost = { written: new Map() };
+
+test.each([
+  { what: 'a lost write', result: seeing(lost), diagnosis: diagnoses.loss },
+  { what: 'a write that is lost despite a redelivery', result: seeing({ ...lost, redeliveries: 1 }), diagnosis: diagnoses.lossAfterRepeat },
+  { what: 'lag of a running consumer', result: seeing(lost, { hasLag: true }), diagnosis: diagnoses.stalled },
+  { what: 'lag without a consumer', result: seeing(lost, { hasLag: true, readers: 0 }), diagnosis: diagnoses.stopped },
+  { what: 'endless redeliveries', result: seeing({ redeliveries: 9 }, { hasLag: true, readers: 0 }), diagnosis: diagnoses.looping },
+  { what: 'a repeat that may hide a loss', result: seeing({ redeliveries: 1 }), diagnosis: undefined },
+  { what: 'a restart and nothing else', result: seeing({}, { restarts: 1 }), diagnosis: undefined },
+])('after $what, a report gives only a diagnosis that the run shows', ({ result, diagnosis }) => {
+  const errors = ['ERROR: duplicate key'];
+
+  const { message } = search((fault) => fault !== undefined && { failure, errors, ...result }, { fault: 'failed-write:invoices#1' });
+
+  expect(message).toContain(['  expected 2 to be 1', diagnosis, 'Repeat this run'].filter(Boolean).join('\n'));
+  expect(message).toMatch(/\nThe last errors of the service:\n {2}ERROR: duplicate key$/);
 });
 
 test('faults that show the same bug are reported once', () => {
-  const error = search((fault) => /^(redelivery|duplicate|session)/.test(fault ?? '') && { failure }) as ExploreError;
+  const error = search(
+    (fault) => /^(redelivery|duplicate|session)/.test(fault ?? '') && { failure, ...seeing({ redeliveries: 1 }) },
+  ) as ExploreError;
 
   expect(error.faults).toEqual(['redelivery:orders-0@0']);
   expect(error.message).toContain('The same bug shows with duplicate:orders#1, session-expiry:orders-0@0.');
@@ -114,31 +196,37 @@ test.each([
   {
     what: 'makes the test fail only once',
     result: ({ isQuick }: Trial) => isQuick === true && { failure },
-    reason: expect.stringContaining('failed once'),
+    reason: 'failed once',
   },
-  { what: 'comes after the failure', result: () => ({ failure, hasHappened: false }), reason: expect.stringContaining('before the fault') },
+  { what: 'comes after the failure', result: () => ({ failure, hasHappened: false }), reason: 'before the fault' },
+  { what: 'reaches the test as an error', result: () => ({ failure, hasWaited: false }), reason: 'failed during the fault' },
+  {
+    what: 'sends a record to a dead-letter topic',
+    result: () => ({ failure, ...seeing({ written: new Map([['dead', 1]]) }) }),
+    reason: 'has written to dead',
+  },
   { what: 'the explorer cannot cause', result: () => ({ failure: { ...failure, type: 'fault' as const } }), reason: 'expected 2 to be 1' },
 ])('a fault that $what is reported neither as survived nor as the cause of a bug', ({ result, reason }) => {
-  const fault = 'duplicate:orders#1';
+  const fault = 'database-outage:orders#1';
 
   expect(search((name, trial) => name === fault && result(trial))).toMatchObject({
     survived: expect.not.arrayContaining([fault]),
-    notTried: [{ fault, reason }],
+    notTried: notTried(fault, reason),
   });
 });
 
 test('if a test does not wait for its fault, it is run again with a `produce()` that waits for the fault', () => {
   const result = search((fault, { waitsInProduce }) => fault !== undefined && !waitsInProduce && { failure, hasWaited: false });
 
-  expect(result).toMatchObject({ survived: expect.arrayContaining(['duplicate:orders#1']), notTried: [] });
+  expect(result).toMatchObject({ survived: search(() => false).survived });
 });
 
 test('skipped kinds and faults are listed as not tried', () => {
   expect(search(() => false, { skip: ['duplicate', 'failed-write:invoices#1'] })).toMatchObject({
-    notTried: [
+    notTried: expect.arrayContaining([
       { fault: 'duplicate', reason: 'skipped' },
       { fault: 'failed-write:invoices#1', reason: 'skipped' },
-    ],
+    ]),
   });
 });
 

@@ -1,20 +1,21 @@
-import { type Clock, waitUpTo } from '#platform';
+import { type Clock, resultWithin } from '#platform';
 import { OptionError } from '../option-error.ts';
+import { warn } from '../warn.ts';
 import type { ExploreRun, Service } from './api.ts';
+import { StuckServiceError } from './story.ts';
 
-type Start = Parameters<ExploreRun['start']>[0];
+export type Start = Parameters<ExploreRun['start']>[0];
 
-const startTimeoutMs = 60_000;
+/** A JVM on a busy machine takes minutes. */
+const startTimeoutMs = 600_000;
+const slowStartMs = 60_000;
 const stopTimeoutMs = 20_000;
+const mustReturn = 'It must return while the service runs.';
 
-/** A service has not stopped, so further runs would be meaningless. */
-export class StuckServiceError extends Error {}
-
-/** The services that a test has started in one run. */
+/** One running instance of each service of a test. */
 export class Services {
   readonly #clock: Clock;
   readonly #onExit: (reason: string) => void;
-  readonly #starts: Start[] = [];
   readonly #running = new Set<Service>();
   readonly #starting = new Set<Promise<unknown>>();
 
@@ -24,8 +25,8 @@ export class Services {
     this.#onExit = onExit;
   }
 
-  get isEmpty(): boolean {
-    return this.#starts.length === 0;
+  get isStarting(): boolean {
+    return this.#starting.size > 0;
   }
 
   get canBeKilled(): boolean {
@@ -33,22 +34,26 @@ export class Services {
   }
 
   /**
-   * Starts a service, and remembers `start` for restarts. Rethrows any error of `start`.
-   * @throws StuckServiceError if `start` does not finish in time
+   * Starts a service. Rethrows any error of `start`.
+   * @throws StuckServiceError if `start` does not return in time
    */
-  async add(start: Start): Promise<void> {
-    if (typeof start !== 'function')
-      throw new OptionError('run.start(): start', start, 'must be a function', 'Example: run.start(() => startBilling(cluster.brokers))');
-    await this.#start(start);
-    this.#starts.push(start);
-  }
-
-  /**
-   * Starts all services again. Errors of their start functions are passed on.
-   * @throws StuckServiceError if a start function does not return in time
-   */
-  async startAgain(): Promise<void> {
-    for (const start of this.#starts) await this.#start(start);
+  async start(start: Start): Promise<void> {
+    const warning = this.#clock.after(slowStartMs, () => warn(undefined, `explore: a start function is still running. ${mustReturn}`));
+    // Call `start` only after this function has noted it, because a service may write at once.
+    const starting = resultWithin(
+      this.#clock,
+      startTimeoutMs,
+      Promise.resolve().then(() => this.#register(start)),
+    );
+    this.#starting.add(starting);
+    const service = await starting.finally(() => {
+      warning.cancel();
+      this.#starting.delete(starting);
+    });
+    if (service === undefined)
+      throw new StuckServiceError(
+        `The service does not start: its start function has not ended after ${startTimeoutMs / 1000} s. ${mustReturn}`,
+      );
   }
 
   /**
@@ -64,7 +69,14 @@ export class Services {
     let isStuck = false;
     for (const service of services) {
       const stopping = (async () => service[how]!())().catch((error) => errors.push(error));
-      if (await this.#endsWithin(stopTimeoutMs, stopping)) continue;
+      if (
+        await resultWithin(
+          this.#clock,
+          stopTimeoutMs,
+          stopping.then(() => true),
+        )
+      )
+        continue;
       if (service.kill === undefined) isStuck = true;
       await service.kill?.();
     }
@@ -72,33 +84,13 @@ export class Services {
     return errors;
   }
 
-  #start(start: Start): Promise<void> {
-    const register = async () => {
-      const started = await start();
-      const service = typeof started === 'function' ? { stop: started } : started;
-      if (typeof service?.stop !== 'function')
-        throw new OptionError('run.start(): the result', started, 'must be { stop }, or a function that stops the service');
-      this.#running.add(service);
-      void service.exited?.then((reason) => this.#running.has(service) && this.#onExit(reason));
-    };
-    const registering = register();
-    const starting = this.#endsWithin(startTimeoutMs, registering).then((hasEnded) => {
-      if (hasEnded) return registering;
-      throw new StuckServiceError(
-        `The service does not start: its start function has not ended after ${startTimeoutMs / 1000} s. It must return while the service runs.`,
-      );
-    });
-    this.#starting.add(starting);
-    return starting;
-  }
-
-  async #endsWithin(timeoutMs: number, work: Promise<unknown>): Promise<boolean> {
-    let hasEnded = false;
-    await waitUpTo(
-      this.#clock,
-      timeoutMs,
-      Promise.allSettled([work]).then(() => (hasEnded = true)),
-    );
-    return hasEnded;
+  async #register(start: Start): Promise<Service> {
+    const started = await start();
+    const service = typeof started === 'function' ? { stop: started } : started;
+    if (typeof service?.stop !== 'function')
+      throw new OptionError('run.start(): the result', started, 'must be { stop }, or a function that stops the service');
+    this.#running.add(service);
+    void service.exited?.then((reason) => this.#running.has(service) && this.#onExit(reason));
+    return service;
   }
 }

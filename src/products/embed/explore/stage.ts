@@ -1,61 +1,52 @@
+/** What a fault consists of, and how it controls its run. */
 import type { InterceptedRequest, Outcome } from '#broker';
 import type { DirectCluster } from '../direct-cluster.ts';
 import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';
 import type { ReadRecord } from '../record.ts';
+import type { Database } from './database.ts';
+import type { Evidence } from './evidence.ts';
+import type { Observation } from './observation.ts';
+import type { Progress } from './progress.ts';
+import type { Identify } from './repeats.ts';
+import type { Story } from './story.ts';
+import type { Supervisor } from './supervisor.ts';
+import type { Place, Target } from './targets.ts';
 import type { Commit, Delivery, Trace, Write } from './trace.ts';
+import type { Wording } from './wording.ts';
 
-/** The observations from the runs without faults. They decide which faults exist, and how long the other runs wait. */
-export interface Baseline {
-  /** The partition of each record that the test has produced, by topic. */
-  readonly inputs: ReadonlyMap<string, readonly string[]>;
-  readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'positions' | 'reactionMs'>;
-  /** The keys and values in each topic at the end. */
-  readonly contents: ReadonlyMap<string, readonly string[]>;
-  /** For each call of `produce`: the number of records that the services had written to each topic by then. */
-  readonly steps: readonly ReadonlyMap<string, number>[];
-  readonly compactedTopics: readonly string[];
-  readonly services: 'none' | 'stoppable' | 'killable';
-  /** The number of groups that are consuming at the end of the run. */
-  readonly groups: number;
-  /** Whether the services commit their offsets right after processing records. If so, a commit shows that they are done. */
-  readonly commitsPromptly: boolean;
-  readonly durationMs: number;
+/** One kind of fault. */
+export interface FaultDefinition {
+  /** The text that follows "fails if" in a report. */
+  readonly condition: string;
+  readonly target: Target;
+  /** Chooses the places at which to try the fault. A text says why the fault cannot be tried. No places mean that it does not apply. */
+  plan(test: PlanContext): readonly Place[] | string;
+  /** Returns what the user must know before the fault may be tried, as the text after "If". Undefined if the fault needs no consent. */
+  consent?(baseline: Observation): string | undefined;
+  inject(stage: Stage, place: string, at: number): FaultHooks;
+  /** Returns why a failure of the test is no evidence of a bug, if a correct service can cause it too. */
+  excuse?(evidence: Evidence): string | undefined;
+  /** The cause of a failure, and its usual remedy. A function returns undefined unless the evidence shows the cause. */
+  readonly diagnosis: string | ((evidence: Evidence) => string | undefined);
 }
 
-/** The interface through which a fault controls its run. */
+export interface PlanContext {
+  readonly baseline: Observation;
+  /** The places of the fault's target that are worth a run. There is at least one. */
+  readonly places: readonly Place[];
+  readonly isExactlyOnce: boolean;
+  readonly wording: Wording;
+}
+
+/** The parts of a run that a fault can use. */
 export interface Stage {
   readonly cluster: DirectCluster;
+  readonly baseline: Observation;
   readonly trace: Trace;
-  readonly baseline: Baseline;
-  /**
-   * The services count as done after they have been inactive for this time. This applies only if their offset commits do not show that they
-   * are done.
-   */
-  readonly quietMs: number;
-  readonly isTestWaiting: boolean;
-  /**
-   * Runs the script of the fault. In the meantime, the test's waiting calls are suspended: they neither return nor time out. The promise
-   * never rejects.
-   */
-  play(script: () => Promise<unknown>): Promise<void>;
-  /**
-   * Records that the fault has happened.
-   * @param text describes the fault in the step-by-step report. If the text starts with a comma, it is appended to the previous line
-   */
-  happen(text: string): void;
-  /** Waits for a condition, but no longer than `maxMs`. @returns whether it holds */
-  until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean>;
-  /** Waits until the services have handled all their records, as far as the brokers can tell. */
-  untilIdle(): Promise<void>;
-  /**
-   * Removes the members that own a partition from their groups, as the coordinator does when a session expires. @returns false if no member
-   * owns it
-   */
-  expireSessions(partition: string): Promise<boolean>;
-  /** Waits until the services consume again. If they do not, the run fails. */
-  untilBack(): Promise<void>;
-  /** Stops the services, starts them again, and waits until they consume. @param afterStop called in between */
-  restart(how?: 'stop' | 'kill', afterStop?: () => void): Promise<void>;
+  readonly story: Story;
+  readonly progress: Progress;
+  readonly supervisor: Supervisor;
+  readonly database: Database;
   /** Writes input records. */
   write(input: PlacedRecords): Promise<ProducedRecord[]>;
 }
@@ -67,8 +58,10 @@ export interface FaultHooks {
    * @param before number of records that the test has already written to this topic
    */
   produce?(input: PlacedRecords, before: number): Promise<ProducedRecord[]>;
+  /** Called for each request. The broker handles the request when the result has settled. */
+  request?(received: InterceptedRequest): Promise<unknown> | undefined;
   /** Called before a consumer gets records. */
-  deliver?(delivery: Delivery): Promise<'withhold' | undefined>;
+  deliver?(delivery: Delivery, received: InterceptedRequest): Promise<'withhold' | undefined>;
   /** Called before the broker handles a commit. */
   commit?(commits: readonly Commit[]): Promise<unknown> | undefined;
   /** Called with the result of a commit. */
@@ -76,5 +69,7 @@ export interface FaultHooks {
   /** Intercepts a Produce request. Returns undefined to let the broker handle the request. */
   write?(writes: readonly Write[], received: InterceptedRequest): Outcome | undefined;
   /** Returns the records that the test sees. Hides the differences that the fault causes even in a correct service. */
-  show?(records: readonly ReadRecord[], expected: readonly string[]): ReadRecord[];
+  show?(records: readonly ReadRecord[], expected: readonly string[], identify: Identify): ReadRecord[];
+  /** Called after the services have stopped. Undoes what a reset of the cluster would keep. */
+  undo?(): Promise<void>;
 }

@@ -7,6 +7,8 @@ import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { pluralize } from '#text';
 import { getOrInsert } from '#util';
 import type { DirectCluster } from '../direct-cluster.ts';
+import type { PlacedRecords } from '../produce-records.ts';
+import type { Story } from './story.ts';
 
 /** Records of one partition in a fetch response. Offsets are relative to the log start offset, so that they are the same in all runs. */
 export interface Delivery {
@@ -23,6 +25,8 @@ export interface Write {
   readonly before: number;
   /** The key and value of each record. */
   readonly contents: readonly string[];
+  /** Whether a start function was running. Such a write gets no fault, because a start that fails halfway leaves clients behind. */
+  readonly isAtStart: boolean;
 }
 
 /** An offset in an OffsetCommit or TxnOffsetCommit request. */
@@ -31,29 +35,24 @@ export interface Commit {
   readonly offset: number;
 }
 
-export interface StoryLine {
-  readonly text: string;
-  readonly isFault: boolean;
-  /** How many times in a row this step has happened. */
-  count: number;
-}
-
 type Named = { readonly name?: string; readonly topic?: string; readonly topicId?: string };
 type Commits = { topics: (Named & { partitions: { partitionIndex: number; committedOffset: bigint; errorCode: ErrorName }[] })[] };
 
-const maxStoryLines = 1_000;
-
-/** What the services of one run do, as the brokers see it. */
+/** What the services of one run do, as the brokers see it. The test uses no connection, so every request comes from a service. */
 export class Trace {
-  readonly story: StoryLine[] = [];
   readonly deliveries: Delivery[] = [];
   readonly writes: Write[] = [];
   /** The number of acknowledged records, by topic. */
   readonly written = new Map<string, number>();
-  /** The offset up to which records were delivered since the last restart or session expiry, by partition. */
+  /** The number of input records that have been written, by partition. */
+  readonly sent = new Map<string, number>();
+  /** The offset up to which records were delivered, by partition. */
   readonly positions = new Map<string, number>();
-  readonly groups = new Set<string>();
-  hasRedelivered = false;
+  /** The partitions that Fetch requests have named. */
+  readonly fetched = new Set<string>();
+  /** The topics that each group reads. A group without partitions is missing. */
+  readonly groups = new Map<string, Set<string>>();
+  redeliveries = 0;
   /**
    * Monotonic times of the latest activity, delivery, commit and fetch. Activity means a delivery, a write, or a commit of a new offset.
    */
@@ -61,9 +60,12 @@ export class Trace {
   deliveredAt = 0;
   committedAt = 0;
   fetchedAt = 0;
+  /** Monotonic time of the first fetch or write since the services were last started. */
+  upAt: number | undefined;
   /** The longest time that the services have taken to write after their previous activity (see `activeAt`). */
   reactionMs = 0;
   readonly #cluster: DirectCluster;
+  readonly #story: Story;
   /**
    * The fetch offsets of each connection. They are stored, because an incremental fetch lists only the offsets that have changed (KIP-227).
    */
@@ -74,39 +76,37 @@ export class Trace {
   readonly #groupsOfClients = new Map<string, Set<string>>();
   readonly #lastCommits = new Map<string, string>();
   readonly #deliveredUntil = new Map<string, number>();
-  /**
-   * The connections and topics whose writes are attributed to the test, and not to a service. They are collected from the writes that
-   * happen before any consumer has received a record.
-   */
-  readonly #ofTest = new Set<object | string>();
 
-  constructor(cluster: DirectCluster) {
+  constructor(cluster: DirectCluster, story: Story) {
     this.#cluster = cluster;
+    this.#story = story;
   }
 
   get now(): number {
     return this.#cluster.clock.monotonic();
   }
 
-  tell(text: string, { isFault = false } = {}): void {
-    const last = this.story.at(-1);
-    if (last?.text === text) last.count++;
-    else if (this.story.length < maxStoryLines) this.story.push({ text, isFault, count: 1 });
-  }
-
   /** Names a client by its group, which users know better than the client id. */
   actorOf({ clientId }: InterceptedRequest): string {
-    const groups = this.#groupsOfClients.get(clientId ?? '') ?? this.groups;
-    return groups.size === 1 ? [...groups][0]! : 'the service';
+    const groups = [...(this.#groupsOfClients.get(clientId ?? '') ?? this.groups.keys())];
+    return groups.length === 1 ? groups[0]! : 'the service';
+  }
+
+  noteInput({ topic, records }: PlacedRecords): void {
+    for (const name of records.map(({ partition }) => nameOf({ topic: topic.name, partition })))
+      this.sent.set(name, (this.sent.get(name) ?? 0) + 1);
+    this.#story.tell(`the test writes ${pluralize(records.length, 'record')} to ${topic.name}`);
   }
 
   noteFetch({ connection, clientId, request }: InterceptedRequest): void {
     const offsets = getOrInsert(this.#fetchOffsets, connection, () => new Map());
     this.fetchedAt = this.now;
+    this.upAt ??= this.now;
     for (const topic of (request as FetchRequest).topics) {
       for (const { partition, fetchOffset } of topic.partitions) {
         const name = this.#nameOf(topic, partition);
         offsets.set(name, fetchOffset);
+        this.fetched.add(name);
         for (const group of this.#groupsOfClients.get(clientId ?? '') ?? [])
           getOrInsert(this.#firstOffsets, `${name} ${group}`, () => fetchOffset);
       }
@@ -145,26 +145,25 @@ export class Trace {
     const { partition, from, until } = delivery;
     const key = `${partition} ${this.actorOf(received)}`;
     const isRepeat = from < (this.#deliveredUntil.get(key) ?? 0);
-    this.hasRedelivered ||= isRepeat;
+    if (isRepeat) this.redeliveries++;
     this.#deliveredUntil.set(key, until);
     this.deliveries.push(delivery);
     this.positions.set(partition, until);
     this.activeAt = this.deliveredAt = this.now;
     const offsets = until - from === 1 ? `offset ${from}` : `offsets ${from} ${until - from === 2 ? 'and' : 'to'} ${until - 1}`;
-    this.tell(`${this.actorOf(received)} fetches ${partition}, ${offsets}${isRepeat ? ' again' : ''}`);
+    this.#story.tell(`${this.actorOf(received)} fetches ${partition}, ${offsets}${isRepeat ? ' again' : ''}`);
   }
 
-  /** Records a Produce request. @returns the writes in the request, excluding writes that come from the test itself */
-  noteWrites({ connection, request }: InterceptedRequest): Write[] {
-    const writes = (request as ProduceRequest).topicData.flatMap((data) => {
+  /** Records a Produce request. @returns the writes in the request */
+  noteWrites({ request }: InterceptedRequest, isAtStart: boolean): Write[] {
+    const writes = (request as ProduceRequest).topicData.map((data) => {
       const topic = this.#topicOf(data);
-      if (this.deliveries.length === 0) this.#ofTest.add(connection).add(topic);
-      if (this.#ofTest.has(connection) || this.#ofTest.has(topic)) return [];
       const previous = this.writes.findLast((write) => write.topic === topic);
       const contents = data.partitionData.flatMap(({ records }) => contentsOf(records));
-      return { topic, before: previous === undefined ? 0 : previous.before + previous.contents.length, contents };
+      return { topic, before: previous === undefined ? 0 : previous.before + previous.contents.length, contents, isAtStart };
     });
-    if (writes.length > 0) this.reactionMs = Math.max(this.reactionMs, this.now - this.activeAt);
+    if (this.deliveries.length > 0) this.reactionMs = Math.max(this.reactionMs, this.now - this.activeAt);
+    this.upAt ??= this.now;
     this.writes.push(...writes);
     this.activeAt = this.now;
     return writes;
@@ -173,7 +172,7 @@ export class Trace {
   noteWritten(received: InterceptedRequest, { topic, contents }: Write, error: string | undefined): void {
     if (error === undefined) this.written.set(topic, (this.written.get(topic) ?? 0) + contents.length);
     this.activeAt = this.now;
-    this.tell(`${this.actorOf(received)} writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
+    this.#story.tell(`${this.actorOf(received)} writes ${pluralize(contents.length, 'record')} to ${topic}${error ? `: ${error}` : ''}`);
   }
 
   commitsIn({ request }: InterceptedRequest): Commit[] {
@@ -189,13 +188,13 @@ export class Trace {
   /** Adds offset commits to the trace. Repeating the last commit does not count as activity, because some clients do that regularly. */
   noteCommits(received: InterceptedRequest, commits: readonly Commit[], error: string | undefined): void {
     const { groupId } = received.request as { groupId: string };
-    this.groups.add(groupId);
     for (const { partition, offset } of commits) {
+      getOrInsert(this.groups, groupId, () => new Set()).add(topicOf(partition));
       const text = `${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
       if (this.#lastCommits.get(`${partition} ${groupId}`) === text) continue;
       this.#lastCommits.set(`${partition} ${groupId}`, text);
       this.activeAt = this.committedAt = this.now;
-      this.tell(text);
+      this.#story.tell(text);
     }
   }
 
@@ -205,8 +204,10 @@ export class Trace {
    */
   withFirstPositions({ clientId, request }: InterceptedRequest, response: OffsetFetchResponse): OffsetFetchResponse {
     const complete = <Topic extends OffsetFetchResponse['topics'][number]>(group: string, topics: readonly Topic[]): Topic[] => {
-      this.groups.add(group);
-      getOrInsert(this.#groupsOfClients, clientId ?? '', () => new Set()).add(group);
+      for (const topic of topics) {
+        getOrInsert(this.groups, group, () => new Set()).add(this.#topicOf(topic));
+        getOrInsert(this.#groupsOfClients, clientId ?? '', () => new Set()).add(group);
+      }
       return topics.map((topic) => ({
         ...topic,
         partitions: topic.partitions.map((each) => {
@@ -227,6 +228,11 @@ export class Trace {
   #nameOf(topic: Named, partition: number): string {
     return nameOf({ topic: this.#topicOf(topic), partition });
   }
+}
+
+/** Returns the topic of `topic-partition`. */
+export function topicOf(partition: string): string {
+  return partition.slice(0, partition.lastIndexOf('-'));
 }
 
 /** Returns the first error in a response. Works for any Kafka API. */

@@ -1,0 +1,53 @@
+"""Lets `explore` fail the calls to an object that stands for a database."""
+
+from __future__ import annotations
+
+import inspect
+import threading
+from collections.abc import Callable
+from typing import Any
+
+_OPERATORS = "getitem setitem delitem contains iter len call enter aenter".split()
+"""The special methods that use the database. Python looks them up in the class, so each needs a wrapper there."""
+_NEVER_FAILING = "exit aexit eq bool repr hash".split()
+
+
+def wrap_database(store: object, use: Callable[[], bool], create_error: Callable[[], BaseException] | None) -> Any:
+    """`use` tells the explorer about a call, and returns False if the call must fail."""
+    test_thread = threading.current_thread()
+
+    def check() -> None:
+        if threading.current_thread() is not test_thread and not use():
+            raise create_error() if create_error else ConnectionError("The database is unavailable (a fault of explore).")
+
+    def checked(method: Callable[..., Any]) -> Callable[..., Any]:
+        def call(*arguments: object, **keywords: object) -> Any:
+            check()
+            return method(*arguments, **keywords)
+
+        async def call_when_awaited(*arguments: object, **keywords: object) -> Any:
+            return await call(*arguments, **keywords)
+
+        return call_when_awaited if inspect.iscoroutinefunction(method) else call
+
+    def wrap(target: object) -> Any:
+        def get(_: object, name: str) -> Any:
+            value = getattr(target, name)
+            if inspect.isroutine(value):
+                return checked(value)
+            # Wrap the parts of a database too, such as its tables.
+            is_part = isinstance(value, (dict, list, set)) and threading.current_thread() is not test_thread
+            return wrap(value) if is_part else value
+
+        methods: dict[str, object] = {
+            "__getattr__": get,
+            "__setattr__": staticmethod(checked(lambda name, value: setattr(target, name, value))),
+            "__class__": property(lambda _: type(target)),
+        }
+        for name in _OPERATORS + _NEVER_FAILING:
+            if getattr(type(target), f"__{name}__", None) is not None and hasattr(target, f"__{name}__"):
+                method = getattr(target, f"__{name}__")
+                methods[f"__{name}__"] = staticmethod(checked(method) if name in _OPERATORS else method)
+        return type("Database", (), methods)()
+
+    return wrap(store)

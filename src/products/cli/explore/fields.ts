@@ -1,0 +1,72 @@
+/** Splits the results of a service into fields, so that a comparison can ignore single ones. */
+import type { ReadRecord } from '#embed';
+import { unknownSchema } from '#schemas/formats.ts';
+import { PayloadError } from '#schemas/model/errors.ts';
+
+/** An output record, or a line of the dump. */
+export type Result = Pick<ReadRecord, 'key' | 'value' | 'keyBytes' | 'valueBytes'>;
+
+const maxLength = 100;
+const dayMs = 86_400_000;
+/** A control character other than a tab or line break, or bytes that are not UTF-8. */
+const binary = /[^\P{Cc}\s]|\uFFFD/u;
+
+export function resultOfLine(line: string): Result {
+  return { key: null, keyBytes: null, value: line, valueBytes: Buffer.from(line) };
+}
+
+/**
+ * Returns the fields of a key and a value by their paths, such as `value.order.id`. Each field is JSON text. A record with a registered
+ * schema is JSON already. The fields of other Protobuf messages have numbers, and so do the columns or words of text.
+ */
+export function fieldsOf(result: Result): Map<string, string> {
+  const fields = new Map<string, string>();
+  const add = (place: string, given: unknown): void => {
+    // Parse JSON within a string too, because an outbox often stores its payload that way.
+    const value = typeof given === 'string' ? (parseStructure(given) ?? given) : given;
+    if (typeof value === 'object' && value !== null) for (const [name, inner] of Object.entries(value)) add(`${place}.${name}`, inner);
+    else fields.set(place, JSON.stringify(value));
+  };
+  const split = (text: string | null) => text && (parseStructure(text) ?? text.split(/[|\t]/.test(text) ? /[|\t]/ : /[\s,;=]+/));
+  add('key', split(textOf(result.key, result.keyBytes)));
+  add('value', split(textOf(result.value, result.valueBytes)));
+  return fields;
+}
+
+export function formatResult(result: Result): string {
+  const [key, value] = [textOf(result.key, result.keyBytes), textOf(result.value, result.valueBytes)];
+  const text = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
+  return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text;
+}
+
+/** Whether a field is a number that a database may have generated. */
+export function isGeneratedId(place: string, value: string): boolean {
+  return /^"?\d+"?$/.test(value) && /^key\.0$|[._]id$|[a-z]I[dD]$/.test(place);
+}
+
+/** Whether a field is a date with a time, or the seconds or milliseconds since 1970, within a day of `now`. */
+export function isRecentTime(value: string, now: number): boolean {
+  const text = value.replaceAll('"', '');
+  const times = /^\d{4}-\d\d-\d\d[T ]\d/.test(text) ? [Date.parse(text)] : [Number(text), 1000 * Number(text)];
+  return times.some((time) => Math.abs(time - now) < dayMs);
+}
+
+/** Returns binary data as JSON if it is a Protobuf message, and otherwise as hexadecimal digits. */
+function textOf(text: string | null, bytes: Buffer | null): string | null {
+  // A Protobuf message with long strings may have no other control character than the line break at its start, the tag of field 1.
+  if (text === null || !(binary.test(text) || (text.startsWith('\n') && parseStructure(text) === undefined))) return text;
+  try {
+    return unknownSchema.decode(bytes!);
+  } catch (error) {
+    if (!(error instanceof PayloadError)) throw error;
+    return `0x${bytes!.toString('hex')}`;
+  }
+}
+
+function parseStructure(text: string): object | undefined {
+  try {
+    return /^\s*[{[]/.test(text) ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,88 @@
+/** Compares a failed run with the baseline. A diagnosis may state only what this evidence shows. */
+import type { Observation, RunResult } from './observation.ts';
+import { type Failure, isTimeout } from './story.ts';
+
+/** This many deliveries of known records mean that the service keeps failing on a record. */
+const loopingRedeliveries = 3;
+
+export interface Evidence {
+  readonly failure: Failure;
+  /** Whether the services consume any records without faults. */
+  readonly consumes: boolean;
+  readonly hasRestarted: boolean;
+  readonly hasRedelivered: boolean;
+  readonly isLooping: boolean;
+  /** Whether a topic has got fewer records than without the fault. */
+  readonly lacksOutput: boolean;
+  /** Whether an input record was never delivered. */
+  readonly lacksDelivery: boolean;
+  /** Whether fewer groups are consuming than without the fault. */
+  readonly lacksReader: boolean;
+  /** Whether the groups have committed all their records. */
+  readonly hasCommitted: boolean;
+  /** Whether records are uncommitted, although the services have had the time to commit them. */
+  readonly isStalled: boolean;
+  /** The topics that the services write only with the fault. */
+  readonly newTopics: readonly string[];
+}
+
+export function findEvidence({ failure, seen }: RunResult, baseline: Observation): Evidence {
+  const { trace } = seen;
+  const commits = baseline.trace.committedAt > 0;
+  return {
+    failure: failure!,
+    consumes: baseline.trace.deliveries.length > 0,
+    hasRestarted: seen.restarts > 0,
+    hasRedelivered: trace.redeliveries > baseline.trace.redeliveries,
+    isLooping: trace.redeliveries >= baseline.trace.redeliveries + loopingRedeliveries,
+    lacksOutput: [...baseline.trace.written].some(([topic, count]) => (trace.written.get(topic) ?? 0) < count),
+    lacksDelivery: [...baseline.trace.positions].some(([partition, until]) => (trace.positions.get(partition) ?? 0) < until),
+    lacksReader: seen.readers < baseline.readers,
+    hasCommitted: commits && !seen.hasLag,
+    isStalled: seen.hasLag && (baseline.commitsPromptly || (commits && isTimeout(failure!))),
+    newTopics: [...trace.written.keys()].filter((topic) => !baseline.trace.written.has(topic)),
+  };
+}
+
+/** The causes that several kinds of fault reveal, with their usual remedies. */
+export const diagnoses = {
+  repeat:
+    'Kafka can deliver a record twice. Store an id with each result. For a known id, change nothing, but write the same output again.',
+  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded, and end the process if one fails. Many clients commit automatically before that.',
+  lossAfterRepeat:
+    'Records were delivered again, but the missing output was not written then. A service that recognizes a repeat must still write its output, or keep it in an outbox.',
+  lossWithoutInput:
+    'The failed write was never repeated. Keep an event until its write has succeeded, as an outbox does. If the service reports the failure to its caller instead, let the test check the response.',
+  order:
+    'The retry of a write has overtaken, repeated or replaced other writes. Enable idempotence in the producer and give records a key, or wait for each write.',
+  stopped:
+    'A rebalance or a failed commit is normal, but this consumer did not return. Catch the error and go on: Kafka delivers the records again. Or end the process, so that it is restarted.',
+  looping: 'The service gets the same record again and again, and does not get past it. All later records of the partition wait.',
+  stalled: 'The service has left records uncommitted. The requests do not show whether its loop has ended, or a record has failed.',
+  stuck: 'A service that cannot stop is killed in production. Close all its clients, and give each retry loop a way out.',
+} as const;
+
+/** Explains a service that no longer makes progress. Undefined if it does. */
+export function diagnoseStandstill({ failure, isStalled, isLooping, lacksReader }: Evidence): string | undefined {
+  if (failure.type === 'test' && !isStalled) return undefined;
+  if (isLooping) return diagnoses.looping;
+  if (failure.type === 'crash') return undefined;
+  return failure.type === 'stopped' || lacksReader ? diagnoses.stopped : diagnoses.stalled;
+}
+
+export function diagnoseRepeat({ hasRedelivered, lacksOutput }: Evidence): string | undefined {
+  return hasRedelivered && !lacksOutput ? diagnoses.repeat : undefined;
+}
+
+export function diagnoseWrite({ lacksOutput, consumes, hasRedelivered, hasRestarted, hasCommitted }: Evidence): string | undefined {
+  if (!lacksOutput) return hasRedelivered || hasRestarted ? undefined : diagnoses.order;
+  if (!consumes) return diagnoses.lossWithoutInput;
+  if (hasRedelivered) return diagnoses.lossAfterRepeat;
+  return hasCommitted ? diagnoses.loss : undefined;
+}
+
+/** A record in a dead-letter or retry topic is not lost, although its usual result is missing or late. */
+export function excuseDeadLetter({ newTopics, failure }: Evidence): string | undefined {
+  if (newTopics.length === 0 || failure.type !== 'test') return undefined;
+  return `the result differs, but the service has written to ${newTopics.join(' and ')}, perhaps to keep the record for later`;
+}

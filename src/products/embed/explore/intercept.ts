@@ -1,0 +1,90 @@
+/** Passes the requests of the services through the trace and the hooks of the fault. */
+import type { InterceptedRequest, Outcome } from '#broker';
+import type { FetchResponse } from '#protocol/apis/fetch.ts';
+import type { OffsetFetchResponse } from '#protocol/apis/offset-fetch.ts';
+import type { FaultHooks, Stage } from './stage.ts';
+import { errorIn } from './trace.ts';
+
+type Handler = (stage: Stage, hooks: FaultHooks, received: InterceptedRequest) => Outcome;
+
+export function intercept(stage: Stage, hooks: FaultHooks, received: InterceptedRequest): Outcome {
+  const api = received.api.name;
+  const handle = handlers[api.endsWith('Heartbeat') ? 'Heartbeat' : api];
+  return after(hooks.request?.(received), () => (handle === undefined ? received.serve() : handle(stage, hooks, received)));
+}
+
+const commit: Handler = ({ trace }, hooks, received) => {
+  const commits = trace.commitsIn(received);
+  return whenServed(
+    after(hooks.commit?.(commits), () => received.serve()),
+    (response) => {
+      trace.noteCommits(received, commits, errorIn(response));
+      hooks.committed?.(commits, errorIn(response));
+      return response;
+    },
+  );
+};
+
+const handlers: Partial<Record<string, Handler>> = {
+  Fetch({ trace }, hooks, received) {
+    trace.noteFetch(received);
+    return whenServed(received.serve(), async (served) => {
+      let response = served as FetchResponse;
+      for (const delivery of trace.deliveriesIn(received, response)) {
+        if (await hooks.deliver?.(delivery, received)) response = trace.without(delivery.partition, response);
+        else trace.noteDelivery(received, delivery);
+      }
+      return response;
+    });
+  },
+
+  async Produce({ trace, supervisor }, hooks, received) {
+    const { isStarting } = supervisor.services;
+    const writes = trace.noteWrites(received, isStarting);
+    const disturbed = isStarting ? undefined : hooks.write?.(writes, received);
+    if (disturbed !== undefined) supervisor.forgiveCrashes();
+    const response = await (disturbed ?? received.serve());
+    for (const write of writes) trace.noteWritten(received, write, errorIn(response));
+    return response;
+  },
+
+  OffsetCommit: commit,
+  TxnOffsetCommit: commit,
+
+  OffsetFetch: ({ trace }, _, received) =>
+    whenServed(received.serve(), (response) => trace.withFirstPositions(received, response as OffsetFetchResponse)),
+
+  JoinGroup({ supervisor: { pendingMembers } }, _, received) {
+    const { groupId, memberId } = received.request as { groupId: string; memberId: string };
+    pendingMembers.delete(memberId);
+    return whenServed(received.serve(), (response) => {
+      if (errorIn(response) === 'MEMBER_ID_REQUIRED') pendingMembers.set((response as { memberId: string }).memberId, groupId);
+      return response;
+    });
+  },
+
+  Heartbeat: ({ trace, story }, _, received) =>
+    whenServed(received.serve(), (response) => {
+      if (errorIn(response) === 'UNKNOWN_MEMBER_ID') story.tell(`${trace.actorOf(received)} sends a heartbeat: UNKNOWN_MEMBER_ID`);
+      return response;
+    }),
+
+  EndTxn: ({ trace, story }, _, received) =>
+    whenServed(received.serve(), (response) => {
+      const [verb, error] = [(received.request as { committed: boolean }).committed ? 'commits' : 'aborts', errorIn(response)];
+      trace.activeAt = trace.now;
+      story.tell(`${trace.actorOf(received)} ${verb} its transaction${error ? `: ${error}` : ''}`);
+      return response;
+    }),
+};
+
+/** Serves a request when `delay` has settled, or at once without a delay. */
+function after(delay: Promise<unknown> | undefined, serve: () => Outcome): Outcome {
+  return delay === undefined ? serve() : Promise.allSettled([delay]).then(serve);
+}
+
+/** Calls `change` with the response to a request, if the request has a response. */
+async function whenServed(outcome: Outcome, change: (response: object) => object | Promise<object>): Promise<Awaited<Outcome>> {
+  const response = await outcome;
+  return typeof response === 'object' && response !== null ? change(response) : response;
+}

@@ -1,0 +1,52 @@
+/** The data that passes between the search and a run. */
+import type { PlacedRecords } from '../produce-records.ts';
+import type { ReadRecord } from '../record.ts';
+import type { Failure, StoryLine } from './story.ts';
+import type { Trace } from './trace.ts';
+
+/** A record that the test has produced. */
+export interface Input {
+  readonly topic: string;
+  /** As `topic-partition`. */
+  readonly partition: string;
+  readonly record: PlacedRecords['records'][number];
+}
+
+/** What the explorer has seen in a run. That of a run without faults is the baseline: it decides which faults exist, and how long runs wait. */
+export interface Observation {
+  readonly inputs: readonly Input[];
+  readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'sent' | 'positions' | 'reactionMs' | 'redeliveries'>;
+  /** The records in each topic at the end. Only a run without faults has them. */
+  readonly contents: ReadonlyMap<string, readonly ReadRecord[]>;
+  /** For each call of `produce`: the number of records that the services had written to each topic by then. */
+  readonly steps: readonly ReadonlyMap<string, number>[];
+  readonly compactedTopics: readonly string[];
+  readonly services: 'none' | 'stoppable' | 'killable';
+  /** `unknown`: the test has given the explorer no database. */
+  readonly database: 'unknown' | 'unused' | 'used';
+  /** The number of groups that are consuming at the end of the run. Counts only the groups that have records to read. */
+  readonly readers: number;
+  /** Whether a group had uncommitted records when the test ended. */
+  readonly hasLag: boolean;
+  /** Whether the services commit their offsets right after processing records. If so, a commit shows that they are done. */
+  readonly commitsPromptly: boolean;
+  readonly restarts: number;
+  readonly crashes: number;
+  /** The time until the services first fetched or wrote, and the rest of the test's time. */
+  readonly startMs: number;
+  readonly workMs: number;
+  /** See `Story.errors`. */
+  readonly errors: ReadonlyMap<string, string>;
+}
+
+export interface RunResult {
+  /** Undefined if the test has passed. */
+  readonly failure?: Failure | undefined;
+  readonly hasHappened: boolean;
+  /** Whether the test has given the services time to finish, after its last input and after the fault. */
+  readonly hasWaited: boolean;
+  readonly story: readonly StoryLine[];
+  /** The errors that the services printed until the test ended, unless they also do so without faults. */
+  readonly errors: readonly string[];
+  readonly seen: Observation;
+}

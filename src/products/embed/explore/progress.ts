@@ -1,0 +1,244 @@
+import { type DescribedGroup, nameOf } from '#client';
+import { sleep } from '#platform';
+import type { DirectCluster } from '../direct-cluster.ts';
+import { explainLag, findObstacle } from '../group-progress.ts';
+import { describeAllGroups } from '../groups.ts';
+import type { ResetParts } from '../reset.ts';
+import type { Observation } from './observation.ts';
+import type { Story } from './story.ts';
+import { type Trace, topicOf } from './trace.ts';
+
+const pollMs = 5;
+/**
+ * Minimum time without activity before the services count as idle. A client needs this long to send its next request, even after a commit.
+ */
+const minQuietMs = 20;
+export const defaultQuietMs = 100;
+/** How long to wait for an expected commit or fetch. It is expected if it occurred in the run without faults. */
+export const evidenceMs = 1_000;
+/** Maximum time to wait until the services are idle. A service that writes on a timer never becomes idle. */
+const maxSettleMs = 3_000;
+const quickPatienceMs = 2_000;
+/** The full timeout for waiting on the services. It is longer than the retry backoffs of all tested clients. */
+const fullPatienceMs = 12_000;
+/** Extra time for a member to learn from its next heartbeat that its session has expired. */
+const heartbeatMs = 4_000;
+
+/** Tells how far the services of one run have come, and how long they may take. */
+export class Progress {
+  /** The services count as done after they have been inactive for this time, unless their commits show it. */
+  readonly quietMs: number;
+  /** How long running services may take for their work. */
+  readonly patienceMs: number;
+  /** True if the timeouts are short. A failure then only suggests a bug. */
+  readonly isQuick: boolean;
+  readonly #parts: ResetParts;
+  readonly #cluster: DirectCluster;
+  readonly #trace: Trace;
+  readonly #story: Story;
+  readonly #baseline: Observation | undefined;
+  readonly #scripts = new Set<Promise<void>>();
+  /**
+   * Monotonic times. `started`: of the services. `changed`: the test produced a record, or a script began or ended. `polled`: a wait of the
+   * test asked whether it may end. `waited`: it got permission.
+   */
+  readonly #at: Record<'started' | 'changed' | 'polled' | 'waited', number>;
+
+  constructor(
+    parts: ResetParts,
+    trace: Trace,
+    story: Story,
+    { baseline, isQuick }: { baseline?: Observation | undefined; isQuick?: boolean },
+  ) {
+    this.#parts = parts;
+    this.#cluster = parts.direct;
+    this.#trace = trace;
+    this.#story = story;
+    this.#baseline = baseline;
+    this.isQuick = isQuick === true;
+    this.quietMs = Math.max(defaultQuietMs, Math.min(2 * (baseline?.trace.reactionMs ?? 0), maxSettleMs));
+    this.patienceMs = Math.max(isQuick ? quickPatienceMs : fullPatienceMs, 2 * (baseline?.workMs ?? 0));
+    this.#at = { started: trace.now, changed: trace.now, polled: 0, waited: 0 };
+  }
+
+  /** How long the services may take to start, or to join their groups again. */
+  get returnMs(): number {
+    return this.#startMs + heartbeatMs + this.patienceMs;
+  }
+
+  get #startMs(): number {
+    return 2 * (this.#baseline?.startMs ?? 0);
+  }
+
+  // The test and the scripts of the fault
+
+  get isPlaying(): boolean {
+    return this.#scripts.size > 0;
+  }
+
+  get isTestWaiting(): boolean {
+    return this.#at.polled > this.#at.changed;
+  }
+
+  /** Whether the test has given the services time to finish: in a wait of the cluster, or by taking long enough. */
+  get hasTestWaited(): boolean {
+    return !this.isPlaying && (this.#at.waited >= this.#at.changed || this.#trace.now - this.#at.changed >= this.patienceMs);
+  }
+
+  /** True if the fault ended long ago, but the test has neither finished nor called a wait of the cluster. */
+  get isTestHanging(): boolean {
+    const { started, changed, polled } = this.#at;
+    return !this.isPlaying && this.#trace.now - Math.max(started, changed, polled) > this.#startMs + this.patienceMs;
+  }
+
+  noteStart(): void {
+    this.#at.started = this.#trace.now;
+    this.#trace.upAt = undefined;
+  }
+
+  noteChange(): void {
+    this.#at.changed = this.#trace.activeAt = this.#trace.now;
+  }
+
+  /** Runs a script of the fault. In the meantime, the test's waits neither return nor time out. The promise never rejects. */
+  play(script: () => Promise<unknown>): Promise<void> {
+    this.#at.changed = this.#trace.now;
+    const playing = script()
+      .then(
+        () => {},
+        (error) => this.#story.fail('fault', error),
+      )
+      .finally(() => {
+        this.#scripts.delete(playing);
+        this.noteChange();
+      });
+    this.#scripts.add(playing);
+    return playing;
+  }
+
+  async untilPlayed(): Promise<void> {
+    await Promise.all(this.#scripts);
+  }
+
+  /** Whether a wait of the test may end: the fault is over, and the services are idle. */
+  async isSettled(): Promise<boolean> {
+    this.#at.polled = this.#trace.now;
+    const isSettled = !this.isPlaying && (await this.#isIdle()) && !this.isPlaying;
+    if (isSettled) this.#at.waited = this.#trace.now;
+    return isSettled;
+  }
+
+  /** Whether a wait in a run with a fault has timed out. The time of the fault and of a start does not count. */
+  isOverdue(startedAt: number, timeoutMs: number): boolean {
+    const { now, upAt = this.#at.started + this.#startMs } = this.#trace;
+    const limitMs = this.isQuick ? this.patienceMs : Math.max(timeoutMs, this.patienceMs);
+    return !this.isPlaying && now - Math.max(startedAt, this.#at.changed, upAt) >= limitMs;
+  }
+
+  /** Waits for a condition, but no longer than `maxMs`, and not after the run has failed. @returns whether it holds */
+  async until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean> {
+    for (const deadline = this.#trace.now + maxMs; !(await condition()); await sleep(this.#cluster.clock, pollMs))
+      if (this.#trace.now >= deadline || this.#story.failure !== undefined || this.#cluster.state === 'closed') return false;
+    return true;
+  }
+
+  async untilSettled(): Promise<void> {
+    const startedAt = this.#trace.now;
+    await this.until(async () => (await this.isSettled()) || this.isOverdue(startedAt, fullPatienceMs), Number.POSITIVE_INFINITY);
+  }
+
+  // The services
+
+  isQuiet(ms = this.quietMs): boolean {
+    return this.#trace.now - this.#trace.activeAt >= ms;
+  }
+
+  /** Whether the input so far has been delivered. Ignores the partitions that nobody reads without faults. */
+  get hasDeliveredAll(): boolean {
+    const { sent, positions } = this.#trace;
+    return [...sent].every(
+      ([partition, count]) => !this.#baseline?.trace.positions.has(partition) || (positions.get(partition) ?? 0) >= count,
+    );
+  }
+
+  /** Waits until the services have handled their records, as far as the brokers can tell. */
+  async untilIdle(): Promise<void> {
+    await this.until(() => this.#isIdle(), fullPatienceMs);
+  }
+
+  /** Waits until the services fetch a partition, and have handled all input so far. A slow handler also looks idle, but has not committed. */
+  async untilReadyFor(partition: string): Promise<void> {
+    await this.until(() => this.#trace.fetched.has(partition) && this.hasDeliveredAll, this.returnMs);
+    await this.untilIdle();
+    if (!this.isQuick && this.#baseline!.trace.committedAt > 0) await this.until(async () => !(await this.hasLag()), this.patienceMs);
+  }
+
+  /**
+   * Waits until the services consume again. If they do not, the run fails.
+   * @param since monotonic time, after which they must have fetched
+   * @param readers the result of {@link countReaders} before the fault
+   */
+  async untilBack(since: number, readers: number): Promise<void> {
+    if (this.#trace.fetchedAt === 0 || this.#baseline?.trace.deliveries.length === 0) return;
+    // A service without a group may not fetch until new records arrive. It is also back if it has committed all input.
+    const isReading = async () => this.#trace.fetchedAt > since || (this.#baseline?.readers === 0 && (await this.hasCommittedAll()));
+    if (await this.until(async () => (await isReading()) && (await this.countReaders()) >= readers, this.returnMs)) return;
+    this.#story.fail('stopped', new Error(`The service has not consumed again within ${Math.round(this.returnMs / 1000)} s.`));
+  }
+
+  /** Whether a group has not committed all its records. Groups without records do not matter. */
+  async hasLag(): Promise<boolean> {
+    const lags = await Promise.all(this.#findBusyGroups().map((group) => explainLag(this.#cluster, group, 0n, undefined).catch(String)));
+    return lags.some((lag) => lag !== undefined);
+  }
+
+  async hasCommittedAll(): Promise<boolean> {
+    return this.#findBusyGroups().length > 0 && !(await this.hasLag());
+  }
+
+  /** Counts the consuming groups that own a partition from which the services get records without faults. */
+  async countReaders(): Promise<number> {
+    const { positions } = this.#baseline?.trace ?? this.#trace;
+    const reads = ({ members }: DescribedGroup) =>
+      members.some(({ partitions }) => partitions?.some((each) => positions.has(nameOf(each))));
+    return (await this.findConsumingGroups()).filter(reads).length;
+  }
+
+  /** Whether each group with members is stable, and fetches its partitions if it has any. */
+  async areGroupsReady(): Promise<boolean> {
+    const isIdle = ({ state, members }: DescribedGroup) =>
+      (state === 'Stable' || state === 'Empty') && members.every(({ partitions }) => !partitions?.length);
+    const expected = (await describeAllGroups(this.#cluster)).filter((group) => !isIdle(group));
+    const consuming = await this.findConsumingGroups();
+    return expected.every(({ groupId }) => consuming.some((group) => group.groupId === groupId));
+  }
+
+  /** The groups that would get the next record. */
+  async findConsumingGroups(): Promise<DescribedGroup[]> {
+    const stable = (await describeAllGroups(this.#cluster).catch(() => [])).filter(({ state }) => state === 'Stable');
+    const obstacles = await Promise.all(
+      stable.map((group) => findObstacle(this.#cluster, this.#parts.clients, group).catch(() => ({ isCertain: true }))),
+    );
+    return stable.filter((_, index) => !obstacles[index]?.isCertain);
+  }
+
+  /**
+   * Whether the services are idle. The most reliable sign is that they have fetched and committed all input. Otherwise, they count as idle
+   * after a period without activity.
+   */
+  async #isIdle(): Promise<boolean> {
+    const { now, deliveredAt, sent, deliveries } = this.#trace;
+    const expectedMs = Math.max(evidenceMs, this.quietMs);
+    if (this.isQuiet(expectedMs) || now - Math.max(this.#at.changed, deliveredAt) > maxSettleMs + expectedMs) return true;
+    if (sent.size + deliveries.length === 0) return this.isQuiet();
+    if (!this.isQuiet(minQuietMs)) return false;
+    return (await this.hasCommittedAll()) || (!this.#baseline?.commitsPromptly && this.hasDeliveredAll && this.isQuiet());
+  }
+
+  /** The groups that read a topic with records of this run. */
+  #findBusyGroups(): string[] {
+    const { groups, sent, positions, written } = this.#trace;
+    const busy = new Set([...sent.keys(), ...positions.keys()].map(topicOf).concat([...written.keys()]));
+    return [...groups].filter(([, topics]) => topics.values().some((topic) => busy.has(topic))).map(([group]) => group);
+  }
+}

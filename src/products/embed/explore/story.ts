@@ -1,0 +1,79 @@
+import { stripVTControlCharacters } from 'node:util';
+import { BoundedMap, escapeControlCharacters } from '#util';
+
+export interface StoryLine {
+  readonly text: string;
+  readonly isFault: boolean;
+  /** How many times in a row this step has happened. */
+  count: number;
+}
+
+/**
+ * Why a run has failed. `test`: the test has thrown. `crash`: a service keeps crashing. `stopped`: a consumer has not resumed consuming.
+ * `stuck`: a service cannot be started or stopped. `fault`: the explorer could not cause the fault.
+ */
+export interface Failure {
+  readonly type: 'test' | 'crash' | 'stopped' | 'stuck' | 'fault';
+  readonly error: unknown;
+}
+
+/** A start or stop function has not returned, so further runs would be meaningless. */
+export class StuckServiceError extends Error {}
+
+const maxLines = 1_000;
+const maxErrorLength = 300;
+const errorWords = /error|exception|fatal|fail|panic|refused|violat|duplicate|cannot|could not|unable/i;
+/** A frame of a stack trace, or a line of a level below warnings. */
+const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~])|\b(INFO|DEBUG|TRACE)\b/;
+
+/** What a report tells about one run: its steps, the errors that the services have printed, and why the run has failed. */
+export class Story {
+  readonly lines: StoryLine[] = [];
+  /** The printed errors, the latest one last. The key is the text without its numbers and ids. */
+  readonly errors = new BoundedMap<string, string>(maxLines);
+  /** Undefined while the run passes. */
+  failure: Failure | undefined;
+  /** Whether the fault of the run has happened. */
+  hasHappened = false;
+
+  tell(text: string, { isFault = false } = {}): void {
+    const last = this.lines.at(-1);
+    if (last?.text === text) last.count++;
+    else if (this.lines.length < maxLines) this.lines.push({ text, isFault, count: 1 });
+  }
+
+  /** Records that the fault has happened. @param text describes the fault. If it starts with a comma, it continues the previous line */
+  happen(text: string): void {
+    if (!this.hasHappened) this.tell(text.startsWith(',') ? this.lines.pop()!.text + text : text, { isFault: true });
+    this.hasHappened = true;
+  }
+
+  /** Keeps the lines of a service's output that look like errors. @param isError true if the first line is known to be one */
+  log(output: string, isError = false): void {
+    for (const [index, line] of stripVTControlCharacters(output).split('\n').entries()) {
+      if (!(isError && index === 0 ? line.trim() !== '' : errorWords.test(line) && !noError.test(line))) continue;
+      const text = line.trim().replaceAll(/\s+/g, ' ');
+      const shown = text.length > maxErrorLength ? `${text.slice(0, maxErrorLength)}...` : text;
+      this.errors.set(shown.replaceAll(/[\da-f-]{8,}|\d+/g, ''), escapeControlCharacters(shown));
+    }
+  }
+
+  /** Fails the run. The first failure counts, but a stuck service replaces any other. */
+  fail(type: Failure['type'], error: unknown): void {
+    if (error instanceof StuckServiceError) this.failure = { type: 'stuck', error };
+    this.failure ??= { type, error };
+  }
+}
+
+export function messageOf(error: unknown): string {
+  const { message } = Object(error) as { message?: unknown };
+  return stripVTControlCharacters(String(message || error));
+}
+
+export function firstLineOf(error: unknown): string {
+  return messageOf(error).split('\n')[0]!;
+}
+
+export function isTimeout({ error }: Failure): boolean {
+  return /^Timeout/.test(String((error as Error | undefined)?.name));
+}

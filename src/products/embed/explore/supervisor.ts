@@ -1,0 +1,158 @@
+import { type DescribedGroup, nameOf } from '#client';
+import { describeAllGroups, removeMembers } from '../groups.ts';
+import { OptionError } from '../option-error.ts';
+import type { ResetParts } from '../reset.ts';
+import { defaultQuietMs, type Progress } from './progress.ts';
+import { Services, type Start } from './services.ts';
+import { firstLineOf, type Story } from './story.ts';
+
+const maxCrashes = 3;
+
+/** Starts, stops and restarts the services of one run, and removes what a stopped instance leaves in the cluster. */
+export class Supervisor {
+  /**
+   * The group of each pending member, by member id. A pending member has received its id, but has not joined yet (KIP-394). DescribeGroups
+   * does not show such members.
+   */
+  readonly pendingMembers = new Map<string, string>();
+  readonly services: Services;
+  /** How often a new instance has taken over. */
+  restarts = 0;
+  crashes = 0;
+  /** Monotonic time at which a session was last expired. */
+  expiredAt = 0;
+  readonly #parts: ResetParts;
+  readonly #story: Story;
+  readonly #progress: Progress;
+  readonly #hasFault: boolean;
+  readonly #starts: Start[] = [];
+  #crashLimit = maxCrashes;
+  #restarting: Promise<void> | undefined;
+  #isEnding = false;
+
+  constructor(parts: ResetParts, story: Story, progress: Progress, hasFault: boolean) {
+    this.#parts = parts;
+    this.#story = story;
+    this.#progress = progress;
+    this.#hasFault = hasFault;
+    this.services = new Services(parts.direct.clock, (reason) => this.noteCrash(reason));
+  }
+
+  get isEmpty(): boolean {
+    return this.#starts.length === 0;
+  }
+
+  /** Whether the test has ended. Then no service starts again. */
+  get isEnding(): boolean {
+    return this.#isEnding;
+  }
+
+  /** Starts a service, and remembers `start` for restarts. Rethrows any error of `start`. */
+  async add(start: Start): Promise<void> {
+    if (typeof start !== 'function')
+      throw new OptionError('run.start(): start', start, 'must be a function', 'Example: run.start(() => startBilling(cluster.brokers))');
+    if (this.#isEnding) throw new Error('run.start(): this run has ended. Await it within the test.');
+    await this.#restarting;
+    this.#progress.noteStart();
+    await this.services.start(start);
+    this.#starts.push(start);
+  }
+
+  /** Restarts a crashed service, as in production. A crash fails the run only without a fault, or if the service keeps crashing. */
+  noteCrash(reason: string): void {
+    this.#story.tell(`the service crashes: ${reason}`);
+    if (this.#restarting !== undefined || this.#isEnding) return;
+    if (!this.#hasFault || this.isEmpty || ++this.crashes > this.#crashLimit)
+      this.#story.fail('crash', new Error(`The service crashes: ${reason}`));
+    else void this.#progress.play(() => this.restart());
+  }
+
+  /** Allows more crashes, because a service may exit after each failed write. Only crashes after the fault count as a crash loop. */
+  forgiveCrashes(): void {
+    this.#crashLimit = this.crashes + maxCrashes;
+  }
+
+  /** Stops the services, starts them again, and waits until they consume. @param whileDown called in between */
+  async restart(how: 'stop' | 'kill' = 'stop', whileDown: () => unknown = () => {}): Promise<void> {
+    const since = this.#parts.direct.clock.monotonic();
+    const readers = this.#progress.countReaders();
+    // Reuse a restart that a crash has already begun.
+    if (this.#restarting !== undefined) await whileDown();
+    else this.#restarting = this.#stopAndStart(how, readers, whileDown).finally(() => (this.#restarting = undefined));
+    await this.#restarting;
+    await this.#progress.untilBack(since, await readers);
+  }
+
+  /** Runs a second instance of the services during `work`. @throws if it cannot run beside the first one */
+  async withSecondInstance(work: () => Promise<void>): Promise<void> {
+    const cannotRun = (reason: string) => this.#story.fail('fault', new Error(`a second instance cannot run beside the first: ${reason}`));
+    const second = new Services(this.#parts.direct.clock, cannotRun);
+    this.restarts++;
+    this.#story.tell('a second instance starts');
+    try {
+      for (const start of this.#starts) await second.start(start).catch((error) => cannotRun(firstLineOf(error)));
+      await work();
+    } finally {
+      this.#story.tell('the second instance is told to stop');
+      await this.#stop(second, 'stop');
+    }
+  }
+
+  /**
+   * Removes the members that own a partition from their groups, as the coordinator does when a session expires.
+   * @returns the number of these groups
+   */
+  async expireSessions(partition: string): Promise<number> {
+    const cluster = this.#parts.direct;
+    const ownersIn = ({ members }: DescribedGroup) =>
+      members.filter(({ partitions }) => partitions?.some((each) => nameOf(each) === partition));
+    const groups = (await describeAllGroups(cluster)).filter((group) => ownersIn(group).length > 0);
+    this.expiredAt = cluster.clock.monotonic();
+    await Promise.all(groups.map((group) => removeMembers(cluster, group, ownersIn(group))));
+    return groups.length;
+  }
+
+  /** Waits for the scripts of the fault, and stops the services for good. */
+  async end(): Promise<void> {
+    this.#isEnding = true;
+    await this.#progress.untilPlayed();
+    await this.#stop(this.services, 'stop').catch((error) => this.#story.fail('stuck', error));
+  }
+
+  async #stopAndStart(how: 'stop' | 'kill', readers: Promise<number>, whileDown: () => unknown): Promise<void> {
+    this.restarts++;
+    // Count the readers while they still run.
+    await readers;
+    if (how === 'stop') this.#story.tell('the service is told to stop');
+    await this.#stop(this.services, how).finally(whileDown);
+    if (this.#isEnding || this.#story.failure !== undefined) return;
+    this.#story.tell('the service starts again');
+    this.#progress.noteStart();
+    for (const start of this.#starts) await this.services.start(start).catch((error) => this.#story.fail('crash', error));
+  }
+
+  /** Stops services. Then ends their sessions and transactions at once, instead of waiting for the timeouts. */
+  async #stop(services: Services, how: 'stop' | 'kill'): Promise<void> {
+    const { brokers, clients, direct: cluster } = this.#parts;
+    for (const error of await services.stop(how)) {
+      // Ignore stop errors in a run with a fault, because the last commit of a correct service may then fail.
+      if (this.#hasFault) this.#story.tell(`its stop function throws: ${firstLineOf(error)}`);
+      else this.#story.fail('test', error);
+    }
+    if (this.isEmpty || cluster.state === 'closed') return;
+    const removeGone = async (group: DescribedGroup) => {
+      const gone = group.members.filter(({ memberId }) => clients.presenceOf(group.groupId, memberId) !== 'connected');
+      await removeMembers(cluster, group, gone);
+      return gone.length === group.members.length;
+    };
+    await this.#progress.until(
+      async () => (await Promise.all((await describeAllGroups(cluster)).map(removeGone))).every(Boolean),
+      defaultQuietMs,
+    );
+    for (const [memberId, groupId] of this.pendingMembers) {
+      this.pendingMembers.delete(memberId);
+      await removeMembers(cluster, { groupId, type: 'classic' }, [{ memberId }]);
+    }
+    await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
+  }
+}
