@@ -16,6 +16,11 @@ const writes: readonly Row[] = [
   ],
   ['The ISR becomes too small', 'Waiting writes fail at once.', 'They wait for their timeout.'],
   ['A leader has just started', 'Writes wait up to 3 s, until each running follower has fetched once.', '`acks=1` does not wait.'],
+  [
+    'A restarted leader finds a gap in the sequence numbers of a producer',
+    'It returns the retriable error NOT_ENOUGH_REPLICAS until each running follower has fetched once, and while it steps down.',
+    'OUT_OF_ORDER_SEQUENCE_NUMBER at once.',
+  ],
 ];
 
 const leaders: readonly Row[] = [

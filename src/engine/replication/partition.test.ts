@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { buildEndTransactionMarker, KafkaError } from '#protocol';
+import { buildEndTransactionMarker, KafkaError, RecordBatch } from '#protocol';
 import type { Partition } from './partition.ts';
 import { appendTo, assumeValid, batchOf, Host, nodeId, ObservedPromise, readOptions, soleReplicaLeadership, textsOf } from './testing.ts';
+import type { ValidatedBatch } from './validated-batch.ts';
 
 const all = -1;
 const minuteMs = 60_000;
@@ -366,6 +367,74 @@ describe('records with acks=1 on an unverified leader (P17)', () => {
     fetchFrom(2n);
 
     expect([committed, partition.leader!.isSteppingDown]).toEqual([undefined, false]);
+  });
+});
+
+describe('a sequence gap on a new leader (I2)', () => {
+  const batchWith = (baseSequence: number) => batchOf(['paid'], { producerId: 7n, producerEpoch: 0, baseSequence });
+
+  /** Elects a leader whose log has sequence 0 of a producer. Broker 2 is in sync, and has not fetched yet. */
+  async function electLeader({ isVerified = false } = {}) {
+    const host = await Host.start();
+    const partition = await host.replica();
+    partition.log.append(batchWith(0), { leaderEpoch: 1, origin: 'client' });
+    if (isVerified) {
+      partition.becomeFollower({ leaderId: 2, leaderEpoch: 1, isInSync: true });
+      partition.following!.append({ records: Buffer.alloc(0), highWatermark: 0n, logStartOffset: 0n });
+    }
+    await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 2, replicas: [nodeId, 2], isr: [nodeId, 2], partitionEpoch: 1 }));
+    const fetch = { replicaId: 2, brokerEpoch: 8n, currentLeaderEpoch: 2, lastFetchedEpoch: 1, logStartOffset: 0n };
+    const fetchFrom = (fetchOffset: bigint) =>
+      errorNameOf(() => partition.handleFollowerFetch({ ...fetch, fetchOffset, session: { lastUsed: host.platform.clock.monotonic() } }));
+    const send = (baseSequence: number) => errorNameOf(() => appendTo(partition, batchWith(baseSequence), all, minuteMs));
+    return { host, partition, fetchFrom, send };
+  }
+
+  test('the error is retriable until an unverified leader has stepped down for a follower with the missing batches', async () => {
+    const { host, partition, fetchFrom, send } = await electLeader();
+
+    const beforeFetch = send(2);
+    fetchFrom(3n);
+    await host.advance(10_000);
+
+    expect(partition.leader!.proposal).toMatchObject({ isr: [{ brokerId: 2 }] });
+    expect([beforeFetch, send(2), partition.log.logEndOffset]).toEqual(['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS', 1n]);
+  });
+
+  test('the error is retriable if an unverified leader lacks the first batch of a transaction', async () => {
+    const { partition, fetchFrom } = await electLeader();
+    const second = new RecordBatch(batchOf(['paid'], { producerId: 8n, producerEpoch: 0, baseSequence: 1, isTransactional: true }));
+    const verification = { adds: true, verify: async () => {} };
+    const send = () => errorNameOf(() => partition.appendTransactional(second as ValidatedBatch, verification, () => {}));
+
+    const beforeFetch = send();
+    fetchFrom(1n);
+
+    expect([beforeFetch, send()]).toEqual(['NOT_ENOUGH_REPLICAS', 'OUT_OF_ORDER_SEQUENCE_NUMBER']);
+  });
+
+  test('an unverified leader reports a true gap as soon as its follower has shown the same log', async () => {
+    const { fetchFrom, send } = await electLeader();
+
+    fetchFrom(1n);
+
+    expect(send(2)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  });
+
+  test('an unverified leader reports a gap once its follower has been silent for 3 s', async () => {
+    const { host, send } = await electLeader();
+
+    await host.advance(2900);
+    const early = send(2);
+    await host.advance(200);
+
+    expect([early, send(2)]).toEqual(['NOT_ENOUGH_REPLICAS', 'OUT_OF_ORDER_SEQUENCE_NUMBER']);
+  });
+
+  test('a verified leader reports a gap at once', async () => {
+    const { send } = await electLeader({ isVerified: true });
+
+    expect(send(2)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
   });
 });
 

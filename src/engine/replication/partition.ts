@@ -363,7 +363,11 @@ export class Partition implements FlushListener {
    * appended.
    */
   append(records: ValidatedBatch | ValidatedBytes, acks: number, wait: CommitWait): AppendResult {
-    return this.#append(records, acks, wait, 'client', 0);
+    try {
+      return this.#append(records, acks, wait, 'client', 0);
+    } catch (error) {
+      throw this.#deferSequenceError(error);
+    }
   }
 
   /**
@@ -376,7 +380,12 @@ export class Partition implements FlushListener {
     // Check the leader's lease before the transaction is verified. If the verification failed first, the producer would retry at this
     // broker instead of looking for the new leader.
     if (this.hasLostLease) throw this.#lostLeaseError();
-    return this.#writes().transactional.append(batch, verification, this.#now(), append);
+    return orElse(
+      () => this.#writes().transactional.append(batch, verification, this.#now(), append),
+      (error) => {
+        throw this.#deferSequenceError(error);
+      },
+    );
   }
 
   /**
@@ -700,6 +709,17 @@ export class Partition implements FlushListener {
    */
   #mayStepDown(leader: Leader): boolean {
     return leader.isSteppingDown || (this.#trust.mayStepDown && leader.awaitsFirstFetch(this.#now()));
+  }
+
+  /**
+   * Replaces OUT_OF_ORDER_SEQUENCE_NUMBER with a retriable error while this leader may step down for a more recent log. That log may have
+   * the missing batches. A producer that gets the original error bumps its epoch, and writes its unacknowledged batches again (I2).
+   */
+  #deferSequenceError(error: unknown): unknown {
+    const isSequenceError = error instanceof KafkaError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER';
+    if (!isSequenceError || !this.#trust.mayStepDown || this.#leader === undefined || !this.#mayStepDown(this.#leader)) return error;
+    const message = `${this.name}: the sequence cannot be checked yet, because a follower may have batches that this leader lacks`;
+    return new KafkaError('NOT_ENOUGH_REPLICAS', message, { cause: error });
   }
 
   /** Call this when the records below `offset` are acknowledged with acks=1. From then on, no step-down may discard them. */
