@@ -105,8 +105,21 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
     },
   },
   'handover-accepts-records': {
-    breaks: 'a leader acknowledges uncommitted records after it has proposed its successor',
+    breaks: 'a leader does not pause writes for a handover, so its successor never catches up',
     plant: () => replaceGetter(Leader.prototype, 'handover', () => () => undefined),
+  },
+  'handover-acknowledges-early': {
+    breaks: 'a leader acknowledges uncommitted records after it has proposed its successor',
+    plant() {
+      replaceGetter(
+        Leader.prototype,
+        'isSteppingDown',
+        (isSteppingDown) =>
+          function (this: Leader) {
+            return this.handover?.state !== 'proposed' && isSteppingDown.call(this);
+          },
+      );
+    },
   },
   'handover-is-never-cancelled': {
     breaks: 'an optional handover refuses records until its successor has caught up',

@@ -11,6 +11,7 @@ export interface TestCounterexample {
 export const testCounterexamples: Readonly<Record<string, TestCounterexample>> = {
   'isr-instead-of-maximal-isr': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-9672', failsWith: 'P3: ' },
   'fetch-of-any-incarnation': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-15221', failsWith: 'P6: ' },
+  'join-below-epoch-start': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-7128', failsWith: 'P6: ' },
   'truncate-by-one-epoch': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KIP-279', failsWith: 'has ISR' },
   'cold-start-does-not-wait': {
     file: 'simulator/scenarios/identity.test.ts',
@@ -23,7 +24,12 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
     failsWith: 'AssertionError',
   },
   'shutdown-does-not-drain': { file: 'simulator/scenarios/handovers.test.ts', name: 'followers that need seconds', failsWith: 'P17' },
-  'handover-accepts-records': { file: 'simulator/scenarios/handovers.test.ts', name: 'without a response to its', failsWith: 'P17' },
+  'handover-accepts-records': {
+    file: 'simulator/scenarios/handovers.test.ts',
+    name: 'whose successor stalls',
+    failsWith: 'to be greater than 400',
+  },
+  'handover-acknowledges-early': { file: 'simulator/scenarios/handovers.test.ts', name: 'without a response to its', failsWith: 'P17' },
   'handover-is-never-cancelled': {
     file: 'simulator/scenarios/handovers.test.ts',
     name: 'whose successor lags',
@@ -51,6 +57,16 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
   'journal-keeps-truncated': {
     file: 'src/engine/storage/journal/restore.test.ts',
     name: 'does not restore truncated records',
+    failsWith: 'AssertionError',
+  },
+  'journal-skips-holes': {
+    file: 'src/engine/storage/journal/journal.test.ts',
+    name: 'earlier records that bypassed the journal',
+    failsWith: 'AssertionError',
+  },
+  'truncation-erases': {
+    file: 'src/engine/replication/replica-fetcher.test.ts',
+    name: 'quarantines diverging records',
     failsWith: 'AssertionError',
   },
   'producers-not-truncated': {

@@ -365,6 +365,9 @@ scenario('P17: a leader without a response to its proposal acknowledges only com
 
   await cluster.runForMs(2000);
   expect(writer.acknowledged.length).toBeGreaterThan(before + 20);
+  // The successor is elected without the last records.
+  delay(cluster, successor, 500);
+  await cluster.runForMs(300);
   held.resolve();
   await cluster.waitUntil(() => cluster.leaderOf('orders') === successor);
 

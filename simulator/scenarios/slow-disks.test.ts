@@ -163,7 +163,8 @@ scenario(
     await cluster.runForMs(7000);
     const replays = Array.from({ length: 16 }, (_, index) => startReplay(cluster, `replay-${index}`));
 
-    await repeatFor(cluster, 16_000, () => writeAndCheck(3_000_000).then(() => cluster.runForMs(1000)));
+    // The load lasts twice as long as the controller waits before it marks a slow disk.
+    await repeatFor(cluster, 24_000, () => writeAndCheck(3_000_000).then(() => cluster.runForMs(1000)));
     await repeatFor(cluster, 18_000, () => writeAndCheck(1));
 
     for (const stop of replays) stop();

@@ -172,6 +172,18 @@ describe('truncation of a diverging follower log', () => {
     expect(leader.requests[2]?.topics[0]?.partitions[0]).toMatchObject({ fetchOffset: 1n, lastFetchedEpoch: 1 });
   });
 
+  test('a follower quarantines diverging records above its high watermark, because they may be committed (C3)', async () => {
+    const written = [buildLogBatch(['same'], 0n, 1), buildLogBatch(['last copy'], 1n, 3)];
+    const { leader, host, partition } = await startFetcher({}, { written });
+
+    leader.send({ divergingEpoch: { epoch: 2, endOffset: 1n } });
+    await host.advance(100);
+
+    const quarantined = host.disk.files().filter(({ path }) => path.includes('-stray/'));
+    expect(partition.log.logEndOffset).toBe(1n);
+    expect(quarantined.filter(({ path }) => host.disk.readFile(path).includes('last copy'))).toHaveLength(1);
+  });
+
   test('a follower truncates only later epochs if the leader has more records of the last common epoch (KIP-279)', async () => {
     // The follower has epochs 1 and 2. The leader has three records of epoch 1, followed by epoch 3.
     const { leader, host, partition } = await startFetcher(
