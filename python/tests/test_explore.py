@@ -60,7 +60,73 @@ def test_a_later_test_sees_repeats_again(kafka):
     result.stdout.fnmatch_lines(
         ["The test passes without faults, but fails if*", "  > the producer retries*", "Repeat this run: KAFKA_FAULT=*"]
     )
-    result.stdout.fnmatch_lines(["The test survives 1 fault:"])
+    result.stdout.fnmatch_lines(["The test survives 1 fault, judged only by its own assertions:"])
+
+
+def test_a_swallowed_error_of_the_database_is_found_and_shown(pytester: pytest.Pytester) -> None:
+    tests = """
+import logging
+
+@pytest.mark.kafka_explore(fault="database-outage:payments#1")
+@pytest.mark.parametrize("complain", [logging.error, print, None])
+def test_credits(kafka, complain):
+    store = kafka.database({}, error=lambda: OSError("no route"))
+    def credit(payment):
+        try:
+            store[payment["id"]] = True
+        except OSError as error:
+            if complain is None:
+                raise
+            complain(f"{complain.__name__}: cannot save: {error}")
+    kafka.start(lambda: wallet(kafka, credit))
+    kafka.produce("payments", {"id": 1})
+    kafka.wait_for_lag("wallet")
+    assert isinstance(store, dict) and store == {1: True} and 1 in store
+"""
+    pytester.makepyfile(SERVICE + tests)
+
+    result = pytester.runpytest_subprocess()
+
+    result.assert_outcomes(passed=1, failed=2)
+    for name in ["error", "print"]:
+        result.stdout.fnmatch_lines(["The last errors of the service:", f"  {name}: cannot save: no route"], consecutive=True)
+
+
+def test_a_process_can_be_killed_and_a_test_without_faults_fails(pytester: pytest.Pytester) -> None:
+    relay = """
+import sys
+from confluent_kafka import Consumer, Producer
+
+servers = {"bootstrap.servers": sys.argv[1]}
+producer = Producer(servers)
+consumer = Consumer({**servers, "group.id": "relay", "auto.offset.reset": "earliest", "enable.auto.commit": False})
+consumer.subscribe(["payments"])
+while True:
+    if (message := consumer.poll(0.02)) and not message.error():
+        consumer.commit(message, asynchronous=False)
+        producer.produce("receipts", message.value())
+        producer.flush()
+"""
+    tests = """
+import subprocess, sys
+
+@pytest.mark.kafka(topics=["payments", "receipts"])
+@pytest.mark.kafka_explore(fault="crash:receipts#1")
+def test_relays(kafka):
+    kafka.start(lambda: subprocess.Popen([sys.executable, "relay.py", kafka.bootstrap_servers]))
+    kafka.produce("payments", {"id": 1})
+    assert len(kafka.records("receipts", at_least=1)) == 1
+
+@pytest.mark.kafka_explore
+def test_nothing(kafka):
+    assert kafka.proxy("postgres://db:5432/shop").startswith("postgres://127.0.0.1:")
+"""
+    pytester.makepyfile(SERVICE + tests, relay=relay)
+
+    result = pytester.runpytest_subprocess()
+
+    result.assert_outcomes(failed=2)
+    result.stdout.fnmatch_lines(["*fails if the service is killed during a write:", "No fault could be tried*", "*kafka.produce()*"])
 
 
 def test_mistakes_get_clear_errors_and_leave_the_cluster_usable(pytester: pytest.Pytester) -> None:

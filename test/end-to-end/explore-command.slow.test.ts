@@ -13,7 +13,10 @@ describe('a correct service', () => {
     const [first, ...progress] = result.stderr.trim().split('\n');
     expect(first).toBe('Running the service twice without faults.');
     expect(progress.map((line) => line.split(' ')[0])).toEqual(progress.map((_, index) => `${index + 1}/${progress.length}`));
-    expect(result.stdout).toContain(`The service survives ${progress.length} faults:\n  restart:orders#1, restart:orders#3\n`);
+    expect(result.stdout).toContain(
+      `The service survives ${progress.length} faults, judged only by the records of invoices:\n  restart:orders#1, restart:orders#3\n`,
+    );
+    expect(result.stdout).toContain('No database was compared');
     expect(result.stdout).toContain('  crash:invoices#1\n');
     expect(result.stdout).toContain('Not tried: restart:orders#2, duplicate (skipped).\n');
   });
@@ -47,14 +50,74 @@ describe('a correct service', () => {
   test('explore --json reports that a correct service passes on a cluster of three brokers', async () => {
     const { code, stdout } = await explore(relay(), { flags: ['--count=3', '--fault=redelivery:orders-0@0', '--json'] });
 
-    expect({ code, ...JSON.parse(stdout) }).toEqual({ code: 0, passed: true, survived: ['redelivery:orders-0@0'], notTried: [] });
+    expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 0, passed: true, survived: ['redelivery:orders-0@0'], notTried: [] });
   });
 
-  test('a service does not pass if the only selected fault never occurs', async () => {
-    const { code, stdout } = await explore(relay(), { flags: ['--fault=failed-write:typo#1'] });
+  test('a fault with a mistyped topic is a usage error', async () => {
+    const { code, stderr } = await explore(relay(), { flags: ['--fault=failed-write:typo#1'] });
+
+    expect(code).toBe(2);
+    expect(stderr).toContain(
+      'error: --fault="failed-write:typo#1": the run without faults has no such record. It has failed-write:invoices#1,',
+    );
+  });
+
+  test('a service does not pass if no fault can be tried', async () => {
+    const { code, stdout } = await explore(relay(), { flags: ['--fault=database-outage:orders#1'] });
 
     expect(code).toBe(1);
-    expect(stdout).toBe('No fault was tried.\nNot tried: failed-write:typo#1 (it did not happen in this run).\n');
+    expect(stdout).toMatch(/^No fault could be tried.*\n.*the explorer sees no database: use --database/);
+  });
+
+  test('a service may take more than a minute to start', async () => {
+    const script = 'mkdir started 2> /dev/null && sleep 65; exec "$@"';
+
+    const result = await explore(['sh', '-c', script, 'sh', ...relay()], { flags: ['--fault=restart:orders#1'] });
+
+    expect(result).toMatchObject(passed);
+    expect(result.stderr).toContain('Still waiting. The service has not fetched from orders.');
+  });
+
+  test('a status record in the output topic is ignored, but the other records there are compared', async () => {
+    const { stdout } = await explore(relay('greets-in-output', 'swallows-errors'), {
+      flags: ['--skip=redelivery,duplicate,session-expiry'],
+    });
+
+    expect(stdout).toMatch(/^The service passes without faults, but fails if a write fails:.*invoices lacks: "ann: invoice for tea"\n/s);
+  });
+
+  test('events with Avro are compared field by field', async () => {
+    const fields = [
+      { name: 'order', type: 'string' },
+      { name: 'at', type: 'long' },
+    ];
+    const init = {
+      schemas: { 'invoices-value': { schema: { type: 'record', name: 'Invoice', fields } } },
+      topics: { invoices: 1, orders: { records: ['tea'] } },
+    };
+
+    const result = await explore(relay('stamps-avro'), { init, flags: ['--fault=redelivery:orders-0@0'] });
+
+    expect(result).toMatchObject(passed);
+    expect(result.stdout).toContain('Not compared: value.at in invoices.');
+  });
+
+  test('a row that is booked twice shows in the dump, although the output is right', async () => {
+    const flags = ['--reset=: > rows', '--dump=cat rows', '--timeout=1s', '--fault=duplicate:orders#2'];
+
+    const { code, stdout } = await explore(relay('books'), { flags });
+
+    expect(stdout).toContain('  the database also has: "milk"\n');
+    expect(code).toBe(1);
+  });
+
+  test.each([
+    { flags: ['--reset=echo no table >&2; exit 3'], error: 'The command of --reset has failed: it exits with code 3.\n  no table\n' },
+    { flags: ['--dump=true'], error: '--dump has printed nothing.' },
+    { flags: ['--input=echo refused; false', '--start-timeout=5s'], error: 'The command of --input has failed' },
+    { flags: ['--ignore=value.tyme'], error: '--ignore=value.tyme: the results have no such topic or field.' },
+  ])('with $flags, nothing is explored, and the error says why', async ({ flags, error }) => {
+    expect(await explore(relay(), { flags })).toMatchObject({ code: 1, stdout: expect.stringContaining(error), leftovers: [] });
   });
 
   test('explore encodes the input of a service with the schema from the init file', async () => {
@@ -63,7 +126,7 @@ describe('a correct service', () => {
 
     const { stdout } = await explore(relay('swallows-errors'), { init: { schemas, topics }, flags: ['--fault=failed-write:invoices#1'] });
 
-    expect(stdout).toContain(String.raw`invoices lacks: "ann: invoice for \u0000\u0000\u0000\u0000\u0001\u0006tea"`);
+    expect(stdout).toContain(`invoices lacks: "ann: 0x${Buffer.from('invoice for \0\0\0\0\x01\x06tea').toString('hex')}"`);
   });
 
   test('a service may reorder the records of a key if their input comes from several partitions', async () => {
@@ -83,6 +146,10 @@ describe.each([
 
     expect(result).toMatchObject(passed);
     expect(result.stderr).toContain(`Ignoring what differs between these runs in invoices: ${ignored}.\n`);
+  });
+
+  test('a repeat that differs only in these fields is hidden', async () => {
+    expect(await explore(relay(habit), { flags: ['--fault=redelivery:orders-0@0'] })).toMatchObject(passed);
   });
 
   test('explore shows which record is lost, although the output has random ids and times', async () => {
@@ -111,7 +178,7 @@ describe('a faulty service', () => {
   });
 
   test('explore injects no faults if the service never connects', async () => {
-    const { code, stdout } = await explore(['sh', '-c', 'echo connecting to kafka:9092; sleep 600']);
+    const { code, stdout } = await explore(['sh', '-c', 'echo connecting to kafka:9092; sleep 600'], { flags: ['--start-timeout=2s'] });
 
     expect(code).toBe(1);
     expect(stdout).toContain('The service has not fetched from orders. It must connect to KAFKA_BOOTSTRAP_SERVERS');
@@ -136,10 +203,13 @@ test.each([
 test.each([
   { service: ['./billing'], error: './billing: no such program. After --, name a program on PATH, or the path of an executable file.' },
   { service: [], error: 'Name the service after --, as in: ' },
-  { init: { topics: { orders: 1 } }, error: 'kafka.json has no records. Add some to the input topics of the service.' },
+  { init: { topics: { orders: 1 } }, error: 'kafka.json has no records. Add some to the input topics of the service, or add --input.' },
   { flags: ['--init=missing.yaml'], error: 'missing.yaml: cannot read the init file (ENOENT). Check the path.' },
   { flags: ['--count=0'], error: '--count=0: must be an integer from 1 to 9.' },
   { flags: ['--count=many'], error: '--count="many": must be an integer from 1 to 9.' },
+  { flags: ['--timeout=5'], error: '--timeout=5: not a duration above 0.' },
+  { flags: ['--database=localhost'], error: '--database="localhost": has no host and port.' },
+  { flags: ['--include=second'], error: '--include="second": unknown kind of fault.' },
   { flags: ['--port=x'], error: '--port=x: must be a port number from 1 to 65535.' },
   { flags: ['--skip=restart,duplicates'], error: '--skip="duplicates": unknown kind of fault. Did you mean' },
   { flags: ['--skip=restart:orders'], error: '--skip="restart:orders": is not the name of a fault. Copy one from a report' },

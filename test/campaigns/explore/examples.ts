@@ -13,6 +13,13 @@ const explanations = {
   gaps: 'never count them',
   tombstone: 'Handle a null value',
   late: 'only within one partition',
+  stalled: 'left records uncommitted',
+  downtime: 'never fetched that record',
+  database: 'although the database has failed',
+  dropped: 'never repeated',
+  unparsable: 'One bad record stops its partition',
+  added: 'Each partition has its own offsets',
+  stale: 'State in memory is stale',
 };
 
 /** A service and its test. */
@@ -64,6 +71,14 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
       bug: ['redelivery:orders-0@0', 'transaction'],
       twinFault: 'failed-write:invoices#1',
     },
+    { service: 'ignored-save', scenario: 'waits-for-lag', bug: ['database-outage:orders#1', 'database'] },
+    { service: 'outbox', scenario: 'outbox', bug: ['failed-write:invoices#1', 'dropped'] },
+    { service: 'unchecked-parse', scenario: 'has-dead-letters', bug: ['unparsable-record:orders', 'unparsable'] },
+    { service: 'one-position', scenario: 'two-customers', bug: ['added-partition:orders#2', 'added'] },
+    { service: 'cached-total', scenario: 'three-totals', bug: ['second-instance:orders#2', 'stale'] },
+    { service: 'idle-group' },
+    { service: 'retry-topic', scenario: 'has-retries' },
+    { service: 'stamped', scenario: 'stamped' },
     { service: 'relay', scenario: 'customers', brokers: 3 },
     { service: 'dead-letters', scenario: 'dead-letters' },
     { service: 'own-retries' },
@@ -97,7 +112,9 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
   aiokafka: [
     { service: 'relay' },
     { service: 'fatal-commit', bug: ['session-expiry:orders-0@0', 'stopped'] },
+    { service: 'no-group', scenario: 'without-group', bug: ['downtime:orders#2', 'downtime'] },
     { service: 'counted-twice', scenario: 'waits-for-lag', bug: ['redelivery:orders-0@0', 'repeat'] },
+    { service: 'ignored-save', scenario: 'waits-for-lag', bug: ['database-outage:orders#1', 'database'] },
     { service: 'revenue', scenario: 'sleeps' },
   ],
 };

@@ -2,6 +2,8 @@ import { listFirst } from '#text';
 import { fieldsOf, formatResult, isGeneratedId, isRecentTime, type Result } from './fields.ts';
 
 const maxListed = 3;
+/** Records that differ in more fields are probably unrelated. */
+const maxHinted = 2;
 
 /** The guarantees that a correct service gives for output records with the same key. */
 export interface KeyRules {
@@ -81,7 +83,7 @@ export class ExpectedOutput {
     return [
       ...this.#describe('lacks', lacking),
       ...this.#describe('also has', extra),
-      ...(changed.length > 0 && changed.length <= maxListed
+      ...(changed.length > 0 && changed.length <= maxHinted
         ? [`They differ in ${changed.join(',')}. If that is no bug, add it to --ignore.`]
         : []),
     ];

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { clientEnvironment } from '#container';
 import { type Exploration, ExploreError, type ExploreOptions, type KafkaCluster, OptionError, startCluster } from '#embed';
-import { type Address, type Clock, ignoreError, nodePlatform, waitUpTo } from '#platform';
+import { type Address, type Clock, ignoreError, nodePlatform, sleep, waitUpTo } from '#platform';
 import { durationExamples, parseDuration } from '#text';
 import { parseInteger, parsePort } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
@@ -42,6 +42,8 @@ const stopGraceMs = 10_000;
 const shortGraceMs = 200;
 /** How long --input, --reset and --dump may take. */
 const commandTimeoutMs = 120_000;
+/** The pause before one of them runs again, because waits repeat them. */
+const commandPauseMs = 300;
 const shownLines = 10;
 
 const wording = {
@@ -148,6 +150,8 @@ class Programs {
   readonly #isVerbose: boolean;
   readonly #services: ServiceProcess[] = [];
   readonly #commands = new Set<ServiceProcess>();
+  /** When the command of each flag last ended, in monotonic time. */
+  readonly #endedAt = new Map<string, number>();
   #isClosed = false;
 
   constructor(clock: Clock, isVerbose: boolean) {
@@ -178,6 +182,7 @@ class Programs {
 
   /** Runs a shell command. @returns the lines of its stdout that are not empty. @throws with its last output, if it fails */
   async runCommand(flag: string, command: string): Promise<string[]> {
+    await sleep(this.#clock, Math.max(0, (this.#endedAt.get(flag) ?? Number.NEGATIVE_INFINITY) + commandPauseMs - this.#clock.monotonic()));
     const lines: string[] = [];
     const onLine = (line: string, stream: string) => stream === 'stdout' && line.trim() !== '' && lines.push(line);
     const child = this.#start([command], { environment: this.environment, graceMs: 0, usesShell: true, onLine });
@@ -186,6 +191,7 @@ class Programs {
     const reason = child.hasEnded ? await child.exited : `it has not ended after ${commandTimeoutMs / 1000} s`;
     await child.kill();
     this.#commands.delete(child);
+    this.#endedAt.set(flag, this.#clock.monotonic());
     if (child.hasSucceeded) return lines;
     throw new Error([`The command of ${flag} has failed: ${reason}.`, ...child.tail(shownLines).map(indent)].join('\n'));
   }

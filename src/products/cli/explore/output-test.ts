@@ -1,7 +1,7 @@
 import { isSystemTopic } from '#admin';
 import { nameOf } from '#client';
 import { type KafkaCluster, type ReadRecord, TimeoutError } from '#embed';
-import { type Clock, ignoreError, sleep } from '#platform';
+import { type Clock, ignoreError } from '#platform';
 import { formatDuration } from '#text';
 import { printNotice } from '../print.ts';
 import { ExpectedOutput, type KeyRules } from './expected-output.ts';
@@ -37,8 +37,6 @@ const discoveryMs = 10_000;
 /** How long results must stay unchanged to count as complete. The relay of an outbox often polls every 5 s. */
 const stillMs = { topics: 1_000, withDatabase: 6_000 };
 const slowStartMs = 30_000;
-const pollMs = 10;
-const commandPollMs = 250;
 
 /** A generated test for a service that has no test of its own. It learns the expected results from runs without faults. */
 export class OutputTest {
@@ -104,14 +102,8 @@ export class OutputTest {
     const topics = this.#consumed ?? [...inputs.keys()];
     const findFetched = () => topics.filter((topic) => run.trace.fetched.has(nameOf(inputs.get(topic)![0]!)));
     const problem = `The service has not fetched from ${topics.join(' or ')}. It must connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port.`;
-    if (
-      topics.length > 0 &&
-      !(await this.#untilStarted(
-        run,
-        () => findFetched().length > 0,
-        () => problem,
-      ))
-    )
+    const isFetching = () => topics.length === 0 || findFetched().length > 0;
+    if (!(await this.#untilStarted(run, isFetching, () => problem)))
       throw new TimeoutError(`${problem} If it needs longer, raise --start-timeout.`);
     await this.#until(run, () => findFetched().length === topics.length, this.#consumed === undefined ? discoveryMs : startTimeoutMs);
     await this.#until(run, () => run.progress.areGroupsReady(), commitTimeoutMs);
@@ -129,7 +121,7 @@ export class OutputTest {
       if (failure !== undefined && run.story.hasHappened) throw failure;
       return failure === undefined;
     };
-    if (input !== undefined && !(await this.#untilStarted(run, tryInput, () => failure?.message ?? '', commandPollMs))) throw failure;
+    if (input !== undefined && !(await this.#untilStarted(run, tryInput, () => failure?.message ?? ''))) throw failure;
     if (isFirst) await this.#noteBackground(run.trace.writes.slice(0, inputs.size > 0 ? undefined : early));
     for (const [topic, records] of inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
@@ -209,7 +201,6 @@ export class OutputTest {
       // A row may still change, but a record stays.
       isFinal &&= name === database ? problems.length === known : results !== undefined && expected.isCompleteIn(results);
     }
-    if (!isFinal && this.#expected.has(database)) await sleep(this.#clock, commandPollMs);
     return { problems, isFinal };
   }
 
@@ -229,27 +220,18 @@ export class OutputTest {
       if (state !== last.state) last = { state, since: this.#clock.monotonic() };
       return this.#clock.monotonic() - last.since >= neededMs;
     };
-    await this.#until(run, isStill, commitTimeoutMs, undefined, commandPollMs);
+    await this.#until(run, isStill, commitTimeoutMs);
   }
 
-  /** Waits for a sign that the service has started. Tells the user if that takes long. */
-  async #untilStarted(run: Run, check: () => boolean | Promise<boolean>, explain: () => string, intervalMs = pollMs): Promise<boolean> {
-    const notice = this.#clock.after(
-      slowStartMs,
-      () => this.#consumed?.length || this.#expected.size || printNotice(`Still waiting. ${explain()}`),
-    );
-    return this.#until(run, check, this.#options.startTimeoutMs, undefined, intervalMs).finally(() => notice.cancel());
+  /** Waits for a sign that the service has started. In the first run, tells the user if that takes long. */
+  async #untilStarted(run: Run, check: () => boolean | Promise<boolean>, explain: () => string): Promise<boolean> {
+    const notice = this.#clock.after(slowStartMs, () => this.#expected.size === 0 && printNotice(`Still waiting. ${explain()}`));
+    return this.#until(run, check, this.#options.startTimeoutMs).finally(() => notice.cancel());
   }
 
   /** Waits until the fault is over, the service is idle, and a condition holds. @returns false after a timeout */
-  async #until(
-    run: Run,
-    check: () => boolean | Promise<boolean>,
-    timeoutMs: number,
-    since = this.#clock.monotonic(),
-    intervalMs = pollMs,
-  ): Promise<boolean> {
-    for (; !((await run.isSettled()) && (await check())); await sleep(this.#clock, intervalMs))
+  async #until(run: Run, check: () => boolean | Promise<boolean>, timeoutMs: number, since = this.#clock.monotonic()): Promise<boolean> {
+    for (; !((await run.isSettled()) && (await check())); await run.progress.pause(since))
       if (run.isOverdue(since, timeoutMs)) return false;
     return true;
   }

@@ -1,13 +1,14 @@
 /** Compares a failed run with the baseline. A diagnosis may state only what this evidence shows. */
 import type { Observation, RunResult } from './observation.ts';
 import { type Failure, isTimeout } from './story.ts';
+import { consumedInputs } from './targets.ts';
 
 /** This many deliveries of known records mean that the service keeps failing on a record. */
 const loopingRedeliveries = 3;
 
 export interface Evidence {
   readonly failure: Failure;
-  /** Whether the services consume any records without faults. */
+  /** Whether the services consume input from the test. */
   readonly consumes: boolean;
   readonly hasRestarted: boolean;
   readonly hasRedelivered: boolean;
@@ -31,7 +32,7 @@ export function findEvidence({ failure, seen }: RunResult, baseline: Observation
   const commits = baseline.trace.committedAt > 0;
   return {
     failure: failure!,
-    consumes: baseline.trace.deliveries.length > 0,
+    consumes: consumedInputs(baseline).length > 0,
     hasRestarted: seen.restarts > 0,
     hasRedelivered: trace.redeliveries > baseline.trace.redeliveries,
     isLooping: trace.redeliveries >= baseline.trace.redeliveries + loopingRedeliveries,
@@ -48,7 +49,7 @@ export function findEvidence({ failure, seen }: RunResult, baseline: Observation
 export const diagnoses = {
   repeat:
     'Kafka can deliver a record twice. Store an id with each result. For a known id, change nothing, but write the same output again.',
-  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded, and end the process if one fails. Many clients commit automatically before that.',
+  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded; many clients commit automatically before that. With an outbox, keep each row until its write has succeeded.',
   lossAfterRepeat:
     'Records were delivered again, but the missing output was not written then. A service that recognizes a repeat must still write its output, or keep it in an outbox.',
   lossWithoutInput:

@@ -80,7 +80,14 @@ test('if the service was started outside the test, explore tries only the faults
     .finally(relay.stop);
 
   expect(survived).toEqual(['duplicate:orders#1', 'session-expiry:orders-0@0', 'offset-gaps:orders']);
-  expect(notTried.map(({ fault }) => fault)).toEqual(['restart', 'redelivery', 'failed-write', 'retriable-error']);
+  expect(notTried.flatMap(({ fault, reason }) => (reason.includes('run.start()') ? fault : []))).toEqual([
+    'restart',
+    'redelivery',
+    'downtime',
+    'failed-write',
+    'retriable-error',
+    'second-instance',
+  ]);
 });
 
 test('after a failed commit, only the new instance gets the record again, even if the old one is slow to stop', async () => {
@@ -118,12 +125,101 @@ test('an injected duplicate is not confused with an identical record that the se
   expect(await cluster.explore(stepwise, { fault: 'duplicate:orders#1' })).toMatchObject({ survived: ['duplicate:orders#1'] });
 });
 
-test('a fault is not tried if the record that it targets does not exist', async () => {
+test('a fault whose record does not exist is an error', async () => {
   await using cluster = await startCluster({ topics });
 
-  const result = await cluster.explore(relayTest(cluster), { fault: 'failed-write:invoices#2', onProgress() {} });
+  await expect(cluster.explore(relayTest(cluster), { fault: 'failed-write:invoices#2' })).rejects.toThrow(
+    'It has failed-write:invoices#1.',
+  );
+});
 
-  expect(result).toMatchObject({ survived: [], notTried: [{ fault: 'failed-write:invoices#2' }] });
+test('a test without a service fails, because no fault can be tried', async () => {
+  await using cluster = await startCluster({ topics });
+
+  await expect(cluster.explore(() => cluster.produce('orders', 'paid'))).rejects.toThrow(
+    /^No fault could be tried.*no service has fetched/s,
+  );
+});
+
+test('a service may take more than a minute to start', { timeout: 300_000 }, async () => {
+  await using cluster = await startCluster({ topics });
+  const delaysMs = [65_000];
+  const start = () => pause(delaysMs.pop() ?? 0).then(() => startRelay(cluster));
+
+  expect((await cluster.explore(relayTest(cluster, start), { fault: 'restart:orders#1' })).survived).toHaveLength(1);
+});
+
+/** An API that writes each order before it responds. */
+async function startApi({ brokers }: KafkaCluster, api: { place?(order: string): Promise<boolean> }) {
+  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING }).producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  api.place = (value) => producer.send({ topic: 'orders', messages: [{ value }] }).then(Boolean, () => false);
+  return () => producer.disconnect();
+}
+
+test.each([
+  { attempts: 1, survived: ['retriable-error:orders#1'] },
+  { attempts: 100, survived: ['failed-write:orders#1', 'retriable-error:orders#1'] },
+])('an API that reports a failed write is not blamed, if the test makes $attempts attempts', async ({ attempts, survived }) => {
+  await using cluster = await startCluster({ topics });
+  const placing = async (run: ExploreRun) => {
+    const api: Parameters<typeof startApi>[1] = {};
+    await run.start(() => startApi(cluster, api));
+    for (let left = attempts; !(await api.place!('tea')); await pause(100)) expect(--left).toBeGreaterThan(0);
+    expect(await cluster.records('orders', { n: 1 })).toHaveLength(1);
+  };
+
+  expect(await cluster.explore(placing)).toMatchObject({ survived });
+});
+
+test('a report shows what the service has printed about the fault, but not its usual errors', async () => {
+  await using cluster = await startCluster({ topics });
+  const printing = vi.spyOn(console, 'error').mockImplementation(() => {});
+  const saving = async (run: ExploreRun) => {
+    const saved = run.database(new Set<string>());
+    const save = async (order: string) => saved.add(order);
+    console.error('the test says hello');
+    await relayTest(cluster, () => {
+      console.error(`no cache at ${Date.now()}`);
+      return startRelay(cluster, (order) => save(order).catch(({ code }) => console.error(`dropped ${order}: ${code}`)));
+    })(run);
+    expect(saved.size).toBe(1);
+  };
+
+  await expect(cluster.explore(saving, { fault: 'database-outage:orders#1' })).rejects.toThrow(
+    /\nThe last errors of the service:\n {2}dropped paid: ECONNREFUSED$/,
+  );
+  expect(console.error).toBe(printing);
+  printing.mockRestore();
+});
+
+test('a second instance that cannot start is no bug', async () => {
+  await using cluster = await startCluster({ topics });
+  let isRunning = false;
+  const start = async () => {
+    if (isRunning) throw new Error('the port is in use');
+    const relay = await startRelay(cluster);
+    isRunning = true;
+    return () => relay.stop().then(() => (isRunning = false));
+  };
+
+  await expect(cluster.explore(relayTest(cluster, start), { fault: 'second-instance:orders#1' })).rejects.toMatchObject({
+    faults: [],
+    message: expect.stringContaining('a second instance cannot run beside the first: the port is in use'),
+  });
+});
+
+test('an added partition is gone after its run', async () => {
+  await using cluster = await startCluster({ topics });
+  const twoOrders = async (run: ExploreRun) => {
+    await run.start(() => startRelay(cluster));
+    await cluster.produce('orders', ['a', 'b']);
+    expect(await cluster.records('invoices', { n: 2 })).toMatchObject([{ value: 'a' }, { value: 'b' }]);
+  };
+
+  await cluster.explore(twoOrders, { fault: 'added-partition:orders#2' });
+
+  await expect(cluster.produce('orders', { value: 'c', partition: 1 })).rejects.toThrow('has no partition 1');
 });
 
 test('a test that uses a fixed sleep still passes when a fault delays the service', async () => {

@@ -30,6 +30,8 @@ const handlers: Partial<Record<string, Handler>> = {
     trace.noteFetch(received);
     return whenServed(received.serve(), async (served) => {
       let response = served as FetchResponse;
+      // The last fetch of a stopped instance may still get records, which nobody reads.
+      if (received.connection.isClosedByClient) return response;
       for (const delivery of trace.deliveriesIn(received, response)) {
         if (await hooks.deliver?.(delivery, received)) response = trace.without(delivery.partition, response);
         else trace.noteDelivery(received, delivery);

@@ -8,7 +8,8 @@ import type { Observation } from './observation.ts';
 import type { Story } from './story.ts';
 import { type Trace, topicOf } from './trace.ts';
 
-const pollMs = 5;
+const minPollMs = 5;
+const maxPollMs = 100;
 /**
  * Minimum time without activity before the services count as idle. A client needs this long to send its next request, even after a commit.
  */
@@ -137,9 +138,17 @@ export class Progress {
 
   /** Waits for a condition, but no longer than `maxMs`, and not after the run has failed. @returns whether it holds */
   async until(condition: () => boolean | Promise<boolean>, maxMs: number): Promise<boolean> {
-    for (const deadline = this.#trace.now + maxMs; !(await condition()); await sleep(this.#cluster.clock, pollMs))
-      if (this.#trace.now >= deadline || this.#story.failure !== undefined || this.#cluster.state === 'closed') return false;
+    const startedAt = this.#trace.now;
+    while (!(await condition())) {
+      if (this.#trace.now >= startedAt + maxMs || this.#story.failure !== undefined || this.#cluster.state === 'closed') return false;
+      await this.pause(startedAt);
+    }
     return true;
+  }
+
+  /** Sleeps between two checks. A long wait checks less often, so that it leaves the CPU to the services. */
+  pause(waitingSince: number): Promise<void> {
+    return sleep(this.#cluster.clock, Math.min(Math.max(minPollMs, (this.#trace.now - waitingSince) / 20), maxPollMs));
   }
 
   async untilSettled(): Promise<void> {

@@ -75,7 +75,8 @@ export class Trace {
   readonly #firstOffsets = new Map<string, bigint>();
   readonly #groupsOfClients = new Map<string, Set<string>>();
   readonly #lastCommits = new Map<string, string>();
-  readonly #deliveredUntil = new Map<string, number>();
+  /** By partition and actor. */
+  readonly #deliveredTo = new Map<string, Delivery[]>();
 
   constructor(cluster: DirectCluster, story: Story) {
     this.#cluster = cluster;
@@ -143,12 +144,15 @@ export class Trace {
 
   noteDelivery(received: InterceptedRequest, delivery: Delivery): void {
     const { partition, from, until } = delivery;
-    const key = `${partition} ${this.actorOf(received)}`;
-    const isRepeat = from < (this.#deliveredUntil.get(key) ?? 0);
+    // Groups that share a client id look the same in a fetch. Each of them gets a record once.
+    const groups = [...(this.#groupsOfClients.get(received.clientId ?? '') ?? [])];
+    const readers = groups.filter((group) => this.groups.get(group)!.has(topicOf(partition))).length;
+    const earlier = getOrInsert(this.#deliveredTo, `${partition} ${this.actorOf(received)}`, () => []);
+    const isRepeat = earlier.filter((each) => each.from <= from && from < each.until).length >= Math.max(1, readers);
     if (isRepeat) this.redeliveries++;
-    this.#deliveredUntil.set(key, until);
+    earlier.push(delivery);
     this.deliveries.push(delivery);
-    this.positions.set(partition, until);
+    this.positions.set(partition, Math.max(until, this.positions.get(partition) ?? 0));
     this.activeAt = this.deliveredAt = this.now;
     const offsets = until - from === 1 ? `offset ${from}` : `offsets ${from} ${until - from === 2 ? 'and' : 'to'} ${until - 1}`;
     this.#story.tell(`${this.actorOf(received)} fetches ${partition}, ${offsets}${isRepeat ? ' again' : ''}`);

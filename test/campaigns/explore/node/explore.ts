@@ -21,10 +21,10 @@ export async function exploreInNode({ example, hasBug, fault }: Attempt): Promis
     const { summary } = await cluster.explore(
       async (run) => {
         const store: Store = new Map();
-        await run.start(() => start({ brokers: [...cluster.brokers], store, hasBug }));
+        await run.start(() => start({ brokers: [...cluster.brokers], store: run.database(store), hasBug }));
         await test(cluster, store);
       },
-      { guarantee, ...(fault !== undefined && { fault }) },
+      { guarantee, include: ['second-instance'], ...(fault !== undefined && { fault }) },
     );
     return { hasPassed: true, text: summary, durationMs: performance.now() - startedAt };
   } catch (error) {

@@ -124,6 +124,99 @@ export const services: Services = {
       { producing: { transactionalId: 'billing', idempotent: true, maxInFlightRequests: 1 } },
     ),
 
+  /** Bug: the handler ignores an error of its database. */
+  'ignored-save': ({ brokers, store, hasBug }) =>
+    start(
+      brokers,
+      eachOrder(({ id, cents }) => {
+        try {
+          addOnce(store, 'revenue', id, cents);
+        } catch (error) {
+          if (!hasBug) throw error;
+        }
+      }),
+    ),
+
+  /** Consumes nothing, and announces its start. Bug: it deletes an order from its outbox although the write has failed. */
+  async outbox({ brokers, store, hasBug }) {
+    const producer = new Kafka({ brokers }).producer();
+    await producer.connect();
+    await producer.send({ topic: 'status', messages: [{ value: 'up' }] });
+    const relay = async () => {
+      for (const [id, cents] of store) {
+        const sending = producer.send({ topic: 'invoices', messages: [invoiceFor({ id, customer: 'ada', cents })] });
+        await (hasBug ? sending.catch(() => {}) : sending);
+        store.delete(id);
+      }
+    };
+    let isRunning = true;
+    const relaying = (async () => {
+      while (await sleep(50).then(() => isRunning)) await relay().catch(() => {});
+    })();
+    return async () => {
+      isRunning = false;
+      await relaying;
+      await producer.disconnect();
+    };
+  },
+
+  /** Bug: an order that is not JSON makes the handler throw, each time. */
+  'unchecked-parse': (environment) => services[environment.hasBug ? 'relay' : 'dead-letters']!(environment),
+
+  /** Bug: it skips the offsets that it has handled, but stores one offset for all partitions. */
+  'one-position': ({ brokers, store, hasBug }) =>
+    start(
+      brokers,
+      eachOrder(({ id, cents }, { partition, message }) => {
+        const position = hasBug ? 'position' : `position ${partition}`;
+        if (Number(message.offset) < (store.get(position) ?? 0)) return;
+        addOnce(store, 'revenue', id, cents);
+        store.set(position, Number(message.offset) + 1);
+      }),
+    ),
+
+  /** Bug: it keeps a cached total when its partition comes back from another instance. */
+  'cached-total': ({ brokers, store, hasBug }) =>
+    start(brokers, (clients) => {
+      let cached: number | undefined;
+      if (!hasBug) clients.consumer.on(clients.consumer.events.GROUP_JOIN, () => (cached = undefined));
+      return eachOrder(({ id, cents }) => {
+        if (store.has(id)) return;
+        cached = (cached ?? store.get('revenue') ?? 0) + cents;
+        store.set(id, cents).set('revenue', cached);
+      })(clients);
+    }),
+
+  /** Has a second group without topics, like ClientKafka of NestJS. */
+  async 'idle-group'({ brokers }) {
+    // The short wait only speeds up each stop, which would take 5 s.
+    const idle = new Kafka({ brokers }).consumer({ groupId: 'billing-client', maxWaitTimeInMs: 200 });
+    await idle.run({ eachMessage: async () => {} });
+    const stop = await start(brokers, bill);
+    return async () => void (await Promise.all([stop(), idle.disconnect()]));
+  },
+
+  /** Moves an order to a retry topic if its database fails. A second group handles it there after a pause. */
+  async 'retry-topic'({ brokers, store }) {
+    const first = eachOrder(async (order, { send }) => {
+      try {
+        addOnce(store, 'revenue', order.id, order.cents);
+      } catch {
+        await send({ key: order.customer, value: JSON.stringify(order) }, 'retries');
+      }
+    });
+    const later = eachOrder(({ id, cents }) => sleep(3_000).then(() => addOnce(store, 'revenue', id, cents)));
+    const stops = await Promise.all([start(brokers, first), start(brokers, later, { groupId: 'retrying', topic: 'retries' })]);
+    return async () => void (await Promise.all(stops.map((stop) => stop())));
+  },
+
+  /** Each invoice has the time of its write. */
+  stamped: ({ brokers }) =>
+    start(
+      brokers,
+      eachOrder((order, { send }) => send(invoiceFor(order, { at: new Date() }))),
+    ),
+
   /** An order that cannot be read or billed becomes a dead letter. */
   'dead-letters': ({ brokers }) =>
     start(brokers, ({ send }) => ({

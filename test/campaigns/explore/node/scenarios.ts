@@ -40,15 +40,17 @@ const billing = (...expected: unknown[]): Scenario => ({
 
 const invoices = billing(invoiceOf(first), invoiceOf(second));
 
-/** Places two orders, waits in the given way, and expects their sum in the store. */
-const revenue = (wait: (cluster: KafkaCluster, store: Store) => Promise<unknown>): Scenario => ({
+/** Places orders for 750 cents, waits in the given way, and expects their sum in the store. */
+const revenue = (wait: (cluster: KafkaCluster, store: Store) => Promise<unknown>, orders = [first, second]): Scenario => ({
   topics,
   async test(cluster, store) {
-    await placeOrders(cluster);
+    await placeOrders(cluster, orders);
     await wait(cluster, store);
     assert.equal(store.get('revenue'), 750);
   },
 });
+
+const waitForLag = (cluster: KafkaCluster) => cluster.waitFor.lag('billing', 0);
 
 /** Expects an order of invoices only within each customer. */
 const customers = (members: number): Scenario => ({
@@ -73,7 +75,38 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   changes: billing('changed', 'changed'),
   customers: customers(1),
   'two-members': customers(2),
-  'waits-for-lag': revenue((cluster) => cluster.waitFor.lag('billing', 0)),
+  'waits-for-lag': revenue(waitForLag),
+  'two-customers': revenue(waitForLag, [first, { ...second, customer: 'bob' }]),
+  'three-totals': revenue(
+    waitForLag,
+    ['a', 'b', 'c'].map((id) => ({ ...first, id })),
+  ),
+  'has-dead-letters': { ...invoices, topics: { ...topics, 'dead-letters': 1 } },
+  'has-retries': {
+    topics: { ...topics, retries: 1 },
+    async test(cluster, store) {
+      await cluster.waitFor.group('retrying', 'stable');
+      await revenue(waitForLag).test(cluster, store);
+    },
+  },
+  stamped: {
+    topics,
+    async test(cluster) {
+      await placeOrders(cluster);
+      const found = await cluster.records('invoices', { n: 2 });
+      assert.deepEqual(
+        found.map(({ value }) => JSON.parse(String(value)).order),
+        ['a', 'b'],
+      );
+    },
+  },
+  outbox: {
+    topics: { invoices: 1, status: 1 },
+    async test(cluster, store) {
+      for (const { id, cents } of [first, second]) store.set(id, cents);
+      await expectInvoices(cluster, [invoiceOf(first), invoiceOf(second)]);
+    },
+  },
   sleeps: revenue(() => sleep(500)),
   // The timeout and the interval are those of vi.waitFor.
   polls: revenue(async (_, store) => {

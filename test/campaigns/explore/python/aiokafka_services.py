@@ -51,5 +51,42 @@ def counted_twice(servers, store, has_bug):
     return serve(servers, handle)
 
 
+def ignored_save(servers, store, has_bug):
+    """Bug: the handler ignores an error of its database. The twin tries again."""
+
+    async def handle(order, _producer):
+        while True:
+            try:
+                store[order["id"]] = order["cents"]
+                return
+            except ConnectionError:
+                if has_bug:
+                    return
+                await asyncio.sleep(0.3)
+
+    return serve(servers, handle)
+
+
+@asynccontextmanager
+async def no_group(servers, store, has_bug):
+    """Bug: it has no group, and begins at the end of its input. The twin stores its position."""
+
+    async def run():
+        async for message in consumer:
+            await bill(json.loads(message.value), producer)
+            store["position"] = message.offset + 1
+
+    partition = TopicPartition("orders", 0)
+    async with AIOKafkaProducer(bootstrap_servers=servers) as producer, AIOKafkaConsumer(bootstrap_servers=servers) as consumer:
+        consumer.assign([partition])
+        store.setdefault("position", await consumer.position(partition))
+        if not has_bug:
+            consumer.seek(partition, store["position"])
+        task = asyncio.create_task(run())
+        yield
+        task.cancel()
+        await asyncio.gather(task, return_exceptions=True)
+
+
 def revenue(servers, store, has_bug):
     return counted_twice(servers, store, False)

@@ -37,6 +37,12 @@ def three_orders(kafka, store):
     invoices(kafka, store, ("ada", "ada", "ada"))
 
 
+def without_group(kafka, store):
+    for order in ("o0", "o1"):
+        kafka.produce("orders", {"id": order, "customer": "ada"}, key="ada")
+    assert [record.json()["order"] for record in kafka.records("invoices", at_least=2)] == ["o0", "o1"]
+
+
 def waits_for_lag(kafka, store):
     place_orders(kafka)
     kafka.wait_for_lag("billing")
@@ -50,9 +56,10 @@ def sleeps(kafka, store):
 
 
 @pytest.mark.kafka(topics={"orders": partitions, "invoices": partitions})
-@pytest.mark.kafka_explore(guarantee=example.get("guarantee", "at-least-once"))
+@pytest.mark.kafka_explore(guarantee=example.get("guarantee", "at-least-once"), include=["second-instance"])
 def test_service(kafka):
     store = {}
     start = getattr(services, example["service"].replace("-", "_"))
-    kafka.start(lambda: start(kafka.bootstrap_servers, store, attempt["hasBug"]))
+    database = kafka.database(store)
+    kafka.start(lambda: start(kafka.bootstrap_servers, database, attempt["hasBug"]))
     globals()[scenario.replace("-", "_")](kafka, store)

@@ -24,7 +24,7 @@ describe.each(relays)('a relay with $client', (relay) => {
     const report = await reportOn(relay, ['faulty']);
 
     expect(report).toMatchObject({ passed: false, faults: ['failed-write:invoices#1'] });
-    expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/);
+    expect(report.message).toMatch(/invoices lacks: "ann: invoice for tea".*\nThe input was committed, but its output was never written/s);
   });
 
   test('explore finds no bug in a relay that commits its offsets after its writes', async () => {
@@ -63,6 +63,8 @@ describe.runIf(orderCount !== undefined)('a count in Kafka Streams, explored for
     // Kafka Streams commits on a timer. So the refused commit covers one of Ann's two orders, or both.
     const [, refusedOffset] = /commits offset (\d) of orders-0: UNKNOWN_MEMBER_ID/.exec(report.message) ?? [];
     const count = { 1: 3, 2: 3, 3: 4 }[Number(refusedOffset)];
-    expect(report.message).toMatch(new RegExp(`counts also has: .*"ann: ${count}".*\nKafka can deliver a record twice. For exactly once`));
+    expect(report.message).toMatch(
+      new RegExp(`counts also has: .*"ann: ${count}".*\nKafka can deliver a record twice. For exactly once`, 's'),
+    );
   });
 });

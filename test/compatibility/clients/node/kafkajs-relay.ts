@@ -1,6 +1,7 @@
 /** Writes an invoice for each order, for the tests of the command `explore`. Without arguments, it is correct. Each argument adds a habit. */
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
+import avro from 'avsc';
 import kafkajs from 'kafkajs';
 
 export type Habit =
@@ -9,6 +10,9 @@ export type Habit =
   | 'ignores-sigterm'
   | 'stamps-json'
   | 'stamps-text'
+  | 'stamps-avro'
+  | 'books'
+  | 'greets-in-output'
   | 'overtakes'
   | 'one-key'
   | 'greets'
@@ -37,12 +41,20 @@ async function exitWhileJoining(): Promise<void> {
   await other.run();
 }
 
-function invoiceFor(order: string): string {
+function invoiceFor(order: string): string | Buffer {
+  // The prefix names the schema with the id 1.
+  if (has('stamps-avro'))
+    return Buffer.concat([
+      Buffer.from([0, 0, 0, 0, 1]),
+      avro.Type.forSchema('string').toBuffer(order),
+      avro.Type.forSchema('long').toBuffer(Date.now()),
+    ]);
   if (has('stamps-json')) return JSON.stringify({ id: randomUUID(), order, created: { at: Date.now() } });
   return has('stamps-text') ? `${new Date().toISOString()} invoice ${randomUUID()} for ${order}` : `invoice for ${order}`;
 }
 
 async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
+  if (has('books')) appendFileSync('rows', `${value}\n`);
   try {
     await producer.send({ topic: 'invoices', messages: [{ key: has('one-key') ? 'all' : key, value: invoiceFor(String(value)) }] });
   } catch (error) {
@@ -53,6 +65,7 @@ async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
 
 await producer.connect();
 if (has('greets')) await producer.send({ topic: 'status', messages: [{ value: `started at ${Date.now()}` }] });
+if (has('greets-in-output')) await producer.send({ topic: 'invoices', messages: [{ value: JSON.stringify({ pid: process.pid }) }] });
 await consumer.subscribe({ topic: 'orders' });
 await consumer.run(
   has('overtakes')
