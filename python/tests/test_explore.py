@@ -89,7 +89,9 @@ def test_credits(kafka, complain):
 
     result.assert_outcomes(passed=1, failed=2)
     for name in ["error", "print"]:
-        result.stdout.fnmatch_lines(["The last errors of the service:", f"  {name}: cannot save: no route"], consecutive=True)
+        result.stdout.fnmatch_lines(
+            ["The last errors of the service:", f"  {name}: cannot save: no route"], consecutive=True
+        )
 
 
 def test_a_process_can_be_killed_and_a_test_without_faults_fails(pytester: pytest.Pytester) -> None:
@@ -126,7 +128,9 @@ def test_nothing(kafka):
     result = pytester.runpytest_subprocess()
 
     result.assert_outcomes(failed=2)
-    result.stdout.fnmatch_lines(["*fails if the service is killed during a write:", "No fault could be tried*", "*kafka.produce()*"])
+    result.stdout.fnmatch_lines(
+        ["*fails if the service is killed during a write:", "No fault could be tried*", "*kafka.produce()*"]
+    )
 
 
 def test_mistakes_get_clear_errors_and_leave_the_cluster_usable(pytester: pytest.Pytester) -> None:

@@ -7,9 +7,9 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-_OPERATORS = "getitem setitem delitem contains iter len call enter aenter".split()
+_OPERATORS = ["getitem", "setitem", "delitem", "contains", "iter", "len", "call", "enter", "aenter"]
 """The special methods that use the database. Python looks them up in the class, so each needs a wrapper there."""
-_NEVER_FAILING = "exit aexit eq bool repr hash".split()
+_NEVER_FAILING = ["exit", "aexit", "eq", "bool", "repr", "hash"]
 
 
 def wrap_database(store: object, use: Callable[[], bool], create_error: Callable[[], BaseException] | None) -> Any:
@@ -18,7 +18,9 @@ def wrap_database(store: object, use: Callable[[], bool], create_error: Callable
 
     def check() -> None:
         if threading.current_thread() is not test_thread and not use():
-            raise create_error() if create_error else ConnectionError("The database is unavailable (a fault of explore).")
+            raise (
+                create_error() if create_error else ConnectionError("The database is unavailable (a fault of explore).")
+            )
 
     def checked(method: Callable[..., Any]) -> Callable[..., Any]:
         def call(*arguments: object, **keywords: object) -> Any:

@@ -30,7 +30,7 @@ def pytest_configure(config: pytest.Config) -> None:
     )
     config.addinivalue_line(
         "markers",
-        "kafka_explore(guarantee=..., skip=[...], include=[...]): run this test again for each fault that Kafka may cause.",
+        "kafka_explore(guarantee=..., skip=[...], include=[...]): run this test again for each possible fault.",
     )
     config.pluginmanager.register(_ClusterHooks())
 

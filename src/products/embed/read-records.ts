@@ -135,7 +135,7 @@ class TopicRecordReader {
     const values = last === undefined ? '' : `, last record ${formatRecord(last)}`;
     const partitions = this.#positions.map((position) => `${nameOf(position)} up to offset ${position.offset}`).join(', ');
     const errors = Array.from(this.#errors, ([position, error]) => `; ${nameOf(position)}: ${error}`).join('');
-    return `${count}${n === undefined ? '' : ` of ${n}`}${values} (${partitions})${errors}`;
+    return `${n === undefined ? pluralize(count, 'record') : `${count} of ${n}`}${values} (${partitions})${errors}`;
   }
 
   async #add(position: LogPosition, fetched: FetchedPartition): Promise<void> {

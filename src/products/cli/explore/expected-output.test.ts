@@ -11,8 +11,6 @@ function recordsOf(text: string): ReadRecord[] {
   });
 }
 
-const differsIn = (fields: string) => `They differ in ${fields}. If that is no bug, add it to --ignore.`;
-
 const stream: KeyRules = { isTable: false, ordered: 'all' };
 const table: KeyRules = { isTable: true, ordered: 'all' };
 
@@ -27,7 +25,7 @@ test.each([
   {
     rules: table,
     actual: 'b=1 a=2 a=3',
-    lines: ['out lacks: "a: 2"', 'out also has: "a: 3"', differsIn('value.0')],
+    lines: ['out lacks: "a: 2"', 'out also has: "a: 3"'],
     because: 'the last update counts',
   },
 ])('the output $actual differs from the expected a=1 b=1 a=2 in $lines.length places: $because', ({ rules, actual, lines }) => {
@@ -65,7 +63,8 @@ test.each([
   expect(expected.varying).toEqual([varying]);
   expect(expected.compare([create(5, 3)])).toEqual([]);
   expect(expected.identify(create(5, 3))).toBe(expected.identify(create(5, 4)));
-  expect(expected.compare([create(6, 3)]).at(-1)).toBe(differsIn(field));
+  expect(expected.compare([create(6, 3)])).toHaveLength(2);
+  expect(expected.findChangedFields([create(6, 3)])).toEqual([field]);
 });
 
 test('a current time is ignored, although two runs share it', () => {

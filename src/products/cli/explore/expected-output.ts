@@ -3,7 +3,7 @@ import { fieldsOf, formatResult, isGeneratedId, isRecentTime, type Result } from
 
 const maxListed = 3;
 /** Records that differ in more fields are probably unrelated. */
-const maxHinted = 2;
+const maxChanged = 2;
 
 /** The guarantees that a correct service gives for output records with the same key. */
 export interface KeyRules {
@@ -79,14 +79,14 @@ export class ExpectedOutput {
     const isSame = subtractBoth(this.#records, records, this.identify).flat().length === 0;
     if (isSame) return this.#describe('has another order', this.#findReordered(records));
     const [lacking, extra] = this.#findMismatches(records);
-    const changed = lacking.length > 0 ? this.#findDifferences(lacking[0]!, extra) : [];
-    return [
-      ...this.#describe('lacks', lacking),
-      ...this.#describe('also has', extra),
-      ...(changed.length > 0 && changed.length <= maxHinted
-        ? [`They differ in ${changed.join(',')}. If that is no bug, add it to --ignore.`]
-        : []),
-    ];
+    return [...this.#describe('lacks', lacking), ...this.#describe('also has', extra)];
+  }
+
+  /** Returns the fields that differ, if the written records seem to be the expected ones with a small change. */
+  findChangedFields(written: readonly Result[]): string[] {
+    const [lacking, extra] = this.#findMismatches(this.#resultsIn(written));
+    const changed = lacking.length > 0 && lacking.length === extra.length ? this.#findDifferences(lacking[0]!, extra) : [];
+    return changed.length <= maxChanged ? changed : [];
   }
 
   /**
@@ -101,7 +101,14 @@ export class ExpectedOutput {
   }
 
   #describe(problem: string, records: readonly Result[]): string[] {
-    return records.length === 0 ? [] : [`${this.#name} ${problem}: ${listFirst(records.map(formatResult), maxListed)}`];
+    return records.length === 0
+      ? []
+      : [
+          `${this.#name} ${problem}: ${listFirst(
+            records.map((record) => formatResult(record, this.#fieldsOf(record))),
+            maxListed,
+          )}`,
+        ];
   }
 
   /** Returns the records of a key that are in another order than expected. */

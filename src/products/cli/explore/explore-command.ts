@@ -80,6 +80,7 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   const handlers = { onFirstSignal: interruption.resolve, onRepeatedSignal: interruption.resolve };
   const removeHandlers = onStopSignals(clock, handlers, ['SIGINT', 'SIGBREAK', 'SIGQUIT', 'SIGTERM', 'SIGHUP']);
   let cluster: KafkaCluster | undefined;
+  let reportSoFar: (() => ExploreError) | undefined;
   const explore = async (started: KafkaCluster) => {
     const { inputs, reset } = await takeInputs(started, flags);
     const commandOf = (flag: 'input' | 'reset' | 'dump') =>
@@ -100,6 +101,7 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
         },
       },
     });
+    reportSoFar = () => explorer.interrupt('The remaining faults were not tried.');
     const proxied = flags.database === undefined ? undefined : await explorer.database.proxy(flags.database);
     const addresses = clientEnvironment({ servers: started.bootstrap, oneServer: started.brokers[0]!, url: started.httpUrl });
     let runs = 0;
@@ -125,14 +127,16 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
       port,
     });
     const result = await Promise.race([explore(cluster), interruption.promise]);
-    return typeof result === 'number' ? result : printResult(result, flags);
+    if (typeof result !== 'number') return printResult(result, flags);
+    const soFar = reportSoFar?.();
+    if (soFar?.faults.length) printFailure(soFar.faults, soFar.message, flags);
+    return result;
   } catch (error) {
     if (error instanceof OptionError) throw new CliError(nameFlag(error.message), exitCodes.usage);
     if (!(error instanceof ExploreError)) throw error;
     const output = error.faults.length > 0 || error.cause === undefined || flags.verbose ? [] : programs.lastOutput;
     const message = [error.message, ...(output.length === 0 ? [] : ['The last output of the service:', ...output.map(indent)])].join('\n');
-    if (flags.json) printJson({ passed: false, faults: error.faults, message });
-    else printExplanation(`${message}\n`);
+    printFailure(error.faults, message, flags);
     return exitCodes.failed;
   } finally {
     await programs.close();
@@ -238,6 +242,11 @@ function printResult({ summary, ...lists }: Exploration, { json }: ExploreFlags)
   if (json) printJson({ passed: true, ...lists, summary });
   else printExplanation(`${summary}\n`);
   return exitCodes.ok;
+}
+
+function printFailure(faults: readonly string[], message: string, { json }: ExploreFlags): void {
+  if (json) printJson({ passed: false, faults, message });
+  else printExplanation(`${message}\n`);
 }
 
 /**

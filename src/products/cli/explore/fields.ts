@@ -6,7 +6,7 @@ import { PayloadError } from '#schemas/model/errors.ts';
 /** An output record, or a line of the dump. */
 export type Result = Pick<ReadRecord, 'key' | 'value' | 'keyBytes' | 'valueBytes'>;
 
-const maxLength = 100;
+const maxLength = 140;
 const dayMs = 86_400_000;
 /** A control character other than a tab or line break, or bytes that are not UTF-8. */
 const binary = /[^\P{Cc}\s]|\uFFFD/u;
@@ -33,10 +33,13 @@ export function fieldsOf(result: Result): Map<string, string> {
   return fields;
 }
 
-export function formatResult(result: Result): string {
+/** @param compared its fields that are not ignored. A long record shows only these */
+export function formatResult(result: Result, compared: readonly [place: string, value: string][]): string {
   const [key, value] = [textOf(result.key, result.keyBytes), textOf(result.value, result.valueBytes)];
-  const text = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
-  return text.length > maxLength ? `${text.slice(0, maxLength)}...` : text;
+  const whole = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
+  if (whole.length <= maxLength) return whole;
+  const fields = compared.flatMap(([place, text]) => (text === 'null' ? [] : `${place.split('.').at(-1)}=${text}`)).join(' ');
+  return `{${fields.length > maxLength ? `${fields.slice(0, maxLength)}...` : fields}}`;
 }
 
 /** Whether a field is a number that a database may have generated. */

@@ -198,6 +198,10 @@ export class OutputTest {
       const known = problems.length;
       const results = await this.#read(name).catch((error: Error) => void problems.push(error.message));
       if (results !== undefined) problems.push(...expected.compare(results));
+      // Offer --ignore only for records. In a row, the changed field is most likely the result itself.
+      const changed = name === database ? [] : expected.findChangedFields(results ?? []);
+      if (changed.length > 0)
+        problems.push(`They differ in ${changed.join(' and ')}. If a fault may change that, add --ignore=${changed}.`);
       // A row may still change, but a record stays.
       isFinal &&= name === database ? problems.length === known : results !== undefined && expected.isCompleteIn(results);
     }
@@ -231,8 +235,8 @@ export class OutputTest {
 
   /** Waits until the fault is over, the service is idle, and a condition holds. @returns false after a timeout */
   async #until(run: Run, check: () => boolean | Promise<boolean>, timeoutMs: number, since = this.#clock.monotonic()): Promise<boolean> {
-    for (; !((await run.isSettled()) && (await check())); await run.progress.pause(since))
-      if (run.isOverdue(since, timeoutMs)) return false;
+    const isOverdue = () => (run.fault === undefined ? this.#clock.monotonic() - since >= timeoutMs : run.isOverdue(since, timeoutMs));
+    for (; !((await run.isSettled()) && (await check())); await run.progress.pause(since)) if (isOverdue()) return false;
     return true;
   }
 }

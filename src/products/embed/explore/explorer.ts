@@ -69,6 +69,11 @@ export class Explorer {
     return next.done ? next.value : undefined;
   }
 
+  /** Reports the bugs so far, for an exploration that has to end early. */
+  interrupt(reason: string): ExploreError {
+    return this.#search.interrupt(reason);
+  }
+
   /** Runs a test in this process as often as needed. @throws ExploreError, OptionError */
   explore(test: (run: ExploreRun, internals: Run) => unknown, reset: () => Promise<void>): Promise<Exploration> {
     return this.#repeat(test, reset).finally(() => this.database.close());

@@ -66,19 +66,38 @@ function describeValues(error: unknown): string[] {
   );
 }
 
-/** @param crashes the faults after which a service has crashed, and was started again */
-export function summarize({ survived, notTried }: Omit<Exploration, 'summary'>, crashes: readonly string[], wording: Wording): string {
+/** What the faults have shown, apart from bugs. */
+export interface Tally extends Omit<Exploration, 'summary'> {
+  /** The faults after which a service has crashed, and was started again. */
+  readonly crashes: ReadonlySet<string>;
+}
+
+/** Summarizes an exploration without a bug. */
+export function summarize(tally: Tally, { subject, judge }: Wording): string {
+  const { survived } = tally;
   return [
     survived.length === 0
-      ? `No fault could be tried, so the ${wording.subject} has not been explored.`
-      : `The ${wording.subject} survives ${pluralize(survived.length, 'fault')}, judged only by ${wording.judge}:`,
+      ? `No fault could be tried, so the ${subject} has not been explored.`
+      : `The ${subject} survives ${pluralize(survived.length, 'fault')}, judged only by ${judge}:`,
     ...Array.from(Map.groupBy(survived, (name) => name.split(':')[0]).values(), (names) => indent(names.join(', '))),
-    ...(crashes.length === 0 ? [] : [`The service has crashed, and was started again: ${crashes.join(', ')}.`]),
+    ...describeGaps(tally),
+  ].join('\n');
+}
+
+/** Summarizes the faults that have shown no bug, for the end of a report. Empty if there are none. */
+export function summarizeOthers(tally: Tally): string {
+  const { length } = tally.survived;
+  return [...(length === 0 ? [] : [`No bug showed with ${pluralize(length, 'other fault')}.`]), ...describeGaps(tally)].join('\n');
+}
+
+function describeGaps({ notTried, crashes }: Tally): string[] {
+  return [
+    ...(crashes.size === 0 ? [] : [`The service has crashed, and was started again: ${[...crashes].join(', ')}.`]),
     ...Array.from(
       Map.groupBy(notTried, ({ reason }) => reason),
       ([reason, faults]) => `Not tried: ${faults.map(({ fault }) => fault).join(', ')} (${reason}).`,
     ),
-  ].join('\n');
+  ];
 }
 
 function indent(line: string): string {

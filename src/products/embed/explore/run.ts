@@ -20,6 +20,8 @@ import { Supervisor } from './supervisor.ts';
 import { Trace } from './trace.ts';
 
 const longestFetchMs = 600;
+/** How long a process may take for its first fetch or write, before the timeouts of the test begin to count. */
+const processStartMs = 180_000;
 
 /** The options for one run of a test. */
 export interface Trial {
@@ -121,7 +123,10 @@ export class Run implements Stage, RunControl {
   }
 
   isOverdue(startedAt: number, timeoutMs: number): boolean {
-    return this.#trial.fault === undefined ? this.trace.now - startedAt >= timeoutMs : this.progress.isOverdue(startedAt, timeoutMs);
+    if (this.#trial.fault !== undefined) return this.progress.isOverdue(startedAt, timeoutMs);
+    // Do not count the start of a process. Its start function returns at once, and the test cannot know how long the rest takes.
+    const { now, upAt = this.#startedAt + processStartMs } = this.trace;
+    return now - Math.max(startedAt, this.supervisor.services.canBeKilled ? upAt : 0) >= timeoutMs;
   }
 
   show(topic: string, records: readonly ReadRecord[]): { records: ReadRecord[]; hasSurplus: boolean } {

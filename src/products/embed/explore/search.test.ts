@@ -189,6 +189,7 @@ test('faults that show the same bug are reported once', () => {
 
   expect(error.faults).toEqual(['redelivery:orders-0@0']);
   expect(error.message).toContain('The same bug shows with duplicate:orders#1, session-expiry:orders-0@0.');
+  expect(error.message).toContain('\n\nNo bug showed with 6 other faults.\nNot tried: ');
 });
 
 test.each([

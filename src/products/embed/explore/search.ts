@@ -5,7 +5,7 @@ import { nameOfFault, type PlannedFault } from './fault-name.ts';
 import { faults } from './faults.ts';
 import type { Observation, RunResult } from './observation.ts';
 import { Planner } from './plan.ts';
-import { type Bug, describeBugs, describeErrors, describeFailure, summarize } from './report.ts';
+import { type Bug, describeBugs, describeErrors, describeFailure, summarize, summarizeOthers, type Tally } from './report.ts';
 import type { Trial } from './run.ts';
 import { firstLineOf, isTimeout, messageOf } from './story.ts';
 import type { Wording } from './wording.ts';
@@ -22,9 +22,7 @@ export class Search {
   readonly #planner: Planner;
   readonly #isExactlyOnce: boolean;
   readonly #bugs: Bug[] = [];
-  readonly #survived: string[] = [];
-  /** The faults after which a service has crashed, and was started again. */
-  readonly #crashes = new Set<string>();
+  readonly #tally = { survived: [] as string[], notTried: [] as Tally['notTried'][number][], crashes: new Set<string>() };
   /** A failure that is not confirmed yet. */
   #suspect: Bug | undefined;
   #total = 0;
@@ -46,21 +44,24 @@ export class Search {
     const second = yield* this.#runWithoutFaults(first, `passes once, but fails when it runs again without faults. ${repeatAdvice}`);
     const baseline = { ...second, startMs: Math.max(first.startMs, second.startMs), workMs: Math.max(first.workMs, second.workMs) };
     const plan = this.#planner.plan(baseline);
-    const notTried = [...plan.notTried];
+    const { survived, notTried } = this.#tally;
+    notTried.push(...plan.notTried);
     this.#total = plan.faults.length;
     for (const [done, fault] of plan.faults.entries()) {
       const name = nameOfFault(fault);
-      if (this.#bugs.some(({ faults }) => faults.some(({ kind }) => kind === fault.kind))) continue;
       this.#options.onProgress?.({ fault: name, done, total: this.#total });
-      const outcome = yield* this.#try({ fault, baseline, isExactlyOnce: this.#isExactlyOnce });
+      const hasKindFailed = this.#bugs.some(({ faults }) => faults.some(({ kind }) => kind === fault.kind));
+      const outcome = hasKindFailed
+        ? { notTried: 'fix the bug of their kind first' }
+        : yield* this.#try({ fault, baseline, isExactlyOnce: this.#isExactlyOnce });
       this.#suspect = undefined;
-      if (outcome === 'survived') this.#survived.push(name);
+      if (outcome === 'survived') survived.push(name);
       else if (outcome !== 'failed') notTried.push({ fault: name, reason: outcome.notTried });
     }
-    if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs);
-    const summary = summarize({ survived: this.#survived, notTried }, [...this.#crashes], this.#wording);
-    if (this.#survived.length === 0) throw new ExploreError(summary);
-    return { survived: this.#survived, notTried, summary };
+    if (this.#bugs.length > 0) throw this.#errorOf(this.#bugs, summarizeOthers(this.#tally));
+    const summary = summarize(this.#tally, this.#wording);
+    if (survived.length === 0) throw new ExploreError(summary);
+    return { survived, notTried, summary };
   }
 
   /** Creates the error for a search that has to end early. The error lists the known and suspected bugs. */
@@ -68,7 +69,7 @@ export class Search {
     const bugs = [...this.#bugs, ...(this.#suspect === undefined ? [] : [this.#suspect])];
     if (bugs.length > 0)
       return this.#errorOf(bugs, `${this.#suspect === undefined ? '' : 'The last failure was seen only once. '}${reason}`);
-    return new ExploreError(`${reason} So far, the test has survived ${this.#survived.length} of ${this.#total || 'its'} faults.`);
+    return new ExploreError(`${reason} So far, the test has survived ${this.#tally.survived.length} of ${this.#total || 'its'} faults.`);
   }
 
   /** Tries one fault with short timeouts. A new failure must also show with long timeouts, and must then be confirmed. */
@@ -104,7 +105,7 @@ export class Search {
   /** @throws ExploreError if a service is stuck, because it would disturb all later runs */
   *#run(trial: FaultTrial): Trials<RunResult> {
     const result = yield trial;
-    if (result.seen.crashes > 0) this.#crashes.add(nameOfFault(trial.fault));
+    if (result.seen.crashes > 0) this.#tally.crashes.add(nameOfFault(trial.fault));
     if (result.failure?.type !== 'stuck') return result;
     throw this.#errorOf([...this.#bugs, bugOf(trial, result)], 'The remaining faults were not tried.');
   }
@@ -130,8 +131,8 @@ export class Search {
     return this.#bugs.find(explains)?.faults.push(trial.fault) !== undefined;
   }
 
-  #errorOf(bugs: readonly Bug[], ending?: string): ExploreError {
-    const text = [describeBugs(bugs, this.#wording, this.#isExactlyOnce), ...(ending === undefined ? [] : [ending])].join('\n\n');
+  #errorOf(bugs: readonly Bug[], ending: string): ExploreError {
+    const text = [describeBugs(bugs, this.#wording, this.#isExactlyOnce), ending].filter(Boolean).join('\n\n');
     return new ExploreError(
       text,
       bugs.map(({ faults }) => nameOfFault(faults[0]!)),

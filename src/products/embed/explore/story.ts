@@ -22,6 +22,8 @@ export class StuckServiceError extends Error {}
 
 const maxLines = 1_000;
 const maxErrorLength = 300;
+/** A long line keeps its end too, because the cause often comes last. */
+const keptEndLength = 120;
 const errorWords = /error|exception|fatal|fail|panic|refused|violat|duplicate|cannot|could not|unable/i;
 /** A frame of a stack trace, or a line of a level below warnings. */
 const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~])|\b(INFO|DEBUG|TRACE)\b/;
@@ -53,7 +55,8 @@ export class Story {
     for (const [index, line] of stripVTControlCharacters(output).split('\n').entries()) {
       if (!(isError && index === 0 ? line.trim() !== '' : errorWords.test(line) && !noError.test(line))) continue;
       const text = line.trim().replaceAll(/\s+/g, ' ');
-      const shown = text.length > maxErrorLength ? `${text.slice(0, maxErrorLength)}...` : text;
+      const shown =
+        text.length > maxErrorLength ? `${text.slice(0, maxErrorLength - keptEndLength)} ... ${text.slice(-keptEndLength)}` : text;
       this.errors.set(shown.replaceAll(/[\da-f-]{8,}|\d+/g, ''), escapeControlCharacters(shown));
     }
   }
