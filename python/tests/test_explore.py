@@ -89,9 +89,7 @@ def test_credits(kafka, complain):
 
     result.assert_outcomes(passed=1, failed=2)
     for name in ["error", "print"]:
-        result.stdout.fnmatch_lines(
-            ["The last errors of the service:", f"  {name}: cannot save: no route"], consecutive=True
-        )
+        assert f"The last errors of the service:\n  {name}: cannot save: no route\n" in result.stdout.str()
 
 
 def test_a_process_can_be_killed_and_a_test_without_faults_fails(pytester: pytest.Pytester) -> None:
