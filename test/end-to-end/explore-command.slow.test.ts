@@ -181,7 +181,7 @@ describe('a faulty service', () => {
     const { code, stdout } = await explore(['sh', '-c', 'echo connecting to kafka:9092; sleep 600'], { flags: ['--start-timeout=2s'] });
 
     expect(code).toBe(1);
-    expect(stdout).toContain('The service has not fetched from orders. It must connect to KAFKA_BOOTSTRAP_SERVERS');
+    expect(stdout).toContain('The service has not fetched from orders. Does it connect to KAFKA_BOOTSTRAP_SERVERS');
     expect(stdout).toContain('The last output of the service:\n  connecting to kafka:9092\n');
   });
 });

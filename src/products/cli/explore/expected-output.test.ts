@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ReadRecord } from '#embed';
 import { ExpectedOutput, type KeyRules } from './expected-output.ts';
-import { type Result, resultOfLine } from './fields.ts';
+import { isRandomId, type Result, resultOfLine } from './fields.ts';
 
 /** @param text records as `key=value`, separated by spaces. A key alone is a tombstone */
 function recordsOf(text: string): ReadRecord[] {
@@ -90,4 +90,14 @@ test('ignoring a field also ignores the fields within it', () => {
 
   expect(expected.compare([json({ meta: { attempts: 2 }, metal: 1 })])).toEqual([]);
   expect(expected.compare([json({ meta: { attempts: 1 }, metal: 2 })])).not.toEqual([]);
+});
+
+test('in a dump, a random id may differ between runs, but a status may not', () => {
+  const expected = new ExpectedOutput('rows', [resultOfLine('0b9d6c1e-5a52-4f0e-9d0b-7c1f6f1d2a11|NEW')], stream);
+  const second = [resultOfLine('7f3c2b9a-1d44-4c6b-8a55-0e2d9b7c4f02|ACTIVE')];
+
+  expected.learnFrom(second, now, isRandomId);
+
+  expect(expected.varying).toEqual(['value.0']);
+  expect(expected.compare(second)).not.toEqual([]);
 });

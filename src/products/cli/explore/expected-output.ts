@@ -58,11 +58,13 @@ export class ExpectedOutput {
   /**
    * Learns which fields to ignore. Compares each record of a second run with the most similar expected record. Later comparisons ignore
    * every field that differs here, or that has the current time: two runs may share their second or minute.
+   * @param mayVary limits the values that are ignored because they differ
    */
-  learnFrom(records: readonly Result[], now: number): void {
+  learnFrom(records: readonly Result[], now: number, mayVary = (_value?: string) => true): void {
     for (const record of this.#resultsIn(records)) {
-      for (const place of this.#findDifferences(record, this.#records)) this.#varying.add(place);
-      for (const [place, value] of this.#fieldsOf(record)) if (isRecentTime(value, now)) this.#varying.add(place);
+      const fields = new Map(this.#fieldsOf(record));
+      for (const place of this.#findDifferences(record, this.#records)) if (mayVary(fields.get(place))) this.#varying.add(place);
+      for (const [place, value] of fields) if (isRecentTime(value, now)) this.#varying.add(place);
     }
   }
 

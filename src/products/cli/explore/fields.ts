@@ -47,6 +47,11 @@ export function isGeneratedId(place: string, value: string): boolean {
   return /^"?\d+"?$/.test(value) && /^key\.0$|[._]id$|[a-z]I[dD]$/.test(place);
 }
 
+/** Whether a field contains a UUID, or a similar long run of digits and letters. */
+export function isRandomId(value = ''): boolean {
+  return /[\da-f]{8}-[\da-f-]{27}|(?=[a-z]*\d)(?=\d*[a-z])[\da-z]{20}/i.test(value);
+}
+
 /** Whether a field is a date with a time, or the seconds or milliseconds since 1970, within a day of `now`. */
 export function isRecentTime(value: string, now: number): boolean {
   const text = value.replaceAll('"', '');

@@ -5,7 +5,7 @@ import { type Clock, ignoreError } from '#platform';
 import { formatDuration } from '#text';
 import { printNotice } from '../print.ts';
 import { ExpectedOutput, type KeyRules } from './expected-output.ts';
-import { fieldsOf, type Result, resultOfLine } from './fields.ts';
+import { fieldsOf, isRandomId, type Result, resultOfLine } from './fields.ts';
 
 export type Run = ReturnType<ReturnType<KafkaCluster['createExplorer']>['beginRun']>;
 
@@ -48,8 +48,8 @@ export class OutputTest {
   readonly #background = new Map<string, Set<string>>();
   /** The written topics that are not compared. */
   #unchecked: string[] = [];
-  /** The input topics that the service reads. Undefined until it has started once. */
-  #consumed: string[] | undefined;
+  /** The partitions that the service fetches before its input. Undefined until it has started once. */
+  #fetched: string[] | undefined;
   /** True if a result is final only after the commit: a row, or the output of a store of Kafka Streams, which has a cache. */
   #awaitsCommit = true;
 
@@ -80,7 +80,7 @@ export class OutputTest {
   readonly identify = (record: ReadRecord): string => this.#expected.get(record.topic)?.identify(record) ?? String(record.offset);
 
   async run(run: Run): Promise<void> {
-    const isFirst = this.#consumed === undefined;
+    const isFirst = this.#fetched === undefined;
     await this.#untilConsuming(run);
     await this.#giveInput(run, isFirst);
     const startedAt = this.#clock.monotonic();
@@ -94,20 +94,30 @@ export class OutputTest {
     if (problems.length === 0) return;
     if (isCertain) throw new Error(problems.join('\n'));
     const waited = formatDuration((this.#clock.monotonic() - startedAt) / 1000);
-    throw new TimeoutError([...problems, `That is the state after ${waited}. If the service needs longer, raise --timeout.`].join('\n'));
+    const advice = [
+      `That is the state after ${waited}. If the service needs longer, raise --timeout.`,
+      ...(run.fault === undefined && this.#expected.has(database) ? ['If a column may differ between runs, leave it out of --dump.'] : []),
+    ];
+    throw new TimeoutError([...problems, ...advice].join('\n'));
   }
 
+  /** Waits until the service fetches all its topics, because a consumer that starts at the latest offset would miss earlier records. */
   async #untilConsuming(run: Run): Promise<void> {
     const { inputs, startTimeoutMs } = this.#options;
-    const topics = this.#consumed ?? [...inputs.keys()];
-    const findFetched = () => topics.filter((topic) => run.trace.fetched.has(nameOf(inputs.get(topic)![0]!)));
-    const problem = `The service has not fetched from ${topics.join(' or ')}. It must connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port.`;
-    const isFetching = () => topics.length === 0 || findFetched().length > 0;
+    const { fetched } = run.trace;
+    const partitions = [...inputs.values()].flat().map(nameOf);
+    const isFetching = () => partitions.length === 0 || partitions.some((partition) => fetched.has(partition));
+    const problem = `The service has not fetched from ${[...inputs.keys()].join(' or ')}. Does it connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port?`;
     if (!(await this.#untilStarted(run, isFetching, () => problem)))
       throw new TimeoutError(`${problem} If it needs longer, raise --start-timeout.`);
-    await this.#until(run, () => findFetched().length === topics.length, this.#consumed === undefined ? discoveryMs : startTimeoutMs);
+    const fetches = (all: readonly string[]) => () => all.every((partition) => fetched.has(partition));
+    if (this.#fetched !== undefined) await this.#until(run, fetches(this.#fetched), commitTimeoutMs);
+    else if (partitions.length > 0) {
+      await this.#until(run, fetches(partitions), discoveryMs);
+      await this.#untilStill(run, async () => fetched.size);
+    }
     await this.#until(run, () => run.progress.areGroupsReady(), commitTimeoutMs);
-    this.#consumed ??= findFetched();
+    this.#fetched ??= [...fetched];
   }
 
   async #giveInput(run: Run, isFirst: boolean): Promise<void> {
@@ -185,7 +195,8 @@ export class OutputTest {
     if (dump !== undefined) await this.#untilStill(run, dump);
     for (const [name, expected] of this.#expected) {
       const known = expected.varying.length;
-      expected.learnFrom(await this.#read(name), this.#clock.now());
+      // The user has chosen the columns of the dump. So a difference there is an error, unless the value is plainly random.
+      expected.learnFrom(await this.#read(name), this.#clock.now(), name === database ? isRandomId : undefined);
       if (expected.varying.length > known)
         printNotice(`Ignoring what differs between these runs in ${name}: ${expected.varying.join(', ')}.`);
     }
