@@ -24,7 +24,7 @@ export function addExploreCommand(program: Command, words: readonly string[] | u
     .option('--skip <faults>', 'kinds or names of faults to leave out, separated by commas')
     .option('--include <kinds>', 'also try second-instance or unparsable-record, separated by commas')
     .option('--fault <name>', 'run only this fault (default: KAFKA_FAULT)')
-    .option('--timeout <duration>', 'how long results may take after a fault (default: 12s, or 1m with a database or --input)')
+    .option('--timeout <duration>', 'how long results may take after a fault (default: 12s, or up to 1m with a database)')
     .option('--start-timeout <duration>', 'how long the service may take to start', '10m')
     .option('--count <N>', 'number of brokers', '1')
     .option('--port <port>', 'port of the first broker, for a service with a fixed address (default: free ports)')

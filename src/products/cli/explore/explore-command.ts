@@ -68,10 +68,8 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   const { clock, disk, random } = nodePlatform();
   const directory = `${tmpdir().replaceAll('\\', '/')}/kafka-lite-explore-${random.uuid()}`;
   const port = flags.port === undefined ? 0 : parsePort('--port', flags.port);
-  // A service with a database may wait for a lease there, before it sends an event again.
-  const defaultTimeout = (flags.database ?? flags.reset ?? flags.dump ?? flags.input) ? '1m' : '12s';
   const timeouts = {
-    timeoutMs: parseTimeout('--timeout', flags.timeout ?? defaultTimeout),
+    timeoutMs: flags.timeout === undefined ? undefined : parseTimeout('--timeout', flags.timeout),
     startTimeoutMs: parseTimeout('--start-timeout', flags.startTimeout),
   };
   const programs = new Programs(clock, flags.verbose === true);

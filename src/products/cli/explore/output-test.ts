@@ -17,7 +17,8 @@ export interface OutputTestOptions {
   readonly dump: (() => Promise<string[]>) | undefined;
   /** Topics and fields. */
   readonly ignored: readonly string[];
-  readonly timeoutMs: number;
+  /** Undefined for the default. */
+  readonly timeoutMs: number | undefined;
   readonly startTimeoutMs: number;
 }
 
@@ -36,6 +37,8 @@ const commitTimeoutMs = 40_000;
 const discoveryMs = 10_000;
 /** How long results must stay unchanged to count as complete. The relay of an outbox often polls every 5 s. */
 const stillMs = { topics: 1_000, withDatabase: 6_000 };
+/** How long results may take. A service with a database may wait for a lease there, before it sends an event again. */
+const defaultTimeoutMs = { topics: 12_000, withDatabase: 60_000 };
 const slowStartMs = 30_000;
 
 /** A generated test for a service that has no test of its own. It learns the expected results from runs without faults. */
@@ -88,8 +91,8 @@ export class OutputTest {
     if (isFirst) return this.#learn(run);
     if (run.fault === undefined) await this.#learnVaryingFields(run);
     let found: Comparison | undefined;
-    const isFinal = async () => (found = await this.#compare()).isFinal;
-    if (run.fault !== undefined) await this.#until(run, isFinal, this.#options.timeoutMs, startedAt);
+    const isOver = async () => (found = await this.#compare()).isFinal || (await this.#hasStoppedWorking(run));
+    if (run.fault !== undefined) await this.#until(run, isOver, this.#timeoutMs(run), startedAt);
     const { problems, isFinal: isCertain } = found?.isFinal ? found : await this.#compare();
     if (problems.length === 0) return;
     if (isCertain) throw new Error(problems.join('\n'));
@@ -101,9 +104,20 @@ export class OutputTest {
     throw new TimeoutError([...problems, ...advice].join('\n'));
   }
 
+  #timeoutMs({ database }: Run): number {
+    const { dump, input, timeoutMs } = this.#options;
+    return timeoutMs ?? defaultTimeoutMs[dump || input || database.isKnown ? 'withDatabase' : 'topics'];
+  }
+
+  /** Whether the default timeout may end early: the service has committed all input, and does not poll its database. */
+  async #hasStoppedWorking({ database, progress }: Run): Promise<boolean> {
+    const isUnused = database.isKnown && this.#clock.monotonic() - database.usedAt > defaultTimeoutMs.topics;
+    return this.#options.timeoutMs === undefined && isUnused && progress.isQuiet(defaultTimeoutMs.topics) && progress.hasCommittedAll();
+  }
+
   /** Waits until the service fetches all its topics, because a consumer that starts at the latest offset would miss earlier records. */
   async #untilConsuming(run: Run): Promise<void> {
-    const { inputs, startTimeoutMs } = this.#options;
+    const { inputs } = this.#options;
     const { fetched } = run.trace;
     const partitions = [...inputs.values()].flat().map(nameOf);
     const isFetching = () => partitions.length === 0 || partitions.some((partition) => fetched.has(partition));
@@ -186,12 +200,12 @@ export class OutputTest {
 
   /** Uses every later run without faults. Two runs are not enough, because a field may change only now and then. */
   async #learnVaryingFields(run: Run): Promise<void> {
-    const { dump, timeoutMs } = this.#options;
+    const { dump } = this.#options;
     const isComplete = async () => {
       for (const [name, expected] of this.#expected) if (!expected.isAsLongAs(await this.#read(name))) return false;
       return true;
     };
-    await this.#until(run, isComplete, timeoutMs);
+    await this.#until(run, isComplete, this.#timeoutMs(run));
     if (dump !== undefined) await this.#untilStill(run, dump);
     for (const [name, expected] of this.#expected) {
       const known = expected.varying.length;
@@ -235,7 +249,7 @@ export class OutputTest {
       if (state !== last.state) last = { state, since: this.#clock.monotonic() };
       return this.#clock.monotonic() - last.since >= neededMs;
     };
-    await this.#until(run, isStill, commitTimeoutMs);
+    if (await this.#until(run, isStill, commitTimeoutMs)) run.progress.pausedMs += neededMs;
   }
 
   /** Waits for a sign that the service has started. In the first run, tells the user if that takes long. */

@@ -61,7 +61,7 @@ export class Planner {
     const places = target.choose?.(baseline) ?? someOfEach(target.all(baseline));
     const isExactlyOnce = this.#options.guarantee === 'exactly-once';
     const planned =
-      places.length === 0 ? target.explainNone(this.#wording) : plan({ baseline, places, isExactlyOnce, wording: this.#wording });
+      places.length === 0 ? target.explainNone(this.#wording, baseline) : plan({ baseline, places, isExactlyOnce, wording: this.#wording });
     return typeof planned === 'string' ? planned : planned.map((place) => ({ kind, ...place }));
   }
 }

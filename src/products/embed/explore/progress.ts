@@ -33,6 +33,8 @@ export class Progress {
   readonly patienceMs: number;
   /** True if the timeouts are short. A failure then only suggests a bug. */
   readonly isQuick: boolean;
+  /** The time for which the test has waited although the services were done. It does not count as their working time. */
+  pausedMs = 0;
   readonly #parts: ResetParts;
   readonly #cluster: DirectCluster;
   readonly #trace: Trace;

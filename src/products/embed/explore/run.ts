@@ -179,7 +179,7 @@ export class Run implements Stage, RunControl {
       restarts: supervisor.restarts,
       crashes: supervisor.crashes,
       startMs: upAt - this.#startedAt,
-      workMs: endedAt - upAt,
+      workMs: Math.max(0, endedAt - upAt - progress.pausedMs),
       errors: this.story.errors,
     };
   }

@@ -19,14 +19,15 @@ export interface Target {
   /** The places that are worth a run. Default: the first few and the last of each topic or partition. */
   choose?(baseline: Observation): Place[];
   /** Why a test has no such place. */
-  explainNone(wording: Wording): string;
+  explainNone(wording: Wording, baseline: Observation): string;
 }
 
 /** Limits that keep tests with many records fast. */
 const maxPlaces = 3;
 const maxWrites = 6;
 
-const noInput = ({ input }: Wording) => `no service has fetched a record from ${input}`;
+const noInput = ({ input }: Wording, { inputs }: Observation) =>
+  inputs.length === 0 ? `they are for a service that consumes records from ${input}` : `no service has fetched a record from ${input}`;
 
 /** The input of the topics that a service has read. */
 export function consumedInputs({ inputs, trace }: Observation): Input[] {
@@ -75,7 +76,7 @@ export const offsets: Target = {
       someOfEach(trace.deliveries.flatMap(({ partition: place, from, until }) => [from, until - 1].map((at) => ({ place, at })))),
       maxWrites,
     ),
-  explainNone: () => 'no service has fetched a record',
+  explainNone: noInput,
 };
 
 export const inputTopics: Target = {
