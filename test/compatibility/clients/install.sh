@@ -4,6 +4,7 @@
 #   system          ip, curl and a C compiler
 #   java            a JDK, Maven, and Apache Kafka with its tools and clients
 #   python, go      the Kafka clients for these languages
+#   postgres        PostgreSQL, and NestJS and pg for the services that use it
 #   kcat, chromium, prometheus
 #   all             these parts, and the programs that only `.ci/run --full` needs. This is the default
 #   testcontainers  for `npm run campaign docker`, in addition to all
@@ -12,7 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 parts=" ${*:-all} "
 for part in "$@"; do
   [[ $part != --help ]] || { sed -n '2,/^set/s/^# //p' install.sh && exit; }
-  [[ $part =~ ^(system|java|python|go|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
+  [[ $part =~ ^(system|java|python|go|postgres|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
   { echo "There is no part \"$part\"." && sed -n '2,/^set/s/^# //p' install.sh; } >&2
   exit 2
 done
@@ -124,6 +125,30 @@ install_prometheus() {
   fi
 }
 
+# The places are those of findPostgres in installed.ts.
+has_postgres() {
+  local initdb
+  for initdb in /usr/lib/postgresql/*/bin/initdb "$(command -v initdb)" .cache/postgres-server/usr/lib/postgresql/*/bin/initdb; do
+    [ -x "$initdb" ] && [ -x "${initdb%/*}/psql" ] && return
+  done
+  return 1
+}
+
+# Unpack the server and the libraries that this machine lacks, because installing the package would start a service.
+# Leave out LLVM, which is large and only compiles expensive queries.
+unpack_postgres() (
+  mkdir -p .cache/postgres-server && cd .cache/postgres-server && { [ "$(id -u)" != 0 ] || apt-get update -qq; } || exit
+  version="$(apt-cache depends postgresql | sed -n 's/.*Depends: postgresql-\([0-9]*\)$/\1/p')"
+  libraries="$(apt-get install --simulate --no-install-recommends postgresql | awk '$1 == "Inst" && $2 ~ /^lib/ && $2 !~ /llvm|z3|perl/ { print $2 }')"
+  apt-get download -qq "postgresql-$version" "postgresql-client-$version" $libraries || exit
+  for package in *.deb; do dpkg -x "$package" . && rm "$package"; done
+)
+
+install_postgres() {
+  has_postgres || unpack_postgres > .cache/postgres-server.log 2>&1
+  has_postgres || missing 'PostgreSQL: put the folder with initdb and psql on PATH (see .cache/postgres-server.log)'
+}
+
 install_conda_npm_and_go_programs() {
   conda_package powershell=7.6.6 pwsh
   conda_package actionlint=1.7.12 actionlint
@@ -157,6 +182,7 @@ install_testcontainers() {
 # Run several functions at a time, because they mostly wait for downloads. Only the one in the foreground uses apt, which has a lock.
 if wants go; then install_go_clients & fi
 if wants python; then python_packages python 'aiokafka, confluent-kafka, kafka-python and DuckDB' & fi
+if wants postgres; then npm_packages postgres postgres 'NestJS and pg' & fi
 if wants system; then
   debian_package curl curl
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
@@ -170,6 +196,7 @@ if wants java; then
 fi
 if wants kcat; then debian_package kcat kcat; fi
 if wants chromium; then debian_package chromium "${CHROMIUM:-chromium}" --no-install-recommends fonts-liberation; fi
+if wants postgres; then install_postgres; fi
 if wants prometheus; then install_prometheus; fi
 wait
 if wants all; then

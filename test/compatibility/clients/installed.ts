@@ -1,8 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 /** The folder of installed third-party programs, which git ignores. */
 export const cacheDirectory = join(import.meta.dirname, '.cache');
+
+/** PostgreSQL's packages are unpacked here, if the machine has no PostgreSQL. */
+export const unpackedPostgres = join(cacheDirectory, 'postgres-server');
 
 /** The paths of third-party programs, if they are installed. `npm run test:install` installs missing ones. */
 export const thirdParty = {
@@ -27,6 +30,8 @@ export const thirdParty = {
   saramaPlain: pathIfExists(join(cacheDirectory, 'go', 'sarama-plain')),
   registryClients: pathIfExists(join(cacheDirectory, 'registry', '.installed')),
   confluentJavaScript: pathIfExists(join(cacheDirectory, 'confluent', '.installed')),
+  postgres: findPostgres(),
+  postgresClients: pathIfExists(join(cacheDirectory, 'postgres', '.installed')),
   zsh: findOnPath('zsh'),
   fish: findOnPath('fish'),
   prometheus: findOnPath('prometheus') ?? pathIfExists(join(cacheDirectory, 'prometheus', 'usr', 'bin', 'prometheus')),
@@ -56,6 +61,8 @@ const programDescriptions: Record<ThirdPartyProgram, string> = {
   saramaPlain: 'sarama with default settings',
   registryClients: 'schema registry clients for Node.js',
   confluentJavaScript: "Confluent's JavaScript client",
+  postgres: 'PostgreSQL',
+  postgresClients: 'NestJS and pg, for PostgreSQL',
   zsh: 'zsh',
   fish: 'fish',
   prometheus: 'Prometheus and promtool',
@@ -69,6 +76,13 @@ export function missingPrograms(): string[] {
 
 function pathIfExists(path: string): string | undefined {
   return existsSync(path) ? path : undefined;
+}
+
+/** Returns the folder with PostgreSQL's programs. Debian does not put it on PATH. */
+function findPostgres(): string | undefined {
+  const inDebian = (root: string) => globSync('usr/lib/postgresql/*/bin', { cwd: root }).map((folder) => join(root, folder));
+  const folders = [...inDebian('/'), ...(process.env['PATH']?.split(delimiter) ?? []), ...inDebian(unpackedPostgres)];
+  return folders.find((folder) => ['initdb', 'psql'].every((program) => existsSync(join(folder, program))));
 }
 
 function findOnPath(command: string): string | undefined {
