@@ -53,6 +53,10 @@ export const campaigns: NamedPrograms = {
     summary: 'explore faulty and correct services with five clients, and check each verdict',
     command: ['test/campaigns/explore/main.ts'],
   },
+  'explore-database': {
+    summary: 'explore a NestJS service and an outbox with a real PostgreSQL, and check each verdict',
+    command: ['test/campaigns/explore-database/main.ts'],
+  },
   retention: {
     summary: 'read the oldest records while retention deletes them and a disk is replaced',
     command: ['test/campaigns/retention/main.ts'],

@@ -1,0 +1,2 @@
+topics:
+  orders: 1
