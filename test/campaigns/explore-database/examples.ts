@@ -105,7 +105,7 @@ export function checkVerdict({ example, bug, fault }: Attempt, verdict: Verdict)
     return;
   }
   assert(!verdict.passed, `The bug was missed.\n${text}`);
-  const stories = text.split('\n\n');
+  const stories = text.split('\n\n').filter((part) => part.includes('KAFKA_FAULT'));
   const kind = kindOf(bug.fault);
   const fits = (story: string) => story.includes(`${kind}:`) && story.includes(bug.diagnosis);
   assert(stories.some(fits), `No story has the fault ${kind} and "${bug.diagnosis}".\n${text}`);
