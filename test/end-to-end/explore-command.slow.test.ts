@@ -62,6 +62,13 @@ describe('a correct service', () => {
     );
   });
 
+  test.each([
+    { flag: '--ignore=value.tyme', error: '--ignore=value.tyme: the results have no such topic or field.' },
+    { flag: '--input=curll', error: 'The command of --input has failed: it exits with code 127.' },
+  ])('$flag is a usage error', async ({ flag, error }) => {
+    expect(await explore(relay(), { flags: [flag] })).toMatchObject({ code: 2, stderr: expect.stringContaining(error) });
+  });
+
   test('a service does not pass if no fault can be tried', async () => {
     const { code, stdout } = await explore(relay(), { flags: ['--fault=database-outage:orders#1'] });
 
@@ -115,7 +122,6 @@ describe('a correct service', () => {
     { flags: ['--reset=echo no table >&2; exit 3'], error: 'The command of --reset has failed: it exits with code 3.\n  no table\n' },
     { flags: ['--dump=true'], error: '--dump has printed nothing.' },
     { flags: ['--input=echo refused; false', '--start-timeout=5s'], error: 'The command of --input has failed' },
-    { flags: ['--ignore=value.tyme'], error: '--ignore=value.tyme: the results have no such topic or field.' },
   ])('with $flags, nothing is explored, and the error says why', async ({ flags, error }) => {
     expect(await explore(relay(), { flags })).toMatchObject({ code: 1, stdout: expect.stringContaining(error), leftovers: [] });
   });

@@ -32,24 +32,22 @@ def wrap_database(store: object, use: Callable[[], bool], create_error: Callable
 
         return call_when_awaited if inspect.iscoroutinefunction(method) else call
 
-    def wrap(target: object) -> Any:
-        def get(_: object, name: str) -> Any:
-            value = getattr(target, name)
-            if inspect.isroutine(value):
-                return checked(value)
-            # Wrap the parts of a database too, such as its tables.
-            is_part = isinstance(value, (dict, list, set)) and threading.current_thread() is not test_thread
-            return wrap(value) if is_part else value
+    def get(_: object, name: str) -> Any:
+        value = getattr(store, name)
+        if inspect.isroutine(value):
+            return checked(value)
+        # Hand out a part, such as a table, as it is, so that it behaves as usual. Reading it counts as the call.
+        if not isinstance(value, (str, int, float, type(None))):
+            check()
+        return value
 
-        methods: dict[str, object] = {
-            "__getattr__": get,
-            "__setattr__": staticmethod(checked(lambda name, value: setattr(target, name, value))),
-            "__class__": property(lambda _: type(target)),
-        }
-        for name in _OPERATORS + _NEVER_FAILING:
-            if getattr(type(target), f"__{name}__", None) is not None and hasattr(target, f"__{name}__"):
-                method = getattr(target, f"__{name}__")
-                methods[f"__{name}__"] = staticmethod(checked(method) if name in _OPERATORS else method)
-        return type("Database", (), methods)()
-
-    return wrap(store)
+    methods: dict[str, object] = {
+        "__getattr__": get,
+        "__setattr__": staticmethod(checked(lambda name, value: setattr(store, name, value))),
+        "__class__": property(lambda _: type(store)),
+    }
+    for name in _OPERATORS + _NEVER_FAILING:
+        if getattr(type(store), f"__{name}__", None) is not None and hasattr(store, f"__{name}__"):
+            method = getattr(store, f"__{name}__")
+            methods[f"__{name}__"] = staticmethod(checked(method) if name in _OPERATORS else method)
+    return type("Database", (), methods)()

@@ -111,7 +111,7 @@ const byClient: Record<string, Omit<Example, 'client'>[]> = {
   ],
   aiokafka: [
     { service: 'relay' },
-    { service: 'fatal-commit', bug: ['session-expiry:orders-0@0', 'stopped'] },
+    { service: 'fatal-commit', bug: ['session-expiry:orders-0@0', 'stalled'] },
     { service: 'no-group', scenario: 'without-group', bug: ['downtime:orders#2', 'downtime'] },
     { service: 'counted-twice', scenario: 'waits-for-lag', bug: ['redelivery:orders-0@0', 'repeat'] },
     { service: 'ignored-save', scenario: 'waits-for-lag', bug: ['database-outage:orders#1', 'database'] },

@@ -1,5 +1,5 @@
 import { listFirst } from '#text';
-import { fieldsOf, formatResult, isGeneratedId, isRecentTime, type Result } from './fields.ts';
+import { fieldsOf, formatResult, isGeneratedId, isPosition, isRecentTime, type Result } from './fields.ts';
 
 const maxListed = 3;
 /** Records that differ in more fields are probably unrelated. */
@@ -57,14 +57,14 @@ export class ExpectedOutput {
 
   /**
    * Learns which fields to ignore. Compares each record of a second run with the most similar expected record. Later comparisons ignore
-   * every field that differs here, or that has the current time: two runs may share their second or minute.
+   * every field that differs here, or that has the current time or a position: two runs may share these by chance.
    * @param mayVary limits the values that are ignored because they differ
    */
   learnFrom(records: readonly Result[], now: number, mayVary = (_value?: string) => true): void {
     for (const record of this.#resultsIn(records)) {
       const fields = new Map(this.#fieldsOf(record));
       for (const place of this.#findDifferences(record, this.#records)) if (mayVary(fields.get(place))) this.#varying.add(place);
-      for (const [place, value] of fields) if (isRecentTime(value, now)) this.#varying.add(place);
+      for (const [place, value] of fields) if (isRecentTime(value, now) || isPosition(place)) this.#varying.add(place);
     }
   }
 

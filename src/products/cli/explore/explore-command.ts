@@ -44,6 +44,8 @@ const shortGraceMs = 200;
 const commandTimeoutMs = 120_000;
 /** The pause before one of them runs again, because waits repeat them. */
 const commandPauseMs = 300;
+/** The exit code of a shell for an unknown program. */
+const commandNotFound = 127;
 const shownLines = 10;
 
 const wording = {
@@ -80,11 +82,12 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   let cluster: KafkaCluster | undefined;
   let reportSoFar: (() => ExploreError) | undefined;
   const explore = async (started: KafkaCluster) => {
-    const { inputs, reset } = await takeInputs(started, flags);
+    const { inputs, timestamps, reset } = await takeInputs(started, flags);
     const commandOf = (flag: 'input' | 'reset' | 'dump') =>
       flags[flag] === undefined ? undefined : () => programs.runCommand(`--${flag}`, flags[flag]!);
     const test = new OutputTest(started, clock, {
       inputs,
+      timestamps,
       input: commandOf('input'),
       dump: commandOf('dump'),
       ignored: split(flags.ignore),
@@ -108,7 +111,7 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
       disk.makeDirectory(KAFKA_STATE_DIR);
       programs.environment = { ...addresses, KAFKA_STATE_DIR, ...(proxied && describeDatabase(flags.database!, proxied.server)) };
       await reset();
-      await commandOf('reset')?.().catch(({ message }) => Promise.reject(new ExploreError(message)));
+      await commandOf('reset')?.().catch((error) => Promise.reject(error instanceof CliError ? error : new ExploreError(error.message)));
     };
     printNotice('Running the service twice without faults.');
     await prepareRun();
@@ -132,6 +135,7 @@ export async function runExplore(words: readonly string[], flags: ExploreFlags):
   } catch (error) {
     if (error instanceof OptionError) throw new CliError(nameFlag(error.message), exitCodes.usage);
     if (!(error instanceof ExploreError)) throw error;
+    if (error.cause instanceof CliError) throw error.cause;
     const output = error.faults.length > 0 || error.cause === undefined || flags.verbose ? [] : programs.lastOutput;
     const message = [error.message, ...(output.length === 0 ? [] : ['The last output of the service:', ...output.map(indent)])].join('\n');
     printFailure(error.faults, message, flags);
@@ -194,8 +198,9 @@ class Programs {
     await child.kill();
     this.#commands.delete(child);
     this.#endedAt.set(flag, this.#clock.monotonic());
-    if (child.hasSucceeded) return lines;
-    throw new Error([`The command of ${flag} has failed: ${reason}.`, ...child.tail(shownLines).map(indent)].join('\n'));
+    if (child.exitCode === 0) return lines;
+    const message = [`The command of ${flag} has failed: ${reason}.`, ...child.tail(shownLines).map(indent)].join('\n');
+    throw child.exitCode === commandNotFound ? new CliError(message, exitCodes.usage) : new Error(message);
   }
 
   async close(): Promise<void> {
@@ -257,7 +262,10 @@ async function takeInputs(cluster: KafkaCluster, { init, input }: ExploreFlags) 
     throw new CliError(`${init} has no records. Add some to the input topics of the service, or add --input.`, exitCodes.usage);
   const inputs = await Promise.all(topics.map(async ({ name }) => [name, await cluster.records(name)] as const));
   const emptied = topics.map(({ name, partitions, configs }) => [name, { partitions, config: Object.fromEntries(configs) }]);
-  return { inputs: new Map(inputs), reset: () => cluster.reset({ topics: Object.fromEntries(emptied) }) };
+  const timestamps = new Set(
+    topics.flatMap(({ records }) => records.flatMap(({ timestamp }) => (timestamp === undefined ? [] : Number(timestamp)))),
+  );
+  return { inputs: new Map(inputs), timestamps, reset: () => cluster.reset({ topics: Object.fromEntries(emptied) }) };
 }
 
 function split(list: string | undefined): string[] {

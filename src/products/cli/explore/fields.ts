@@ -47,6 +47,11 @@ export function isGeneratedId(place: string, value: string): boolean {
   return /^"?\d+"?$/.test(value) && /^key\.0$|[._]id$|[a-z]I[dD]$/.test(place);
 }
 
+/** Whether a field seems to hold the partition or offset of an input record, which faults change. */
+export function isPosition(place: string): boolean {
+  return /(partition|offset)$/i.test(place);
+}
+
 /** Whether a field contains a UUID, or a similar long run of digits and letters. */
 export function isRandomId(value = ''): boolean {
   return /[\da-f]{8}-[\da-f-]{27}|(?=[a-z]*\d)(?=\d*[a-z])[\da-z]{20}/i.test(value);

@@ -3,6 +3,7 @@ import { nameOf } from '#client';
 import { type KafkaCluster, type ReadRecord, TimeoutError } from '#embed';
 import { type Clock, ignoreError } from '#platform';
 import { formatDuration } from '#text';
+import { CliError, UsageError } from '../cli-error.ts';
 import { printNotice } from '../print.ts';
 import { ExpectedOutput, type KeyRules } from './expected-output.ts';
 import { fieldsOf, isRandomId, type Result, resultOfLine } from './fields.ts';
@@ -12,6 +13,8 @@ export type Run = ReturnType<ReturnType<KafkaCluster['createExplorer']>['beginRu
 export interface OutputTestOptions {
   /** The input records by topic. */
   readonly inputs: ReadonlyMap<string, readonly ReadRecord[]>;
+  /** The timestamps that the init file sets. */
+  readonly timestamps: ReadonlySet<number>;
   /** The user's commands. Each returns the lines that it has printed, or throws. */
   readonly input: (() => Promise<unknown>) | undefined;
   readonly dump: (() => Promise<string[]>) | undefined;
@@ -39,6 +42,7 @@ const discoveryMs = 10_000;
 const stillMs = { topics: 1_000, withDatabase: 6_000 };
 /** How long results may take. A service with a database may wait for a lease there, before it sends an event again. */
 const defaultTimeoutMs = { topics: 12_000, withDatabase: 60_000 };
+const differenceAdvice = 'If a topic does not depend on the input, add --ignore=TOPIC. If a column may differ, leave it out of --dump.';
 const slowStartMs = 30_000;
 
 /** A generated test for a service that has no test of its own. It learns the expected results from runs without faults. */
@@ -73,7 +77,12 @@ export class OutputTest {
   /** What the test does not compare, as lines of the summary. */
   get blindSpots(): string[] {
     const fields = [...this.#expected].flatMap(([name, { varying }]) => (varying.length === 0 ? [] : `${varying.join(', ')} in ${name}`));
-    const others = [...this.#unchecked, ...fields];
+    const background = [...this.#background.keys()].filter((topic) => this.#expected.has(topic));
+    const others = [
+      ...new Set([...this.#unchecked, ...this.#options.ignored]),
+      ...fields,
+      ...background.map((topic) => `records in ${topic} like those before the input`),
+    ];
     return [
       ...(others.length === 0 ? [] : [`Not compared: ${others.join('; ')}.`]),
       ...(this.#expected.has(database) ? [] : ['No database was compared, so a double booking there would pass. Add --reset and --dump.']),
@@ -95,13 +104,10 @@ export class OutputTest {
     if (run.fault !== undefined) await this.#until(run, isOver, this.#timeoutMs(run), startedAt);
     const { problems, isFinal: isCertain } = found?.isFinal ? found : await this.#compare();
     if (problems.length === 0) return;
+    if (run.fault === undefined) throw new Error([...problems, differenceAdvice].join('\n'));
     if (isCertain) throw new Error(problems.join('\n'));
     const waited = formatDuration((this.#clock.monotonic() - startedAt) / 1000);
-    const advice = [
-      `That is the state after ${waited}. If the service needs longer, raise --timeout.`,
-      ...(run.fault === undefined && this.#expected.has(database) ? ['If a column may differ between runs, leave it out of --dump.'] : []),
-    ];
-    throw new TimeoutError([...problems, ...advice].join('\n'));
+    throw new TimeoutError([...problems, `That is the state after ${waited}. If the service needs longer, raise --timeout.`].join('\n'));
   }
 
   #timeoutMs({ database }: Run): number {
@@ -142,13 +148,15 @@ export class OutputTest {
     const tryInput = async () => {
       early = run.trace.writes.length;
       failure = await input!().then(ignoreResult, (error: Error) => error);
-      if (failure !== undefined && run.story.hasHappened) throw failure;
+      if (failure !== undefined && (run.story.hasHappened || failure instanceof CliError)) throw failure;
       return failure === undefined;
     };
     if (input !== undefined && !(await this.#untilStarted(run, tryInput, () => failure?.message ?? ''))) throw failure;
     if (isFirst) await this.#noteBackground(run.trace.writes.slice(0, inputs.size > 0 ? undefined : early));
     for (const [topic, records] of inputs) {
-      const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp }) => {
+      const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp: given }) => {
+        // Give a record the current time, unless the file has one. A service may treat old records differently.
+        const timestamp = this.#options.timestamps.has(given) ? given : this.#clock.now();
         return { key, value, partition, timestamp, headers: Object.fromEntries(headerList.map((header) => [header.key, header.value])) };
       });
       await this.#cluster.produce(topic, copies);
@@ -164,14 +172,15 @@ export class OutputTest {
   async #learn(run: Run): Promise<void> {
     const { inputs, dump, ignored } = this.#options;
     const findWritten = () => [...run.trace.written.keys()].filter((topic) => !isSystemTopic(topic));
-    const readAll = async () => new Map(await Promise.all(findWritten().map(async (topic) => [topic, await this.#read(topic)] as const)));
+    const findResults = () => findWritten().filter((topic) => !ignored.includes(topic));
+    const readAll = async () => new Map(await Promise.all(findResults().map(async (topic) => [topic, await this.#read(topic)] as const)));
     // Also wait for output records, because a service may commit its offsets before it writes its output.
     if (dump === undefined) await this.#until(run, async () => [...(await readAll()).values()].flat().length > 0, discoveryMs);
     await this.#untilStill(run, async () => [[...(await readAll()).values()].flat().length, await dump?.()]);
     const hasStores = findWritten().some((topic) => topic.endsWith('-changelog'));
     const ordered = findOrderedKeys([...inputs.values()].flat());
     for (const [topic, records] of await readAll()) {
-      if (records.length === 0 || ignored.includes(topic) || this.#isInternal(run, topic, records)) continue;
+      if (records.length === 0 || this.#isInternal(run, topic, records)) continue;
       const policy = this.#cluster.declaredTopics.find(({ name }) => name === topic)?.configs.get('cleanup.policy');
       this.#expected.set(
         topic,
@@ -185,7 +194,7 @@ export class OutputTest {
     if (this.#expected.size === 0) throw new Error('The service has written no result to a topic. Add --dump to compare its database.');
     const unknown = ignored.find((name) => !findWritten().includes(name) && !this.#expected.values().some((each) => each.hasField(name)));
     if (unknown !== undefined)
-      throw new Error(`--ignore=${unknown}: the results have no such topic or field. A field looks like value.order.id.`);
+      throw new UsageError('--ignore', unknown, 'the results have no such topic or field', 'A field looks like value.order.id');
     this.#unchecked = findWritten().filter((topic) => !this.#expected.has(topic));
     this.#awaitsCommit = (hasStores || dump !== undefined) && run.trace.committedAt > 0;
   }
@@ -266,8 +275,11 @@ export class OutputTest {
   }
 }
 
+/** Describes a record without the values that have a digit, such as times, counters and ids. */
 function shapeOf(record: Result): string {
-  return [...fieldsOf(record).keys()].sort().join();
+  return Array.from(fieldsOf(record), ([place, value]) => `${place}=${/\d/.test(value) ? '' : value}`)
+    .sort()
+    .join();
 }
 
 function findOrderedKeys(inputs: readonly ReadRecord[]): KeyRules['ordered'] {

@@ -60,8 +60,8 @@ export class ServiceProcess implements Service {
     return this.#hasEnded;
   }
 
-  get hasSucceeded(): boolean {
-    return this.#child.exitCode === 0;
+  get exitCode(): number | null {
+    return this.#child.exitCode;
   }
 
   /** The last lines that the service has printed. */

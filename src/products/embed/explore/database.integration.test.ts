@@ -39,6 +39,19 @@ test('during an outage, methods that return a promise reject, and other uses thr
   expect(await store.accounts.add(5)).toBe(5);
 });
 
+test('the wrapper changes nothing while the database is up', () => {
+  const database = createDatabase();
+  const repository = database.wrap({ has: () => Promise.resolve(true) }, () => false);
+  const accounts = [new Accounts(), new Accounts()];
+  const [list, seen] = [database.wrap(accounts, () => false), database.wrap(new Set(), () => false)];
+  const store = database.wrap(Object.freeze({ rows: [{ id: 1 }], save() {} }), () => false);
+  void repository.has();
+
+  expect([list.indexOf(list[1]!), structuredClone(store.rows)]).toEqual([1, [{ id: 1 }]]);
+  database.isDown = () => true;
+  for (const use of [() => seen.has(1), store.save]) expect(use).toThrow('unavailable');
+});
+
 test("the test's own calls neither fail nor count as a use", () => {
   const database = createDatabase();
   database.isDown = () => true;

@@ -5,8 +5,6 @@ import { OptionError } from '../option-error.ts';
 /** The first `host:port` of a text, or of a URL after its user and password. */
 const addressInText = /^((?:[^/]*\/\/)?(?:[^/?]*@)?)(\[[\da-f:.]+\]|[\w.-]+):(\d{1,5})(?=$|[/?;])/i;
 const proxyHost = '127.0.0.1';
-/** The types of value that can be a part of a database, such as a table. */
-const containers = new Set(['Object', 'Array', 'Map', 'Set']);
 
 export interface Proxied {
   readonly server: Address;
@@ -30,7 +28,7 @@ export class Database {
   /** The listeners by the address of their server. A proxy keeps its port, so that a service may keep its settings between runs. */
   readonly #proxies = new Map<string, Promise<Listener>>();
   /** The methods that have returned a promise. They must reject instead of throwing. */
-  readonly #asynchronous = new Set<string | symbol>();
+  readonly #asynchronous = new WeakSet<object>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -49,40 +47,52 @@ export class Database {
 
   /** See `ExploreRun.database`. @param isTest tells whether the caller is the test */
   wrap<Store extends object>(store: Store, isTest: () => boolean, createError: () => unknown = createOutageError): Store {
-    const wrappers = new WeakMap<object, object>();
+    const [wrappers, originals] = [new WeakMap<object, object>(), new WeakMap<object, unknown>()];
+    const unwrap = (value: unknown) => originals.get(value as object) ?? value;
     const check = () => {
       if (!isTest() && !this.use()) throw createError();
     };
-    const call = (name: string | symbol, method: (...args: unknown[]) => unknown, target: object, args: unknown[]) => {
+    const call = (method: (...args: unknown[]) => unknown, self: unknown, args: unknown[]) => {
       try {
         check();
       } catch (error) {
-        if (this.#asynchronous.has(name) || builtInTypeOf(method) === 'AsyncFunction') return Promise.reject(error);
+        if (this.#asynchronous.has(method) || builtInTypeOf(method) === 'AsyncFunction') return Promise.reject(error);
         throw error;
       }
       // Pass the original as `this`. Maps and private fields need that.
-      const result = Reflect.apply(method, target, args);
-      if (typeof Object(result).then === 'function') this.#asynchronous.add(name);
+      const result = Reflect.apply(method, unwrap(self), args.map(unwrap));
+      if (typeof Object(result).then === 'function') this.#asynchronous.add(method);
       return result;
     };
     const handler: ProxyHandler<object> = {
       get(target, name) {
         const value = Reflect.get(target, name);
-        if (name === 'constructor' || Object.getOwnPropertyDescriptor(target, name)?.writable === false) return value;
-        if (typeof value === 'function') return new Proxy(value, { apply: (method, _, args) => call(name, method, target, args) });
-        return containers.has(builtInTypeOf(value)) && !isTest() ? wrapperOf(value) : value;
+        if (name === 'constructor' || Object(value) !== value || Object.getOwnPropertyDescriptor(target, name)?.writable === false)
+          return value;
+        if (typeof value === 'function' || hasMethods(value)) return isTest() && typeof value !== 'function' ? value : wrapperOf(value);
+        // Hand out data as it is, because a proxy cannot be cloned or compared. Reading it counts as the call.
+        check();
+        return value;
       },
       set(target, name, value) {
         check();
-        return Reflect.set(target, name, value);
+        return Reflect.set(target, name, unwrap(value));
       },
       deleteProperty(target, name) {
         check();
         return Reflect.deleteProperty(target, name);
       },
-      apply: (target, self, args) => call('', target as () => unknown, self, args),
+      apply: (method, self, args) => call(method as () => unknown, self, args),
     };
-    const wrapperOf = (part: object) => wrappers.get(part) ?? wrappers.set(part, new Proxy(part, handler)).get(part)!;
+    const wrapperOf = (part: object) => {
+      // A proxy must return the very properties of a frozen object, so wrap a copy.
+      const isFrozen = Object.isFrozen(part) && builtInTypeOf(part) === 'Object';
+      const wrapper =
+        wrappers.get(part) ?? new Proxy(isFrozen ? Object.assign(Object.create(Object.getPrototypeOf(part)), part) : part, handler);
+      wrappers.set(part, wrapper);
+      originals.set(wrapper, part);
+      return wrapper;
+    };
     if (Object(store) !== store)
       throw new OptionError(
         'run.database(): store',
@@ -132,6 +142,13 @@ export class Database {
       from.onClose((error) => (error === undefined && from === server ? to.end() : to.destroy()));
     }
   }
+}
+
+/** Whether an object is a part of a database's interface, such as a repository, and not data. */
+function hasMethods(value: object): boolean {
+  if (builtInTypeOf(value) !== 'Object') return false;
+  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null;
+  return isInstance || Object.values(value).some((property) => typeof property === 'function');
 }
 
 function createOutageError(): Error {

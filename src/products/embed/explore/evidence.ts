@@ -23,13 +23,15 @@ export interface Evidence {
   readonly hasCommitted: boolean;
   /** Whether records are uncommitted, although the services have had the time to commit them. */
   readonly isStalled: boolean;
-  /** The topics that the services write only with the fault. */
-  readonly newTopics: readonly string[];
+  /** The topics that may hold a record which the services have set aside: unused ones, and dead-letter topics with more records. */
+  readonly setAsideIn: readonly string[];
 }
 
 export function findEvidence({ failure, seen }: RunResult, baseline: Observation): Evidence {
   const { trace } = seen;
   const commits = baseline.trace.committedAt > 0;
+  const isSetAside = (topic: string, count: number, usual = baseline.trace.written.get(topic) ?? 0) =>
+    count > usual && (usual === 0 || isDeadLetterTopic(topic) || /retr[yi]|error|fail/i.test(topic));
   return {
     failure: failure!,
     consumes: consumedInputs(baseline).length > 0,
@@ -41,8 +43,12 @@ export function findEvidence({ failure, seen }: RunResult, baseline: Observation
     lacksReader: seen.readers < baseline.readers,
     hasCommitted: commits && !seen.hasLag,
     isStalled: seen.hasLag && (baseline.commitsPromptly || (commits && isTimeout(failure!))),
-    newTopics: [...trace.written.keys()].filter((topic) => !baseline.trace.written.has(topic)),
+    setAsideIn: [...trace.written].filter(([topic, count]) => isSetAside(topic, count)).map(([topic]) => topic),
   };
+}
+
+export function isDeadLetterTopic(name: string): boolean {
+  return /(^|[._-])(dead|dlq|dlt|poison)($|[._-])|dead.?letter/i.test(name);
 }
 
 /** The causes that several kinds of fault reveal, with their usual remedies. */
@@ -59,7 +65,8 @@ export const diagnoses = {
   stopped:
     'A rebalance or a failed commit is normal, but this consumer did not return. Catch the error and go on: Kafka delivers the records again. Or end the process, so that it is restarted.',
   looping: 'The service gets the same record again and again, and does not get past it. All later records of the partition wait.',
-  stalled: 'The service has left records uncommitted. The requests do not show whether its loop has ended, or a record has failed.',
+  stalled:
+    'The service has left records uncommitted. Either its loop has ended, or it cannot handle a record. If an error ends the loop, it must also end the process.',
   stuck: 'A service that cannot stop is killed in production. Close all its clients, and give each retry loop a way out.',
 } as const;
 
@@ -83,7 +90,7 @@ export function diagnoseWrite({ lacksOutput, consumes, hasRedelivered, hasRestar
 }
 
 /** A record in a dead-letter or retry topic is not lost, although its usual result is missing or late. */
-export function excuseDeadLetter({ newTopics, failure }: Evidence): string | undefined {
-  if (newTopics.length === 0 || failure.type !== 'test') return undefined;
-  return `the result differs, but the service has written to ${newTopics.join(' and ')}, perhaps to keep the record for later`;
+export function excuseDeadLetter({ setAsideIn, failure }: Evidence): string | undefined {
+  if (setAsideIn.length === 0 || failure.type !== 'test') return undefined;
+  return `the result differs, but the service has written to ${setAsideIn.join(' and ')}, perhaps to keep the record for later`;
 }

@@ -9,7 +9,7 @@ import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { untilSameMetadata } from '../apply-set-up.ts';
 import type { ProducedRecord } from '../produce-records.ts';
 import type { FaultKind } from './api.ts';
-import { diagnoseRepeat, diagnoseWrite, excuseDeadLetter } from './evidence.ts';
+import { diagnoseRepeat, diagnoseWrite, excuseDeadLetter, isDeadLetterTopic } from './evidence.ts';
 import type { Input } from './observation.ts';
 import { restoreOrderAcrossKeys } from './repeats.ts';
 import {
@@ -43,7 +43,6 @@ const outageAfterStopMs = 500;
  */
 const abortMs = 700;
 const maxLateMs = 3_000;
-const deadLetterName = /dead|poison|parking|(\b|_)dl[qt](\b|_)/i;
 
 export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
   restart: {
@@ -168,7 +167,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     target: targets.work,
     plan(test) {
       if (test.baseline.database === 'unknown') return `the explorer sees no database: use ${test.wording.database}`;
-      if (test.baseline.database === 'unused') return `the service has not used the database from ${test.wording.database}`;
+      if (test.baseline.database === 'unused') return `the explorer has seen no call through ${test.wording.database}`;
       return restarting({ ...test, places: targets.someOfEach(test.places, 2) });
     },
     inject(stage, topic, number) {
@@ -336,9 +335,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     },
     // A dead-letter topic shows that the service is meant to go on.
     consent: ({ contents }) =>
-      contents.keys().some((topic) => deadLetterName.test(topic))
-        ? undefined
-        : 'the service must go on after a record that it cannot parse',
+      contents.keys().some(isDeadLetterTopic) ? undefined : 'the service must go on after a record that it cannot parse',
     inject: (stage, topic) =>
       beforeInput(stage, topic, 1, {
         text: `a damaged copy of the first record arrives in ${topic}`,
@@ -427,7 +424,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     },
     diagnosis: (evidence) =>
       diagnoseRepeat(evidence) ??
-      'The result changes if a record is in a new partition. Each partition has its own offsets, from 0. So store an offset together with its partition.',
+      'The result changes if a record is in a new partition. Each partition has its own offsets, from 0. If the service stores an offset, it must store the partition too.',
   },
 
   'second-instance': {
@@ -443,6 +440,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     inject(stage, topic, number) {
       const { progress, story, supervisor, trace } = stage;
       const ofFirst = new WeakSet<object>();
+      const transactionalIds = new Set<unknown>();
       const { promise: returned, resolve: giveBack } = Promise.withResolvers<void>();
       let state: 'armed' | 'starting' | 'moved' | 'over' = 'armed';
       let moving = '';
@@ -465,7 +463,14 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         }),
         // Move the partition when the second instance joins, and keep the first one out until the second one has stopped.
         request(received) {
+          const { transactionalId } = (received.api.name === 'InitProducerId' ? received.request : {}) as { transactionalId?: string };
+          if (state === 'armed' && transactionalId) transactionalIds.add(transactionalId);
           if (state === 'armed') ofFirst.add(received.connection);
+          else if (state !== 'over' && !ofFirst.has(received.connection) && transactionalIds.has(transactionalId))
+            story.fail(
+              'fault',
+              new Error(`a second instance would fence the first one, because both use the transactional id ${transactionalId}`),
+            );
           else if (isJoin(received) && ofFirst.has(received.connection)) return state === 'moved' ? returned : undefined;
           else if (isJoin(received) && state === 'starting') return supervisor.expireSessions(moving).then(() => (state = 'moved'));
           return undefined;
@@ -477,7 +482,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     diagnosis: (evidence) =>
       evidence.hasRedelivered || evidence.lacksDelivery
         ? diagnoseRepeat(evidence)
-        : 'Each record was delivered once, but not to the same instance. State in memory is stale after a partition has been elsewhere. Drop that state when partitions are assigned.',
+        : 'Each record was delivered once, but not to the same instance. State in memory is stale after a partition has been elsewhere. If the service has such state, drop it when partitions are assigned.',
   },
 };
 

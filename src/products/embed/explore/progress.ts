@@ -96,7 +96,7 @@ export class Progress {
 
   noteStart(): void {
     this.#at.started = this.#trace.now;
-    this.#trace.upAt = undefined;
+    this.#trace.noteStart();
   }
 
   noteChange(): void {

@@ -45,3 +45,17 @@ test.each([
 
   expect(shown).toHaveLength(expected.length + (isHidden ? 0 : 1));
 });
+
+test.each([
+  { format: 'a Timestamp of Protobuf', at: ['120c0880c2e3d9061080cab5ee01', '120a0881c2e3d90610c0843d'] },
+  { format: 'milliseconds in Avro', at: ['80e0c8f5da68', '82e9c9f5da68'] },
+])('a repeat is recognized in binary data with $format', ({ at: [first, second] }) => {
+  const record = (id: string, at = '') => {
+    const valueBytes = Buffer.from(`08${id}${at}`, 'hex');
+    return { value: valueBytes.toString(), keyBytes: null, valueBytes } as ReadRecord;
+  };
+  const identify = chooseIdentity([record('01', first)]);
+
+  expect(identify(record('01', second))).toBe(identify(record('01', first)));
+  expect(identify(record('02', first))).not.toBe(identify(record('01', first)));
+});

@@ -13,9 +13,14 @@ export type Identify = (record: ReadRecord) => string;
 /** A date with a time, or the seconds, milliseconds, microseconds or nanoseconds from 1970 to a time between 2023 and 2033. */
 const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*|\b1[7-9]\d{8}(\d{3}){0,3}(\.\d+)?\b/g;
 
-const contentWithoutTimes: Identify = ({ key, value, keyBytes, valueBytes }) =>
-  // Keep the bytes of binary data, because decoding can turn different bytes into the same text.
-  `${key}${value}`.includes('\uFFFD') ? contentOf(keyBytes, valueBytes) : JSON.stringify([key, value?.replaceAll(time, '')]);
+/** A Timestamp of Protobuf with its length, or milliseconds as a varint of Protobuf or Avro. The bytes are Latin-1 characters. */
+const binaryTime = /[\x06-\x0c]\x08[\x80-\xff]{4}[\x06\x07](\x10[\x80-\xff]{0,4}[^\x80-\xff])?|[\x80-\xff]{5}[1-:b-t]/g;
+
+const contentWithoutTimes: Identify = ({ value, keyBytes, valueBytes }) => {
+  // Use the bytes of binary data, because decoding can turn different bytes into the same text.
+  const rest = value?.includes('\uFFFD') ? valueBytes!.toString('latin1').replaceAll(binaryTime, '') : value?.replaceAll(time, '');
+  return JSON.stringify([keyBytes?.toString('latin1'), rest]);
+};
 
 /**
  * Chooses how to recognize the repeats in a topic. Most events contain the time of their write, which a repeat cannot keep. So times do not

@@ -24,6 +24,8 @@ type PlacedRecord = PlacedRecords['records'][number];
 export const retryMs = 1_500;
 /** How long to wait for a commit. It is longer than the default interval of automatic commits, 5 s. */
 export const autoCommitMs = 5_500;
+/** How long a service may keep retrying one record with pauses, before a run that confirms a bug goes on. */
+const slowRetriesMs = 35_000;
 const refetchMs = 10;
 
 /** The input record at which a script acts. */
@@ -73,6 +75,7 @@ export function beforeInput(
       stage.story.happen(text);
       await stage.write({ ...input, records: [{ ...record, value }] });
       await stage.progress.untilIdle();
+      await untilBackoffsEnd(stage);
       for (const content of stage.trace.writes.slice(known).flatMap(({ contents }) => contents)) reactions.add(content);
     }),
     show: (records, expected, identify) =>
@@ -151,7 +154,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown): Promis
   try {
     await beginWork();
     if (!(await progress.until(() => progress.hasDeliveredAll && database.failedAt > downAt, progress.patienceMs)))
-      throw new Error('the service has not used its database for this record');
+      throw new Error('the explorer has seen no call to the database for this record');
     await progress.until(async () => !database.isDown() || (await progress.hasCommittedAll()), retryMs);
   } finally {
     database.isDown = () => false;
@@ -164,8 +167,15 @@ export async function playOutage(stage: Stage, beginWork: () => unknown): Promis
     return progress.isQuick ? signs.includes(true) : !signs.includes(false);
   };
   if (await progress.until(hasRecovered, Math.max(progress.patienceMs, baseline.commitsPromptly ? 0 : autoCommitMs))) return;
+  await untilBackoffsEnd(stage);
   // Restart a service within the test's process. The error may have ended its loop, which would end its own process.
   if (!supervisor.services.canBeKilled) await supervisor.restart();
+}
+
+/** Gives a service that is still in its group the time for slow retries. A quick run does not wait. */
+async function untilBackoffsEnd({ baseline, progress }: Stage): Promise<void> {
+  if (progress.isQuick || baseline.trace.committedAt === 0) return;
+  await progress.until(async () => !(await progress.hasLag()) || (await progress.countReaders()) < baseline.readers, slowRetriesMs);
 }
 
 /** Replaces a topic with an empty one. A reset would keep added partitions, if a client still uses the topic. */

@@ -154,6 +154,18 @@ test.each([
   expect(search(() => seeing({}, { contents: new Map([[topic, []]]) }), options).survived).toContain(fault);
 });
 
+test('a topic named deadlines is no consent to an unparsable record', () => {
+  expect(search(() => seeing({}, { contents: new Map([['deadlines', []]]) })).notTried).toEqual(notTried('unparsable-record', 'next step'));
+});
+
+test('a further record in a dead-letter topic excuses a failure, although the topic gets records without faults too', () => {
+  const deadLetters = (count: number) => seeing({ written: new Map([['orders-dlq', count]]) });
+
+  const result = search((fault) => (fault === 'database-outage:orders#1' ? { failure, ...deadLetters(2) } : deadLetters(1)));
+
+  expect(result.notTried).toEqual(notTried('database-outage:orders#1', 'has written to orders-dlq'));
+});
+
 test.each([
   { skip: ['failed-write:invoces#1'] },
   { skip: ['failed-write:invoices#2'] },

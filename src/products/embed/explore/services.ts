@@ -9,7 +9,8 @@ export type Start = Parameters<ExploreRun['start']>[0];
 /** A JVM on a busy machine takes minutes. */
 const startTimeoutMs = 600_000;
 const slowStartMs = 60_000;
-const stopTimeoutMs = 20_000;
+/** Longer than the 30 s that Kubernetes allows. */
+const stopTimeoutMs = 35_000;
 const mustReturn = 'It must return while the service runs.';
 
 /** One running instance of each service of a test. */

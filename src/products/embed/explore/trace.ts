@@ -75,8 +75,8 @@ export class Trace {
   readonly #firstOffsets = new Map<string, bigint>();
   readonly #groupsOfClients = new Map<string, Set<string>>();
   readonly #lastCommits = new Map<string, string>();
-  /** By partition and actor. */
-  readonly #deliveredTo = new Map<string, Delivery[]>();
+  /** The groups that have not asked for their offsets since the services were last started. */
+  #absentGroups = new Set<string>();
 
   constructor(cluster: DirectCluster, story: Story) {
     this.#cluster = cluster;
@@ -89,8 +89,13 @@ export class Trace {
 
   /** Names a client by its group, which users know better than the client id. */
   actorOf({ clientId }: InterceptedRequest): string {
-    const groups = [...(this.#groupsOfClients.get(clientId ?? '') ?? this.groups.keys())];
+    const groups = [...(this.#groupsOfClients.get(clientId ?? '') ?? this.groups.keys())].filter((group) => this.groups.has(group));
     return groups.length === 1 ? groups[0]! : 'the service';
+  }
+
+  noteStart(): void {
+    this.upAt = undefined;
+    this.#absentGroups = new Set(this.groups.keys());
   }
 
   noteInput({ topic, records }: PlacedRecords): void {
@@ -144,13 +149,11 @@ export class Trace {
 
   noteDelivery(received: InterceptedRequest, delivery: Delivery): void {
     const { partition, from, until } = delivery;
-    // Groups that share a client id look the same in a fetch. Each of them gets a record once.
-    const groups = [...(this.#groupsOfClients.get(received.clientId ?? '') ?? [])];
-    const readers = groups.filter((group) => this.groups.get(group)!.has(topicOf(partition))).length;
-    const earlier = getOrInsert(this.#deliveredTo, `${partition} ${this.actorOf(received)}`, () => []);
+    // A fetch does not name its group. So a record is repeated only when it is delivered more often than there are groups to read it.
+    const readers = [...this.groups.values()].filter((topics) => topics.has(topicOf(partition))).length;
+    const earlier = this.deliveries.filter((each) => each.partition === partition);
     const isRepeat = earlier.filter((each) => each.from <= from && from < each.until).length >= Math.max(1, readers);
     if (isRepeat) this.redeliveries++;
-    earlier.push(delivery);
     this.deliveries.push(delivery);
     this.positions.set(partition, Math.max(until, this.positions.get(partition) ?? 0));
     this.activeAt = this.deliveredAt = this.now;
@@ -193,7 +196,7 @@ export class Trace {
   noteCommits(received: InterceptedRequest, commits: readonly Commit[], error: string | undefined): void {
     const { groupId } = received.request as { groupId: string };
     for (const { partition, offset } of commits) {
-      getOrInsert(this.groups, groupId, () => new Set()).add(topicOf(partition));
+      this.#noteReader(groupId, topicOf(partition));
       const text = `${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
       if (this.#lastCommits.get(`${partition} ${groupId}`) === text) continue;
       this.#lastCommits.set(`${partition} ${groupId}`, text);
@@ -209,7 +212,7 @@ export class Trace {
   withFirstPositions({ clientId, request }: InterceptedRequest, response: OffsetFetchResponse): OffsetFetchResponse {
     const complete = <Topic extends OffsetFetchResponse['topics'][number]>(group: string, topics: readonly Topic[]): Topic[] => {
       for (const topic of topics) {
-        getOrInsert(this.groups, group, () => new Set()).add(this.#topicOf(topic));
+        this.#noteReader(group, this.#topicOf(topic));
         getOrInsert(this.#groupsOfClients, clientId ?? '', () => new Set()).add(group);
       }
       return topics.map((topic) => ({
@@ -223,6 +226,14 @@ export class Trace {
     const { groupId } = request as OffsetFetchRequest;
     if (groupId) return { ...response, topics: complete(groupId, response.topics) };
     return { ...response, groups: response.groups.map((group) => ({ ...group, topics: complete(group.groupId, group.topics) })) };
+  }
+
+  #noteReader(group: string, topic: string): void {
+    // A new group replaces the absent ones, because some services choose a new group id at each start.
+    if (!this.groups.has(group))
+      for (const absent of this.#absentGroups) if (this.groups.get(absent)?.has(topic)) this.groups.delete(absent);
+    this.#absentGroups.delete(group);
+    getOrInsert(this.groups, group, () => new Set()).add(topic);
   }
 
   #topicOf({ name, topic, topicId = '' }: Named): string {
