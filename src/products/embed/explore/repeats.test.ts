@@ -48,6 +48,7 @@ test.each([
 
 test.each([
   { format: 'a Timestamp of Protobuf', at: ['120c0880c2e3d9061080cab5ee01', '120a0881c2e3d90610c0843d'] },
+  { format: 'milliseconds as a fixed64', at: ['11a09b57d6a2010000', '11119c57d6a2010000'] },
   { format: 'milliseconds in Avro', at: ['80e0c8f5da68', '82e9c9f5da68'] },
 ])('a repeat is recognized in binary data with $format', ({ at: [first, second] }) => {
   const record = (id: string, at = '') => {
