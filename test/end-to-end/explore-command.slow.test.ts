@@ -85,6 +85,15 @@ describe('a correct service', () => {
     expect(result.stderr).toContain('Still waiting. The service has not fetched from orders.');
   });
 
+  test('a service that consumes nothing gets faults, even if its input is ready long before it starts', async () => {
+    const script = 'mkdir started 2> /dev/null && sleep 20; exec "$@"';
+    const flags = ['--input=echo tea > $KAFKA_STATE_DIR/outbox', '--fault=retriable-error:invoices#1'];
+
+    const result = await explore(['sh', '-c', script, 'sh', ...relay('reads-outbox')], { init: { topics: { invoices: 1 } }, flags });
+
+    expect(result).toMatchObject(passed);
+  });
+
   test('a status record in the output topic is ignored, but the other records there are compared', async () => {
     const { stdout } = await explore(relay('greets-in-output', 'swallows-errors'), {
       flags: ['--skip=redelivery,duplicate,session-expiry'],

@@ -152,6 +152,10 @@ export class OutputTest {
       return failure === undefined;
     };
     if (input !== undefined && !(await this.#untilStarted(run, tryInput, () => failure?.message ?? ''))) throw failure;
+    // A command that inserts rows succeeds before the service is up. So wait for the service too.
+    const isUp = () => run.trace.writes.length + run.trace.fetched.size > 0;
+    const problem = 'The service has written no record. Does it connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port?';
+    if (!(await this.#untilStarted(run, isUp, () => problem))) throw new TimeoutError(problem);
     if (isFirst) await this.#noteBackground(run.trace.writes.slice(0, inputs.size > 0 ? undefined : early));
     for (const [topic, records] of inputs) {
       const copies = records.map(({ keyBytes: key, valueBytes: value, headerList, partition, timestamp: given }) => {

@@ -1,6 +1,7 @@
 /** Writes an invoice for each order, for the tests of the command `explore`. Without arguments, it is correct. Each argument adds a habit. */
 import { randomUUID } from 'node:crypto';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import avro from 'avsc';
 import kafkajs from 'kafkajs';
 
@@ -12,6 +13,7 @@ export type Habit =
   | 'stamps-text'
   | 'stamps-avro'
   | 'books'
+  | 'reads-outbox'
   | 'greets-in-output'
   | 'overtakes'
   | 'one-key'
@@ -53,7 +55,7 @@ function invoiceFor(order: string): string | Buffer {
   return has('stamps-text') ? `${new Date().toISOString()} invoice ${randomUUID()} for ${order}` : `invoice for ${order}`;
 }
 
-async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
+async function write({ key, value }: Pick<kafkajs.KafkaMessage, 'key' | 'value'>): Promise<void> {
   if (has('books')) appendFileSync('rows', `${value}\n`);
   try {
     await producer.send({ topic: 'invoices', messages: [{ key: has('one-key') ? 'all' : key, value: invoiceFor(String(value)) }] });
@@ -66,6 +68,12 @@ async function write({ key, value }: kafkajs.KafkaMessage): Promise<void> {
 await producer.connect();
 if (has('greets')) await producer.send({ topic: 'status', messages: [{ value: `started at ${Date.now()}` }] });
 if (has('greets-in-output')) await producer.send({ topic: 'invoices', messages: [{ value: JSON.stringify({ pid: process.pid }) }] });
+if (has('reads-outbox')) {
+  const outbox = `${process.env['KAFKA_STATE_DIR']}/outbox`;
+  while (!existsSync(outbox) || readFileSync(outbox).length === 0) await sleep(50);
+  await write({ key: null, value: readFileSync(outbox) });
+  await sleep(600_000);
+}
 await consumer.subscribe({ topic: 'orders' });
 await consumer.run(
   has('overtakes')
