@@ -412,7 +412,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
             await untilSameMetadata(cluster);
             stage.story.happen(`${topic} gets another partition`);
           });
-          if (!(await progress.until(() => trace.fetched.has(name), progress.patienceMs)))
+          if (!(await progress.until(() => trace.fetched.has(name), progress.returnMs)))
             throw new Error(`the service does not read ${name}`);
           await write({ topic: (await lookUpTopic(cluster, topic))!, records: [{ ...record, partition: added }] });
           await progress.until(() => trace.positions.has(name), progress.patienceMs);
