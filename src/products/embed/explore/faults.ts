@@ -444,6 +444,9 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       const { promise: returned, resolve: giveBack } = Promise.withResolvers<void>();
       let state: 'armed' | 'starting' | 'moved' | 'over' = 'armed';
       let moving = '';
+      // Leave other groups alone. The second instance may wait for their rebalance before it goes on.
+      const joinsReaders = (received: InterceptedRequest) =>
+        isJoin(received) && trace.groups.get((received.request as { groupId: string }).groupId)?.has(topic);
       return {
         ...atInput(stage, topic, number, async ({ partition, write }) => {
           await progress.untilReadyFor(partition);
@@ -471,8 +474,8 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
               'fault',
               new Error(`a second instance would fence the first one, because both use the transactional id ${transactionalId}`),
             );
-          else if (isJoin(received) && ofFirst.has(received.connection)) return state === 'moved' ? returned : undefined;
-          else if (isJoin(received) && state === 'starting') return supervisor.expireSessions(moving).then(() => (state = 'moved'));
+          else if (joinsReaders(received) && ofFirst.has(received.connection)) return state === 'moved' ? returned : undefined;
+          else if (joinsReaders(received) && state === 'starting') return supervisor.expireSessions(moving).then(() => (state = 'moved'));
           return undefined;
         },
         deliver: async (delivery, { connection }) =>
