@@ -34,7 +34,15 @@ test.each(classes)('every parameter of $name rejects a value of the wrong type, 
   methods,
   instance,
 }) => {
-  const valid: Record<string, unknown> = { topic: 'orders', groupId: 'billing', state: 'empty', lag: 0, partition: 0, test() {} };
+  const valid: Record<string, unknown> = {
+    topic: 'orders',
+    groupId: 'billing',
+    state: 'empty',
+    lag: 0,
+    partition: 0,
+    options: {},
+    test() {},
+  };
   for (const [method, parameters] of Object.entries<object>({ ...methods.waiting, ...methods.immediate })) {
     const names = Object.keys(parameters);
     for (const [index, name] of names.entries()) {

@@ -3,6 +3,7 @@
 import { apiNames, errorNames } from '#protocol';
 import { builtInTypeOf, isBytes } from '#util';
 import type { ExploreOptions } from '../explore/api.ts';
+import type { Front } from '../explore/explorer.ts';
 import { faultKinds } from '../explore/faults.ts';
 import type { Fault } from '../fault.ts';
 import { OptionError } from '../option-error.ts';
@@ -102,6 +103,8 @@ const fault = options<Fault>(
 
 const faultKind = nameIn(faultKinds, 'unknown kind of fault');
 
+const front = options<Front>({ identify: aFunction, wording: mapOf(rule('a string', (value) => typeof value === 'string')) });
+
 const exploreOptions = options<ExploreOptions>({
   guarantee: oneOf('at-least-once', 'exactly-once'),
   skip: (value, name) => {
@@ -136,7 +139,7 @@ export const clusterMethods = {
     broker: { id: broker },
     inject: { fault },
     requests: { filter: optional(options<RequestFilter>(requestFilter)) },
-    createExplorer: { options: exploreOptions, front: checkedElsewhere },
+    createExplorer: { options: exploreOptions, front: optional(front) },
     now: {},
     ref: {},
     unref: {},
