@@ -69,7 +69,7 @@ class ClusterProcess:
                     self._reading.release()
         response = self._responses.pop(request_id)
         if "error" in response:
-            raise ClusterError(response["error"]["message"], response["error"]["code"])
+            raise ClusterError(response["error"]["message"], response["error"].get("code"))
         return response["result"]
 
     def _read_response(self) -> None:
