@@ -15,7 +15,7 @@ const nobody = 65_534;
 const isUnpacked = thirdParty.postgres?.startsWith(unpackedPostgres) === true;
 
 /**
- * Runs the server until the input ends, and then deletes its directory. The input also ends if this process is killed with kill -9. The
+ * Runs the server until stdin closes, and then deletes its directory. Stdin also closes if this process is killed with kill -9. The
  * server has no Unix socket, because only the user postgres may write to its default folder.
  */
 const supervise = `

@@ -2,7 +2,7 @@ import { listFirst } from '#text';
 import { fieldsOf, formatResult, isGeneratedId, isPosition, isRecentTime, type Result } from './fields.ts';
 
 const maxListed = 3;
-/** Records that differ in more fields are probably unrelated. */
+/** Maximum number of differing fields for two records to count as versions of the same record. */
 const maxChanged = 2;
 
 /** The guarantees that a correct service gives for output records with the same key. */
@@ -148,7 +148,7 @@ function isWithin(place: string, path: string): boolean {
   return place === path || place.startsWith(`${path}.`);
 }
 
-/** Returns the records that only `a` has, and those that only `b` has. Repeats count. */
+/** Returns the multiset differences `a - b` and `b - a`. */
 function subtractBoth(a: readonly Result[], b: readonly Result[], identify: (record: Result) => string): [Result[], Result[]] {
   const remaining = Map.groupBy(b, identify);
   return [a.filter((record) => remaining.get(identify(record))?.shift() === undefined), [...remaining.values()].flat()];

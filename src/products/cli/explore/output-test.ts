@@ -43,6 +43,7 @@ const stillMs = { topics: 1_000, withDatabase: 6_000 };
 /** How long results may take. A service with a database may wait for a lease there, before it sends an event again. */
 const defaultTimeoutMs = { topics: 12_000, withDatabase: 60_000 };
 const differenceAdvice = 'If a topic does not depend on the input, add --ignore=TOPIC. If a column may differ, leave it out of --dump.';
+const connectionAdvice = 'Does it connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port?';
 const slowStartMs = 30_000;
 
 /** A generated test for a service that has no test of its own. It learns the expected results from runs without faults. */
@@ -66,7 +67,7 @@ export class OutputTest {
     this.#options = options;
   }
 
-  /** What the test compares, for the summary. */
+  /** The compared topics and dump, for the summary. */
   get judge(): string {
     const topics = [...this.#expected.keys()].filter((name) => name !== database);
     return [topics.length > 0 && `the records of ${topics.join(', ')}`, this.#expected.has(database) && 'the output of --dump']
@@ -74,7 +75,7 @@ export class OutputTest {
       .join(' and ');
   }
 
-  /** What the test does not compare, as lines of the summary. */
+  /** Summary lines for the topics, fields and database that are not compared. */
   get blindSpots(): string[] {
     const fields = [...this.#expected].flatMap(([name, { varying }]) => (varying.length === 0 ? [] : `${varying.join(', ')} in ${name}`));
     const background = [...this.#background.keys()].filter((topic) => this.#expected.has(topic));
@@ -127,7 +128,7 @@ export class OutputTest {
     const { fetched } = run.trace;
     const partitions = [...inputs.values()].flat().map(nameOf);
     const isFetching = () => partitions.length === 0 || partitions.some((partition) => fetched.has(partition));
-    const problem = `The service has not fetched from ${[...inputs.keys()].join(' or ')}. Does it connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port?`;
+    const problem = `The service has not fetched from ${[...inputs.keys()].join(' or ')}. ${connectionAdvice}`;
     if (!(await this.#untilStarted(run, isFetching, () => problem)))
       throw new TimeoutError(`${problem} If it needs longer, raise --start-timeout.`);
     const fetches = (all: readonly string[]) => () => all.every((partition) => fetched.has(partition));
@@ -154,7 +155,7 @@ export class OutputTest {
     if (input !== undefined && !(await this.#untilStarted(run, tryInput, () => failure?.message ?? ''))) throw failure;
     // A command that inserts rows succeeds before the service is up. So wait for the service too.
     const isUp = () => run.trace.writes.length + run.trace.fetched.size > 0;
-    const problem = 'The service has written no record. Does it connect to KAFKA_BOOTSTRAP_SERVERS, or to the port in --port?';
+    const problem = `The service has written no record. ${connectionAdvice}`;
     if (!(await this.#untilStarted(run, isUp, () => problem))) throw new TimeoutError(problem);
     if (isFirst) await this.#noteBackground(run.trace.writes.slice(0, inputs.size > 0 ? undefined : early));
     for (const [topic, records] of inputs) {

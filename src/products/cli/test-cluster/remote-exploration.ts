@@ -9,7 +9,7 @@ export interface RemoteError {
   readonly message: string;
 }
 
-/** What the parent must do with a service. `service` counts the calls of `addService` in this run from 0. Each start has a new `instance`. */
+/** A request to the parent to start or stop a service. `service` counts the calls of `addService` in this run from 0. Each start has a new `instance`. */
 type Action = { readonly type: 'start' | 'stop' | 'kill'; readonly service: number; readonly instance: number } | { readonly type: 'end' };
 
 /** The parent's report on an action. */

@@ -14,7 +14,7 @@ export interface Proxied {
 }
 
 /**
- * The way from the services to their databases, for all runs of a test. All databases fail together. The explorer knows no protocol and no
+ * Wrappers and proxies between the services and their databases, for all runs of a test. All databases fail together. The explorer knows no protocol and no
  * content: it sees only whether a database is used.
  */
 export class Database {

@@ -13,7 +13,7 @@ const watchIntervalMs = 20;
 /** How long before the test runner's timeout the exploration ends, so that there is time to stop the services. */
 const deadlineMarginMs = 700;
 
-/** What differs between the ways to run `explore`. */
+/** The settings that differ between JavaScript, Python and the command. */
 export interface Front extends Pick<RunParts, 'identify'> {
   readonly wording?: Wording | undefined;
 }

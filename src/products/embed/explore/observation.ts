@@ -12,7 +12,7 @@ export interface Input {
   readonly record: PlacedRecords['records'][number];
 }
 
-/** What the explorer has seen in a run. That of a run without faults is the baseline: it decides which faults exist, and how long runs wait. */
+/** The observations of one run. A run without faults gives the baseline, which determines the faults and the timeouts. */
 export interface Observation {
   readonly inputs: readonly Input[];
   readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'sent' | 'positions' | 'reactionMs' | 'redeliveries'>;

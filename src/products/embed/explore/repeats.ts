@@ -13,7 +13,7 @@ export type Identify = (record: ReadRecord) => string;
 /** A date with a time, or the seconds, milliseconds, microseconds or nanoseconds from 1970 to a time between 2023 and 2033. */
 const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*|\b1[7-9]\d{8}(\d{3}){0,3}(\.\d+)?\b/g;
 
-/** A Timestamp of Protobuf with its length, or milliseconds as a varint of Protobuf or Avro, or as a fixed64. The bytes are Latin-1 characters. */
+/** Matches binary times in bytes read as Latin-1: a Protobuf Timestamp, or epoch milliseconds as a varint or fixed64. */
 const binaryTime =
   /[\x06-\x0c]\x08[\x80-\xff]{4}[\x06\x07](\x10[\x80-\xff]{0,4}[^\x80-\xff])?|[\x80-\xff]{5}[1-:b-t]|.{4}[\x8b-\xd1]\x01\0\0/gs;
 

@@ -66,7 +66,7 @@ function describeValues(error: unknown): string[] {
   );
 }
 
-/** What the faults have shown, apart from bugs. */
+/** The outcomes of the faults that revealed no bug. */
 export interface Tally extends Omit<Exploration, 'summary'> {
   /** The faults after which a service has crashed, and was started again. */
   readonly crashes: ReadonlySet<string>;

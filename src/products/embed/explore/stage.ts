@@ -1,4 +1,4 @@
-/** What a fault consists of, and how it controls its run. */
+/** The definition of a fault, and its interface to a run. */
 import type { InterceptedRequest, Outcome } from '#broker';
 import type { DirectCluster } from '../direct-cluster.ts';
 import type { PlacedRecords, ProducedRecord } from '../produce-records.ts';

@@ -28,10 +28,10 @@ const errorWords = /error|exception|fatal|fail|panic|refused|violat|duplicate|ca
 /** A frame of a stack trace, or a line of a level below warnings. */
 const noError = /^\s+(at |File "|\.\.\. \d|raise |[|^~])|\b(INFO|DEBUG|TRACE)\b/;
 
-/** What a report tells about one run: its steps, the errors that the services have printed, and why the run has failed. */
+/** The report data of one run: its steps, the services' error lines, and its failure. */
 export class Story {
   readonly lines: StoryLine[] = [];
-  /** The printed errors, the latest one last. The key is the text without its numbers and ids. */
+  /** Error lines from the services' output, oldest first. The key is the line without numbers and ids, so repeats collapse. */
   readonly errors = new BoundedMap<string, string>(maxLines);
   /** Undefined while the run passes. */
   failure: Failure | undefined;

@@ -1,5 +1,5 @@
 /**
- * Where faults act. A target is a record, not the n-th request, because batching and timers vary between runs. So the name of a fault is
+ * The targets of faults. A target is a record, not the n-th request, because batching and timers vary between runs. So the name of a fault is
  * enough to reproduce a run, and no seed is needed.
  */
 import type { Input, Observation } from './observation.ts';

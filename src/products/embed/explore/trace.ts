@@ -38,7 +38,7 @@ export interface Commit {
 type Named = { readonly name?: string; readonly topic?: string; readonly topicId?: string };
 type Commits = { topics: (Named & { partitions: { partitionIndex: number; committedOffset: bigint; errorCode: ErrorName }[] })[] };
 
-/** What the services of one run do, as the brokers see it. The test uses no connection, so every request comes from a service. */
+/** The Kafka traffic of one run. The test uses no connection, so every request comes from a service. */
 export class Trace {
   readonly deliveries: Delivery[] = [];
   readonly writes: Write[] = [];

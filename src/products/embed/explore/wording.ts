@@ -1,16 +1,16 @@
 /** The words of reports that depend on how a user runs `explore`: in a test of some language, or with the command. */
 export interface Wording {
-  /** What passes or fails. */
+  /** The subject of the report. */
   readonly subject: 'test' | 'service';
-  /** What has judged the runs. Follows "judged only by". */
+  /** The checks that decide whether a run passes. The summary prints them after "judged only by". */
   readonly judge: string;
-  /** How to start a service, to give it input, and to give the explorer its database. Each follows "use". */
+  /** The API calls or flags that start a service, produce its input, and register its database. */
   readonly start: string;
   readonly input: string;
   readonly database: string;
   /** The option that includes the fault KIND. */
   readonly include: string;
-  /** How to make each run start anew. */
+  /** The advice for a test that keeps state between runs. */
   readonly repeatAdvice: string;
 }
 
