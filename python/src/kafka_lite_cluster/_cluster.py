@@ -199,7 +199,7 @@ class KafkaCluster:
             **_without_none(key=encode(key), partition=partition, timestamp=timestamp),
         }
         if self._is_explored:
-            return Position(*self._running().call("produce", topic=topic, record=record))
+            return Position(**self._running().call("produce", topic=topic, record=record))
         result = self.request("POST", _records_path(topic), record, user=user)
         return Position(result["partition"], int(result["offset"]))
 
@@ -214,7 +214,8 @@ class KafkaCluster:
         # The explorer decides when the wait ends, and which records the test sees.
         shown = self._wait("records", "records", topic=topic, atLeast=at_least, wait={"timeout": round(timeout * 1000)})
         records = {(record.partition, record.offset): record for record in self._read_records(topic, 0, timeout, user)}
-        return sorted((records[partition, offset] for partition, offset in shown), key=lambda record: record.partition)
+        chosen = (records[each["partition"], each["offset"]] for each in shown)
+        return sorted(chosen, key=lambda record: record.partition)
 
     def _read_records(self, topic: str, at_least: int, timeout: float, user: str | None) -> list[Record]:
         deadline = time.monotonic() + timeout

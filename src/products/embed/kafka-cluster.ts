@@ -109,6 +109,18 @@ export class KafkaCluster implements AsyncDisposable {
     return this.#description.topics;
   }
 
+  /** The topics that a reset would lose, because they were created or resized after the last one. @internal */
+  get addedTopics(): Record<string, { partitions: number; config: Record<string, string> }> {
+    const { topics, configs } = this.#parts.direct.image;
+    const added = topics
+      .all()
+      .filter((topic) => !isSystemTopic(topic.name))
+      .filter((topic) => !this.#description.topics.some((declared) => declared.name === topic.name && hasShapeOf(topic, declared)));
+    return Object.fromEntries(
+      added.map(({ name, partitions }) => [name, { partitions: partitions.length, config: Object.fromEntries(configs.of('topic', name)) }]),
+    );
+  }
+
   /** The users of the `security` option. */
   get users(): string[] {
     return this.#parts.security?.users ?? [];
@@ -216,15 +228,8 @@ export class KafkaCluster implements AsyncDisposable {
    * @throws ExploreError if a bug is found, or no fault can be tried. The error describes each bug step by step
    */
   async explore(test: (run: ExploreRun) => unknown, options: ExploreOptions = {}): Promise<Exploration> {
-    const declared = this.#description;
     // Add the topics that the test has already created to the description, so that they exist again after each run's reset.
-    const { image } = this.#parts.direct;
-    const others = image.topics.all().filter(({ name }) => !isSystemTopic(name) && declared.topics.every((topic) => topic.name !== name));
-    const topics = others.map(({ name, partitions }) => [
-      name,
-      { partitions: partitions.length, config: Object.fromEntries(image.configs.of('topic', name)) },
-    ]);
-    const description = await extendDescription(declared, { topics: Object.fromEntries(topics) }, this.#handles.length);
+    const description = await extendDescription(this.#description, { topics: this.addedTopics }, this.#handles.length);
     return this.createExplorer(options).explore(
       (run) => test(run),
       () => this.#resetTo(description),
@@ -279,12 +284,14 @@ export class KafkaCluster implements AsyncDisposable {
    * their offsets.
    * @param options.topics additional topics, which exist until the next reset. They replace initial topics with the same names
    * @param options.schemas additional schemas, which exist until the next reset. They replace initial subjects with the same names
+   * @param options.keepSchemas true to keep all schemas, for a running application whose serializers have cached their ids
    */
-  async reset(options: { readonly topics?: Topics; readonly schemas?: Schemas } = {}): Promise<void> {
-    await this.#resetTo(await extendDescription(this.#parts.description, options, this.#handles.length));
+  async reset(options: { readonly topics?: Topics; readonly schemas?: Schemas; readonly keepSchemas?: boolean } = {}): Promise<void> {
+    const { keepSchemas, ...additions } = options;
+    await this.#resetTo(await extendDescription(this.#parts.description, additions, this.#handles.length), keepSchemas);
   }
 
-  async #resetTo(description: Description): Promise<void> {
+  async #resetTo(description: Description, keepSchemas = false): Promise<void> {
     const { brokers, clock, direct, faults } = this.#parts;
     this.#description = description;
     faults.clear();
@@ -293,7 +300,7 @@ export class KafkaCluster implements AsyncDisposable {
     clock.wallClockOffsetMs = 0;
     for (const broker of brokers) broker.isolate('none');
     await restoreBrokers(direct, brokers);
-    await resetState(this.#parts, description);
+    await resetState(this.#parts, description, { keepSchemas });
     // If the clock had been advanced, remove the emptied segments now. Their timestamps are in the future, which would delay the deletion
     // of new records by retention.
     if (wasAhead) await Promise.all(brokers.map(({ broker }) => broker?.runMaintenance()));

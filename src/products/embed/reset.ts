@@ -1,4 +1,4 @@
-import { alterGoals } from '#admin';
+import { alterGoals, isSystemTopic } from '#admin';
 import { alterSettings } from '#client';
 import type { Description } from '#init';
 import { configResourceCodes, isInternalTopic, isManagedByRegistry, managedByRegistry, readGoals } from '#metadata';
@@ -76,13 +76,17 @@ export interface ResetParts {
  * Running applications keep working: their consumers stay in their groups, their topics are emptied instead of deleted, and their
  * transactional ids keep the same producer ids.
  */
-export async function resetState({ direct: cluster, brokers, clients, emptied }: ResetParts, description: Description): Promise<void> {
+export async function resetState(
+  { direct: cluster, brokers, clients, emptied }: ResetParts,
+  description: Description,
+  { keepSchemas }: { readonly keepSchemas: boolean },
+): Promise<void> {
   await removeDynamicConfigs(cluster, brokers);
   await removeOtherAccess(cluster, description);
   await untilCoordinatorsLoaded(cluster, timeoutMs);
   await Promise.all(brokers.map(({ broker }) => broker?.abortOpenTransactions()));
   await untilAllMarkersWritten(cluster);
-  const ofRegistry = await allowDeletion(cluster);
+  const ofRegistry = keepSchemas ? [] : await allowDeletion(cluster);
   // Let the event loop process pending socket events first, because the previous test may just have closed its clients.
   await cluster.clock.nextTurn();
   await cluster.clock.nextTurn();
@@ -92,7 +96,8 @@ export async function resetState({ direct: cluster, brokers, clients, emptied }:
   for (const name of ofRegistry) inUse.delete(name);
 
   const declared = new Map(description.topics.map((topic) => [topic.name, topic]));
-  const existing = cluster.image.topics.all().filter(({ name }) => !isInternalTopic(name));
+  const isUntouched = keepSchemas ? isSystemTopic : isInternalTopic;
+  const existing = cluster.image.topics.all().filter(({ name }) => !isUntouched(name));
   const kept = existing.filter(
     (topic) => inUse.has(topic.name) && (!declared.has(topic.name) || hasShapeOf(topic, declared.get(topic.name)!)),
   );

@@ -10,12 +10,13 @@ export function addTestClusterCommand(program: Command): void {
       'after',
       `
 Write one JSON request per line. Each request gets one line of JSON, with its "id" and "result" or "error".
-The cluster stops when stdin closes, so it never outlives the tests. The Python package uses this command.
+The cluster stops when stdin closes, so it never outlives the tests. The packages for Python and Java use this command.
 
 Requests:
   {"command":"start","options":{"brokers":3,"topics":{"orders":2}}}  start the cluster, with the options of startCluster()
   {"command":"reset","topics":{"bills":1}}                           restore the state after the start, and add these topics or schemas
   {"command":"createTopics","topics":{"bills":1}}
+  {"command":"addedTopics"}                                          get the topics that a reset would lose, for reset or restoreTopics
   {"command":"clientSettings","user":"alice"}                        get the login and the CA for clients, with the option security
   {"command":"stopBroker","broker":2}                                also killBroker and startBroker
   {"command":"inject","fault":{"api":"Produce","drop":true}}         inject a fault, and get its number

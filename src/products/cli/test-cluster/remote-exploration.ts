@@ -103,14 +103,14 @@ export class RemoteExploration {
   /**
    * Ends the current run of the test.
    * @param error the error of the test, if it failed
-   * @returns the result of the exploration, which is undefined if another run follows
+   * @returns the result of the exploration, which is undefined if another run follows, and the fault of that run
    * @throws ExploreError, OptionError
    */
-  async endRun(error: RemoteError | null | undefined): Promise<{ exploration: Exploration | undefined }> {
+  async endRun(error: RemoteError | null | undefined): Promise<{ exploration: Exploration | undefined; nextFault: string | undefined }> {
     const result = await this.#explorer.endRun(this.#run!, error ? { error: toError(error) } : undefined);
     this.#run = undefined;
     this.#actions.end();
-    return { exploration: this.#explorer.judge(result) };
+    return { exploration: this.#explorer.judge(result), nextFault: this.#explorer.nextFault };
   }
 }
 

@@ -5,6 +5,7 @@ import {
   type Fault,
   type Injection,
   type KafkaCluster,
+  type ReadRecord,
   type Schemas,
   startCluster,
   type Topics,
@@ -21,6 +22,7 @@ interface Request extends ActionResult {
   readonly options?: ClusterOptions;
   readonly topics: Topics;
   readonly schemas?: Schemas;
+  readonly keepSchemas?: boolean;
   readonly broker: number;
   readonly user?: string | null;
   readonly fault: Fault;
@@ -59,11 +61,11 @@ const waits = new Map<string, Command>([
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
   // The following commands must not block other requests either, or `explore` could deadlock. They wait for injected faults, and a fault
   // may wait for the parent process to restart its services.
-  ['produce', async (cluster, { topic, record }) => toPlaces(await cluster.produce(topic, toProduceRecord(record)))[0]],
+  ['produce', async (cluster, { topic, record }) => toPlace((await cluster.produce(topic, toProduceRecord(record)))[0]!)],
   [
     'records',
     async (cluster, { topic, atLeast, wait }) =>
-      toPlaces(await cluster.records(topic, { ...wait, ...(atLeast > 0 && { until: ({ length }) => length >= atLeast }) })),
+      (await cluster.records(topic, { ...wait, ...(atLeast > 0 && { until: ({ length }) => length >= atLeast }) })).map(toJsonRecord),
   ],
   ['addService', (_, __, { exploration }) => exploration!.addService()],
   ['nextServiceAction', (_, __, { exploration }) => exploration!.nextAction()],
@@ -72,8 +74,10 @@ const waits = new Map<string, Command>([
 
 /** The commands that need a running cluster. Each resolves when clients can see its effect. */
 const commands = new Map<string, Command>([
-  ['reset', (cluster, { topics = [], schemas = {} }) => cluster.reset({ topics, schemas })],
+  ['reset', (cluster, { topics = [], schemas = {}, keepSchemas = false }) => cluster.reset({ topics, schemas, keepSchemas })],
   ['createTopics', (cluster, { topics }) => cluster.createTopics(topics)],
+  ['addedTopics', (cluster) => cluster.addedTopics],
+  ['restoreTopics', (cluster, { topics }) => restoreTopics(cluster, topics as KafkaCluster['addedTopics'])],
   ['clientSettings', (cluster, { user }) => cluster.clientSettings(user ?? undefined)],
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
@@ -139,8 +143,26 @@ export async function runTestCluster(): Promise<ExitCode> {
   return exitCodes.ok;
 }
 
-function toPlaces(records: readonly { partition: number; offset: bigint }[]): [partition: number, offset: number][] {
-  return records.map(({ partition, offset }) => [partition, Number(offset)]);
+/** Creates the topics that `addedTopics` has once returned, unless they exist with that number of partitions. */
+async function restoreTopics(cluster: KafkaCluster, topics: KafkaCluster['addedTopics']): Promise<void> {
+  const { addedTopics } = cluster;
+  const missing = Object.entries(topics).filter(([name, { partitions }]) => addedTopics[name]?.partitions !== partitions);
+  await cluster.deleteTopics(missing.map(([name]) => name));
+  await cluster.createTopics(Object.fromEntries(missing));
+}
+
+function toPlace({ partition, offset }: { partition: number; offset: bigint }): { partition: number; offset: number } {
+  return { partition, offset: Number(offset) };
+}
+
+/** Converts a record for a response. It has the key and the value as text, decoded with their schemas, and as Base64. */
+function toJsonRecord(record: ReadRecord): object {
+  const { topic, timestamp, key, value, keyBytes, valueBytes, headerList } = record;
+  return {
+    ...toPlace(record),
+    ...{ topic, timestamp, key, value, keyBytes: keyBytes?.toString('base64'), valueBytes: valueBytes?.toString('base64') },
+    headers: headerList.map(({ key: name, value: bytes }) => ({ name, bytes: bytes?.toString('base64') })),
+  };
 }
 
 function printError({ code, message }: Error & { code?: string }, id?: unknown): void {

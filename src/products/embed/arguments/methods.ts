@@ -14,6 +14,7 @@ import type { GroupWaitOptions, LagWaitOptions, LeaderWaitOptions } from '../wai
 import {
   abortSignal,
   checkedElsewhere,
+  flag,
   integer,
   mapOf,
   milliseconds,
@@ -130,7 +131,7 @@ export const clusterMethods = {
     moveLeader: { topic, partition, broker },
     advanceTime: { ms: duration },
     report: {},
-    reset: { options: optional(options({ topics: checkedElsewhere, schemas: checkedElsewhere })) },
+    reset: { options: optional(options({ topics: checkedElsewhere, schemas: checkedElsewhere, keepSchemas: flag })) },
     snapshot: { directory: text },
     close: {},
   },

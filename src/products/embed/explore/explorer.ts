@@ -2,6 +2,7 @@ import { NodeClock, sleep } from '#platform';
 import type { FaultInjector } from '../faults.ts';
 import type { Exploration, ExploreError, ExploreOptions, ExploreRun } from './api.ts';
 import { Database } from './database.ts';
+import { nameOfFault } from './fault-name.ts';
 import type { RunResult } from './observation.ts';
 import { callTest, watchProcess } from './own-process.ts';
 import { Run, type RunParts, type Trial } from './run.ts';
@@ -13,7 +14,7 @@ const watchIntervalMs = 20;
 /** How long before the test runner's timeout the exploration ends, so that there is time to stop the services. */
 const deadlineMarginMs = 700;
 
-/** The settings that differ between JavaScript, Python and the command. */
+/** The settings that differ between the languages of tests and the command. */
 export interface Front extends Pick<RunParts, 'identify'> {
   readonly wording?: Wording | undefined;
 }
@@ -39,6 +40,11 @@ export class Explorer {
     this.#search = new Search(options, wording);
     this.#trials = this.#search.trials();
     this.#next = this.#trials.next().value as Trial;
+  }
+
+  /** The name of the next run's fault. Undefined for a run without faults. */
+  get nextFault(): string | undefined {
+    return this.#next.fault && nameOfFault(this.#next.fault);
   }
 
   /** Begins the next run of the test. Until the run ends, it intercepts the cluster's `produce`, `records` and `waitFor` methods. */
