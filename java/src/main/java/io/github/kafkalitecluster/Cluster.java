@@ -1,0 +1,290 @@
+package io.github.kafkalitecluster;
+
+import com.google.gson.JsonElement;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Brokers in a child process. In a class with {@link KafkaCluster}, declare a parameter of this type. Without JUnit,
+ * use {@link #builder}, and close the cluster.
+ *
+ * <p>Methods throw {@link ClusterException} with the broker's message. Waits throw {@link ClusterTimeoutException}, by
+ * default after 10 seconds. All methods are thread-safe.
+ */
+public final class Cluster implements AutoCloseable {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private record Started(String bootstrapServers, String http) {}
+
+    private record ClientSettings(Map<String, Object> java, HttpApi.Settings http) {}
+
+    private final Map<String, Object> options;
+    private final Set<Integer> stoppedBrokers = ConcurrentHashMap.newKeySet();
+    private final Map<HttpApi.Settings, HttpApi> httpApis = new ConcurrentHashMap<>();
+    private volatile ClusterProcess process;
+    private volatile Started started;
+    /** The services of the current test, or of the current run of an explored test. */
+    volatile Services services = new Services(null);
+    /** What a reset keeps for the current test class, in addition to the options. */
+    volatile Object[] resetArguments = {};
+
+    Cluster(Map<String, Object> options) {
+        this.options = options;
+    }
+
+    /** Begins the options of a cluster that you start and close yourself. */
+    public static ClusterBuilder builder() {
+        return new ClusterBuilder();
+    }
+
+    /** Returns the addresses of all brokers, separated by commas. */
+    public String bootstrapServers() {
+        return started.bootstrapServers();
+    }
+
+    /** Returns the URL of the HTTP API and the web console, on the first broker that is running. */
+    public String httpUrl() {
+        String[] addresses = bootstrapServers().split(",");
+        int index = IntStream.range(0, addresses.length)
+                .filter(each -> !stoppedBrokers.contains(each + 1))
+                .findFirst()
+                .orElseThrow(() -> new ClusterException("All brokers are stopped. Call startBroker() first."));
+        return started.http().split(":")[0] + "://" + addresses[index];
+    }
+
+    /** Returns the value for {@code schema.registry.url}. */
+    public String schemaRegistryUrl() {
+        return httpUrl();
+    }
+
+    /** Returns a new map with the settings with which Kafka's clients connect. */
+    public Map<String, Object> clientProperties() {
+        return clientProperties(null);
+    }
+
+    /** Like {@link #clientProperties()}, with the certificate to trust and the login of a user of a secure cluster. */
+    public Map<String, Object> clientProperties(String user) {
+        return new HashMap<>(clientSettings(user).java());
+    }
+
+    /** Creates a topic, and returns when all brokers know it. */
+    public void createTopic(String name, int partitions) {
+        createTopic(name, partitions, Map.of());
+    }
+
+    /** Creates a topic with settings, such as {@code Map.of("cleanup.policy", "compact")}. */
+    public void createTopic(String name, int partitions, Map<String, String> config) {
+        call("createTopics", "topics", Map.of(name, Map.of("partitions", partitions, "config", config)));
+    }
+
+    /** Writes a record without a key. {@link InputRecord#of} explains the value. */
+    public Position produce(String topic, Object value) {
+        return produce(InputRecord.of(topic, value));
+    }
+
+    /** Writes a record. {@link InputRecord#of} explains the value. */
+    public Position produce(String topic, String key, Object value) {
+        return produce(InputRecord.of(topic, value).key(key));
+    }
+
+    /** Writes a record, and returns when it is committed. */
+    public Position produce(InputRecord record) {
+        return Json.read(call("produce", "topic", record.topic, "record", record.toJson()), Position.class);
+    }
+
+    /** Returns the committed records of a topic, with the partitions merged by timestamp. Does not join a group. */
+    public List<StoredRecord> records(String topic) {
+        return records(topic, 0);
+    }
+
+    /** Waits until a topic exists and has this number of committed records, and returns all its records. */
+    public List<StoredRecord> records(String topic, int atLeast) {
+        return records(topic, atLeast, TIMEOUT);
+    }
+
+    /** Like {@link #records(String, int)}, with another timeout. */
+    public List<StoredRecord> records(String topic, int atLeast, Duration timeout) {
+        JsonElement found = call("records", "topic", topic, "atLeast", atLeast, "wait", waitOptions(timeout));
+        return Arrays.stream(Json.read(found, StoredRecord.Fields[].class))
+                .map(StoredRecord::new)
+                .toList();
+    }
+
+    /** Waits until a group would get the next record, even if it starts at the latest offset. */
+    public void waitForGroup(String group) {
+        call("waitForGroup", "group", group, "state", "stable", "wait", waitOptions(TIMEOUT));
+    }
+
+    /** Waits until a group has this number of members. Unless that is 0, they must be ready for the next record. */
+    public void waitForGroup(String group, int members, Duration timeout) {
+        var wait = Map.of("members", members, "timeout", timeout.toMillis());
+        call("waitForGroup", "group", group, "state", members == 0 ? "empty" : "stable", "wait", wait);
+    }
+
+    /** Waits until a group has committed all records of its topics. */
+    public void waitForLag(String group) {
+        waitForLag(group, 0, TIMEOUT);
+    }
+
+    /** Waits until a group has committed all but {@code lag} records in each partition of its topics. */
+    public void waitForLag(String group, int lag, Duration timeout) {
+        call("waitForLag", "group", group, "lag", lag, "wait", waitOptions(timeout));
+    }
+
+    /** Injects a fault into the requests of Kafka clients. Close the result to end the fault. */
+    public Injection inject(Fault fault) {
+        JsonElement injection = call("inject", "fault", fault.fields);
+        return () -> call("removeFault", "injection", injection);
+    }
+
+    /** Shuts a broker down cleanly. The broker keeps its data and its port. Ids start at 1. */
+    public void stopBroker(int id) {
+        call("stopBroker", "broker", id);
+        stoppedBrokers.add(id);
+    }
+
+    /** Stops a broker like {@code kill -9}. */
+    public void killBroker(int id) {
+        call("killBroker", "broker", id);
+        stoppedBrokers.add(id);
+    }
+
+    /** Starts a stopped broker. Returns when it is part of the cluster again, which needs a majority of brokers. */
+    public void startBroker(int id) {
+        stoppedBrokers.remove(id);
+        call("startBroker", "broker", id);
+    }
+
+    /**
+     * Starts a service, which stops with the test. Under {@link Explore}, some faults restart it from another thread.
+     * The listeners of a Spring context need no such call.
+     *
+     * @param service starts the service, and returns the object that stops it
+     */
+    public void start(Callable<? extends AutoCloseable> service) {
+        services.add(service);
+    }
+
+    /** Starts a service in a process of its own, which {@link Explore} can also kill. Its output goes to stdout. */
+    public void start(ProcessBuilder service) {
+        start(() -> new ServiceProcess(service));
+    }
+
+    /**
+     * Wraps the object that stands for a service's database. Give the result to the service. During the fault
+     * {@code database-outage} of {@link Explore}, the service's calls throw. The test's own calls never do.
+     *
+     * @param type an interface, such as {@code Map} or a repository
+     * @param error creates the exception for a failed call
+     */
+    public <T> T database(Class<? super T> type, T store, Supplier<? extends Exception> error) {
+        services.tellExplorer("addDatabase");
+        @SuppressWarnings("unchecked")
+        T wrapper = (T) Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, values) -> {
+            if (method.getDeclaringClass() != Object.class && !services.useDatabase()) {
+                throw error.get();
+            }
+            try {
+                method.trySetAccessible();
+                return method.invoke(store, values);
+            } catch (InvocationTargetException thrown) {
+                throw thrown.getCause();
+            }
+        });
+        return wrapper;
+    }
+
+    /** Like {@link #database(Class, Object, Supplier)}, with an {@link IllegalStateException}. */
+    public <T> T database(Class<? super T> type, T store) {
+        return database(type, store, () -> new IllegalStateException(Services.OUTAGE_MESSAGE));
+    }
+
+    /**
+     * Puts a TCP proxy in front of a service's database server, for the fault {@code database-outage} of
+     * {@link Explore}. The test itself should connect to the server directly.
+     *
+     * @param address {@code host:port}, or a URL that contains them
+     * @return the address with the host and port of the proxy. Unchanged in a test without {@link Explore}
+     */
+    public String proxy(String address) {
+        return services.isExplored() ? call("proxy", "text", address).getAsString() : address;
+    }
+
+    /**
+     * Calls the HTTP API, as in {@code request("GET", "/v1/groups", null)}.
+     *
+     * @param body a value to send as JSON, or null
+     * @return the response's JSON as maps, lists, strings and numbers, or else its text
+     */
+    public Object request(String method, String path, Object body) {
+        return requestAs(null, method, path, body);
+    }
+
+    /** Like {@link #request}, with the login and the rights of a user of a secure cluster. */
+    public Object requestAs(String user, String method, String path, Object body) {
+        return httpApis.computeIfAbsent(clientSettings(user).http(), HttpApi::new)
+                .request(method, httpUrl() + path, body);
+    }
+
+    /** Describes the topics, the groups and the errors that clients got. {@link KafkaCluster} adds it to failures. */
+    public String report() {
+        return call("report").getAsString();
+    }
+
+    /**
+     * Restores the state after the start: starts stopped brokers, and deletes faults, records, groups and other topics.
+     * Running applications keep their groups. Their topics are only emptied, so the offsets there continue.
+     */
+    public void reset() {
+        call("reset", resetArguments);
+        stoppedBrokers.clear();
+    }
+
+    /** Stops the services and the brokers, and waits until the process has exited. A second call does nothing. */
+    @Override
+    public void close() {
+        try {
+            services.stop();
+        } finally {
+            process.close();
+        }
+    }
+
+    boolean isOpen() {
+        return process != null && process.isAlive();
+    }
+
+    /** Starts the process, also after it has been closed. */
+    void open() {
+        process = new ClusterProcess();
+        stoppedBrokers.clear();
+        try {
+            started = Json.read(call("start", "options", options), Started.class);
+        } catch (ClusterException error) {
+            process.close();
+            throw error;
+        }
+    }
+
+    JsonElement call(String command, Object... arguments) {
+        return process.call(command, arguments);
+    }
+
+    private ClientSettings clientSettings(String user) {
+        return Json.read(call("clientSettings", "user", user), ClientSettings.class);
+    }
+
+    private static Map<String, Long> waitOptions(Duration timeout) {
+        return Map.of("timeout", timeout.toMillis());
+    }
+}

@@ -1,0 +1,35 @@
+package io.github.kafkalitecluster;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.TestTemplate;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Finds the bugs of a service. Use it in place of {@code @Test}, in a class with {@link KafkaCluster}. The test runs
+ * without faults, and then once for each fault that Kafka may cause. The test's own assertions decide.
+ *
+ * <p>JUnit shows each run as a test. If a bug is found, the last one fails with a story of what happened. Faults restart
+ * Spring's listener containers and Kafka Streams, and the services that the test has passed to {@link Cluster#start}.
+ */
+@Documented
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+@Retention(RetentionPolicy.RUNTIME)
+@TestTemplate
+@ExtendWith(ExploreExtension.class)
+public @interface Explore {
+    /** True if the service promises exactly once. Otherwise, {@link Cluster#records} hides repeated records. */
+    boolean exactlyOnce() default false;
+
+    /** Kinds or names of faults that cannot happen to the service, such as {@code "duplicate"}. */
+    String[] skip() default {};
+
+    /** Kinds of faults that are tried only on request: {@code "unparsable-record"} and {@code "second-instance"}. */
+    String[] include() default {};
+
+    /** The name of the only fault to try, like the environment variable KAFKA_FAULT. */
+    String fault() default "";
+}

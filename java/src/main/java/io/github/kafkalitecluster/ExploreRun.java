@@ -1,0 +1,164 @@
+package io.github.kafkalitecluster;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.Extension;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
+import org.opentest4j.AssertionFailedError;
+import org.opentest4j.TestAbortedException;
+
+/** One run of an explored test. A run passes even if its assertions fail, until the explorer reports its verdict. */
+final class ExploreRun
+        implements TestTemplateInvocationContext, BeforeEachCallback, InvocationInterceptor, AfterEachCallback {
+    private static final Map<String, Object> WORDING = Json.object(
+            "subject", "test",
+            "judge", "its own assertions",
+            "start", "Cluster.start()",
+            "input", "Cluster.produce()",
+            "database", "a DataSource bean, Cluster.database() or Cluster.proxy()",
+            "include", "include = \"KIND\" to @Explore",
+            "repeatAdvice", "Clear its database and beans in a @BeforeEach method, and use waits instead of pauses.");
+
+    private enum State {
+        /** JUnit has not selected this run, or not yet. */
+        PLANNED,
+        SELECTED,
+        RUNNING,
+        ENDED
+    }
+
+    private record Verdict(Exploration exploration, String nextFault) {}
+
+    private record Exploration(String summary) {}
+
+    private final SharedCluster shared;
+    private final Cluster cluster;
+    private final Explore options;
+    private final int number;
+    /** Null for a run without faults. */
+    private final String fault;
+
+    private volatile State state = State.PLANNED;
+    private volatile ExploreRun next;
+
+    ExploreRun(SharedCluster shared, Explore options, int number, String fault) {
+        this.shared = shared;
+        this.cluster = shared.cluster;
+        this.options = options;
+        this.number = number;
+        this.fault = fault;
+    }
+
+    /** Returns the run after this one, or null. */
+    ExploreRun next() {
+        if (state == State.PLANNED) {
+            throw new ExtensionConfigurationException(
+                    "A run of @Explore cannot be repeated alone. Run the whole method."
+                            + " To try one fault, set the attribute fault, or the environment variable KAFKA_FAULT.");
+        }
+        return next;
+    }
+
+    @Override
+    public String getDisplayName(int index) {
+        return "[" + number + "] " + (fault == null ? "without faults" : fault);
+    }
+
+    @Override
+    public List<Extension> getAdditionalExtensions() {
+        state = State.SELECTED;
+        return List.of(this);
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        Map<String, Object> explore = Json.object(
+                "guarantee",
+                options.exactlyOnce() ? "exactly-once" : "at-least-once",
+                "skip",
+                options.skip(),
+                "include",
+                options.include(),
+                "fault",
+                options.fault().isEmpty() ? null : options.fault());
+        cluster.call("beginRun", "explore", number == 1 ? explore : null, "wording", WORDING);
+        state = State.RUNNING;
+        cluster.services = new Services(cluster);
+        cluster.services.markTestThread();
+    }
+
+    @Override
+    public void interceptTestTemplateMethod(
+            Invocation<Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        cluster.services.markTestThread();
+        // Hide the logs of later runs, because each restart of a client prints hundreds of lines.
+        boolean isShown = number == 1 || !options.fault().isEmpty() || System.getenv("KAFKA_FAULT") != null;
+        Verdict verdict;
+        try (var output = new CapturedOutput(isShown)) {
+            Throwable failure = runTest(test, KafkaClusterExtension.applicationOf(context));
+            cluster.call("log", "text", output.text());
+            verdict = judge(failure);
+        }
+        if (verdict.exploration() == null) {
+            next = new ExploreRun(shared, options, number + 1, verdict.nextFault());
+        } else {
+            System.out.println(context.getRequiredTestMethod().getName() + ": "
+                    + verdict.exploration().summary());
+        }
+    }
+
+    /** Ends a run that has not reached its verdict, so that later tests get no faults. */
+    @Override
+    public void afterEach(ExtensionContext context) {
+        if (state == State.RUNNING) {
+            try {
+                endRun(new IllegalStateException("The test was interrupted."));
+            } catch (ClusterException error) {
+                // JUnit reports the error that has ended the run.
+            }
+        }
+    }
+
+    /** Returns the error of the test, or null. */
+    private Throwable runTest(Invocation<Void> test, Application application) {
+        try {
+            if (application != null) {
+                cluster.start(application::startInstance);
+                shared.waitForGroups(application);
+            }
+            test.proceed();
+            return null;
+        } catch (TestAbortedException skip) {
+            throw skip;
+        } catch (Throwable error) {
+            return error;
+        }
+    }
+
+    private Verdict judge(Throwable failure) throws Throwable {
+        try {
+            return endRun(failure);
+        } catch (ClusterException error) {
+            if (error.code().filter("INVALID_OPTION"::equals).isPresent()) {
+                throw error;
+            }
+            // The story of a bug may be about an earlier run, so only a run without faults gives its own error as
+            // cause.
+            throw new AssertionFailedError(error.getMessage(), fault == null ? failure : null);
+        }
+    }
+
+    private Verdict endRun(Throwable failure) {
+        state = State.ENDED;
+        return Json.read(
+                cluster.call("endRun", "error", failure == null ? null : Services.describe(failure)), Verdict.class);
+    }
+}

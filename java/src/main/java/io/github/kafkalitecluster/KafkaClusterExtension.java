@@ -1,0 +1,155 @@
+package io.github.kafkalitecluster;
+
+import java.lang.annotation.Annotation;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/** Connects JUnit's lifecycle with a {@link SharedCluster}. */
+final class KafkaClusterExtension
+        implements TestInstancePreConstructCallback,
+                BeforeAllCallback,
+                BeforeEachCallback,
+                AfterTestExecutionCallback,
+                AfterEachCallback,
+                AfterAllCallback,
+                ParameterResolver {
+    /** How to find the application of a test class. Spring adds its classes, so that no other class needs Spring. */
+    static final Map<Class<?>, Function<ExtensionContext, Application>> APPLICATIONS = new ConcurrentHashMap<>();
+
+    /** Finds the annotation of the test's class, or of a class around it. */
+    static KafkaCluster settingsOf(ExtensionContext context) {
+        return findSettings(context)
+                .orElseThrow(() -> new ExtensionConfigurationException(
+                        "Add @KafkaCluster to " + context.getRequiredTestClass().getName() + "."));
+    }
+
+    /** Returns the test's Spring application, and starts it if necessary. Null for a test without Spring. */
+    static Application applicationOf(ExtensionContext context) {
+        return APPLICATIONS
+                .getOrDefault(context.getRequiredTestClass(), any -> null)
+                .apply(context);
+    }
+
+    @Override
+    public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
+        prepare(context);
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        SharedCluster shared = prepare(context);
+        // With one instance for all tests, its @BeforeAll methods can use the application.
+        Application application = context.getTestInstance().isPresent() ? applicationOf(context) : null;
+        if (application != null) {
+            application.restoreTopics();
+            application.resume();
+            shared.waitForGroups(application);
+        }
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        KafkaCluster settings = settingsOf(context);
+        SharedCluster shared = prepare(context);
+        Application application = applicationOf(context);
+        if (application == null && Stream.of(settings.topics()).anyMatch(SharedCluster::hasPlaceholder)) {
+            throw new ExtensionConfigurationException("@KafkaCluster: only a Spring test can have ${...} in topics.");
+        }
+        boolean isExplored = AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class);
+        shared.beginTest(settings, application, isExplored);
+    }
+
+    /** Adds the report before the {@code @AfterEach} methods run, while the consumers are still in their groups. */
+    @Override
+    public void afterTestExecution(ExtensionContext context) {
+        // The story of an explored test is about an earlier run.
+        if (AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class)) {
+            return;
+        }
+        context.getExecutionException().ifPresent(error -> {
+            try {
+                error.addSuppressed(
+                        new Report(SharedCluster.of(settingsOf(context)).cluster.report()));
+            } catch (ClusterException unavailable) {
+                error.addSuppressed(unavailable);
+            }
+        });
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        KafkaCluster settings = settingsOf(context);
+        SharedCluster shared = SharedCluster.of(settings);
+        if (settings.resetBetweenTests() || AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class)) {
+            shared.noteUse();
+        }
+        Services ended = shared.cluster.services;
+        shared.cluster.services = new Services(null);
+        ended.stop();
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        KafkaCluster settings = settingsOf(context);
+        // A nested class is a part of the class around it, unless it has its own annotation.
+        if (!context.getParent().flatMap(KafkaClusterExtension::findSettings).equals(Optional.of(settings))) {
+            SharedCluster.of(settings).endClass();
+        }
+    }
+
+    @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        Stream<Annotation> annotations = Stream.concat(
+                Stream.of(parameter.getParameter().getAnnotations()),
+                Stream.of(parameter.getDeclaringExecutable().getAnnotations()));
+        return parameter.getParameter().getType() == Cluster.class
+                && annotations.noneMatch(
+                        each -> each.annotationType().getSimpleName().equals("Autowired"));
+    }
+
+    @Override
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return SharedCluster.of(settingsOf(context)).cluster;
+    }
+
+    private static SharedCluster prepare(ExtensionContext context) {
+        KafkaCluster settings = settingsOf(context);
+        SharedCluster shared = SharedCluster.of(settings);
+        shared.prepare(settings);
+        return shared;
+    }
+
+    private static Optional<KafkaCluster> findSettings(ExtensionContext context) {
+        return AnnotationSupport.findAnnotation(context.getTestClass(), KafkaCluster.class)
+                .or(() -> context.getParent().flatMap(KafkaClusterExtension::findSettings));
+    }
+
+    /** Carries a text into the stack trace of a failure, which all build tools and IDEs show. */
+    private static final class Report extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Report(String text) {
+            super(text, null, false, false);
+        }
+
+        @Override
+        public String toString() {
+            return getMessage();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.github.kafkalitecluster;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.Collection;
+import java.util.Map;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Converts the application's objects with the application's own Jackson, so that their annotations count. */
+final class ObjectMapping {
+    static final boolean HAS_SPRING_KAFKA = exists("org.springframework.kafka.core.KafkaTemplate");
+    private static final boolean HAS_JACKSON_3 = exists("tools.jackson.databind.json.JsonMapper");
+    private static final boolean HAS_JACKSON_2 = exists("com.fasterxml.jackson.databind.ObjectMapper");
+
+    private ObjectMapping() {}
+
+    /** Whether a class is on the class path. */
+    static boolean exists(String className) {
+        return ObjectMapping.class.getResource("/" + className.replace('.', '/') + ".class") != null;
+    }
+
+    /** Whether a value consists only of maps, collections, strings, numbers and booleans. */
+    static boolean isPlain(Object value) {
+        if (value instanceof Map<?, ?> map) {
+            return isPlain(map.values());
+        }
+        return value instanceof Collection<?> items
+                ? items.stream().allMatch(ObjectMapping::isPlain)
+                : value == null || value instanceof String || value instanceof Number || value instanceof Boolean;
+    }
+
+    static String write(Object value) {
+        if (isPlain(value)) {
+            return Json.write(value);
+        }
+        requireJackson(value.getClass());
+        return HAS_JACKSON_3 ? Jackson3.MAPPER.writeValueAsString(value) : Jackson2.write(value);
+    }
+
+    static <T> T read(String json, Class<T> type) {
+        requireJackson(type);
+        return HAS_JACKSON_3 ? Jackson3.MAPPER.readValue(json, type) : Jackson2.read(json, type);
+    }
+
+    private static void requireJackson(Class<?> type) {
+        if (!HAS_JACKSON_3 && !HAS_JACKSON_2) {
+            throw new IllegalArgumentException("Converting a " + type.getName() + " needs Jackson on the class path."
+                    + " Add jackson-databind, or use strings, bytes, and maps of plain values.");
+        }
+    }
+
+    private static final class Jackson3 {
+        static final JsonMapper MAPPER =
+                JsonMapper.builder().findAndAddModules().build();
+    }
+
+    private static final class Jackson2 {
+        static final ObjectMapper MAPPER =
+                new ObjectMapper().findAndRegisterModules().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+        static String write(Object value) {
+            try {
+                return MAPPER.writeValueAsString(value);
+            } catch (JsonProcessingException error) {
+                throw new IllegalArgumentException(error.getMessage(), error);
+            }
+        }
+
+        static <T> T read(String json, Class<T> type) {
+            try {
+                return MAPPER.readValue(json, type);
+            } catch (JsonProcessingException error) {
+                throw new IllegalArgumentException(error.getMessage(), error);
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.github.kafkalitecluster;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The services of one test. In a run of {@link Explore}, the cluster's process decides when they stop and start. */
+final class Services {
+    static final String OUTAGE_MESSAGE = "The database is unavailable (a fault of explore).";
+
+    private record Action(String type, int service, int instance) {}
+
+    /** Null if the test is not explored. */
+    private final Cluster explorer;
+
+    private final List<Callable<? extends AutoCloseable>> services = new CopyOnWriteArrayList<>();
+    /** By instance. */
+    private final ConcurrentSkipListMap<Integer, AutoCloseable> running = new ConcurrentSkipListMap<>();
+    /** True in the test's thread, and in the threads that the test creates, such as those of Awaitility. */
+    private final InheritableThreadLocal<Boolean> isTest = new InheritableThreadLocal<>();
+
+    Services(Cluster explorer) {
+        this.explorer = explorer;
+    }
+
+    /** Describes an error for the explorer, which recognizes a timeout by the start of its name. */
+    static Map<String, String> describe(Throwable error) {
+        String name = error.getClass().getSimpleName();
+        boolean isClear = error instanceof AssertionError || error instanceof ClusterException;
+        String message =
+                isClear && error.getMessage() != null ? error.getMessage().strip() : error.toString();
+        return Map.of("name", name.contains("Timeout") ? "Timeout" : name, "message", message);
+    }
+
+    boolean isExplored() {
+        return explorer != null;
+    }
+
+    void markTestThread() {
+        isTest.set(true);
+    }
+
+    void tellExplorer(String command, Object... arguments) {
+        if (explorer != null) {
+            explorer.call(command, arguments);
+        }
+    }
+
+    /** Tells the explorer about a call to a database. Returns false if the call must fail. */
+    boolean useDatabase() {
+        // An interrupted thread cannot wait for the answer.
+        boolean isExempt =
+                Boolean.TRUE.equals(isTest.get()) || Thread.currentThread().isInterrupted();
+        return explorer == null || isExempt || explorer.call("useDatabase").getAsBoolean();
+    }
+
+    synchronized void add(Callable<? extends AutoCloseable> service) {
+        services.add(service);
+        if (explorer != null && services.size() == 1) {
+            ClusterProcess.startDaemon("kafka-lite-cluster explore", this::obey);
+        }
+        Boolean wasTest = isTest.get();
+        isTest.remove();
+        try {
+            carryOut(explorer == null ? new Action("start", services.size() - 1, services.size()) : ask("addService"));
+        } catch (RuntimeException error) {
+            throw error;
+        } catch (Exception error) {
+            throw new ClusterException("The service does not start: " + error, null, error);
+        } finally {
+            isTest.set(wasTest);
+        }
+    }
+
+    /** Stops all services, the last one first. Does not wait for another thread that is stopping one. */
+    void stop() {
+        ClusterException failure = null;
+        for (Map.Entry<Integer, AutoCloseable> last; (last = running.pollLastEntry()) != null; ) {
+            try {
+                last.getValue().close();
+            } catch (Exception error) {
+                failure = new ClusterException("The service does not stop: " + error, null, error);
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /** Stops and starts the services as the explorer says, until the run ends. The test's thread is in a wait. */
+    private void obey() {
+        try {
+            for (Action action; !(action = ask("nextServiceAction")).type().equals("end"); ) {
+                try {
+                    carryOut(action);
+                } catch (Exception | Error error) {
+                    // The explorer has got the error.
+                }
+            }
+        } catch (ClusterException error) {
+            // The cluster has ended, which the test sees too.
+        }
+    }
+
+    private Action ask(String command) {
+        return Json.read(explorer.call(command), Action.class);
+    }
+
+    private void carryOut(Action action) throws Exception {
+        int instance = action.instance();
+        try {
+            if (action.type().equals("start")) {
+                start(services.get(action.service()), instance);
+            } else {
+                stop(running.remove(instance), action.type().equals("kill"));
+            }
+        } catch (Exception | Error error) {
+            tellExplorer("finishAction", "instance", instance, "error", describe(error));
+            throw error;
+        }
+        tellExplorer(
+                "finishAction", "instance", instance, "canBeKilled", running.get(instance) instanceof ServiceProcess);
+    }
+
+    private void start(Callable<? extends AutoCloseable> service, int instance) throws Exception {
+        AutoCloseable started = service.call();
+        if (started == null) {
+            throw new IllegalArgumentException("start(): a service must return the object that stops it, not null.");
+        }
+        running.put(instance, started);
+        if (started instanceof ServiceProcess process) {
+            process.exit().thenAccept(reason -> {
+                if (running.containsKey(instance)) {
+                    tellExplorer("noteExit", "instance", instance, "text", reason);
+                }
+            });
+        }
+    }
+
+    private static void stop(AutoCloseable started, boolean kill) throws Exception {
+        try (started) {
+            if (kill && started instanceof ServiceProcess process) {
+                process.kill();
+            }
+        }
+    }
+}
