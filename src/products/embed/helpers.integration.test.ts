@@ -123,7 +123,7 @@ test.each([
   [
     'producing to an unknown topic',
     () => cluster.produce('missing', 'x'),
-    'topic missing does not exist. Create it with createTopics({ "missing": 1 })',
+    'topic missing does not exist. Create it first, or add it to the option topics',
   ],
   [
     'producing to an unknown partition',

@@ -51,10 +51,7 @@ export class RecordProducer {
   async place(topic: string, records: readonly ProduceRecord[]): Promise<PlacedRecords> {
     const knownTopic = await lookUpTopic(this.#cluster, topic);
     if (knownTopic === undefined)
-      throw new KafkaError(
-        'UNKNOWN_TOPIC_OR_PARTITION',
-        `topic ${topic} does not exist. Create it with createTopics({ ${JSON.stringify(topic)}: 1 })`,
-      );
+      throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist. Create it first, or add it to the option topics`);
     const count = knownTopic.partitions.length;
     const schemas = this.#schemas;
     const needsSchema = records.some((record) => typeof record !== 'string' && !isUnchanged(record.value)) && schemas?.hasRegistry();

@@ -23,6 +23,7 @@ Requests:
   {"command":"removeFault","injection":0}
   {"command":"waitForGroup","group":"billing","state":"stable"}      wait while later requests run; "wait" has the options of waitFor
   {"command":"waitForLag","group":"billing","lag":0}
+  {"command":"request","method":"GET","path":"/v1/groups"}           call the HTTP API on a running broker, and get its JSON as text
   {"command":"beginRun","explore":{}}                                explore a test, with further requests until endRun
   {"command":"report"}                                               describe the cluster, for a failed test
   {"command":"close"}                                                stop the cluster and exit, without a response

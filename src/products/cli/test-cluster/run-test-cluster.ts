@@ -13,9 +13,10 @@ import {
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { printJson } from '../print.ts';
 import { type ActionResult, RemoteExploration, toProduceRecord } from './remote-exploration.ts';
+import { findHttpUrl, type HttpRequest, requestHttp } from './request-http.ts';
 
 /** A request, read from one line of stdin. The library API validates the values. */
-interface Request extends ActionResult {
+interface Request extends ActionResult, HttpRequest {
   /** Any value; the response repeats it. With this id, a caller can recognize and skip a late response to an abandoned request. */
   readonly id?: unknown;
   readonly command: string;
@@ -24,7 +25,6 @@ interface Request extends ActionResult {
   readonly schemas?: Schemas;
   readonly keepSchemas?: boolean;
   readonly broker: number;
-  readonly user?: string | null;
   readonly fault: Fault;
   /** The result of `inject`. */
   readonly injection: number;
@@ -59,6 +59,7 @@ type Command = (cluster: KafkaCluster, request: Request, state: State) => unknow
 const waits = new Map<string, Command>([
   ['waitForGroup', (cluster, { group, state, wait }) => cluster.waitFor.group(group, state, wait)],
   ['waitForLag', (cluster, { group, lag, wait }) => cluster.waitFor.lag(group, lag, wait)],
+  ['request', requestHttp],
   // The following commands must not block other requests either, or `explore` could deadlock. They wait for injected faults, and a fault
   // may wait for the parent process to restart its services.
   ['produce', async (cluster, { topic, record }) => toPlace((await cluster.produce(topic, toProduceRecord(record)))[0]!)],
@@ -79,6 +80,7 @@ const commands = new Map<string, Command>([
   ['addedTopics', (cluster) => cluster.addedTopics],
   ['restoreTopics', (cluster, { topics }) => restoreTopics(cluster, topics as KafkaCluster['addedTopics'])],
   ['clientSettings', (cluster, { user }) => cluster.clientSettings(user ?? undefined)],
+  ['httpUrl', findHttpUrl],
   ['stopBroker', (cluster, { broker }) => cluster.broker(broker).stop()],
   ['killBroker', (cluster, { broker }) => cluster.broker(broker).kill()],
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],

@@ -11,8 +11,8 @@ interface Application {
     /** Stops the consumers and closes the producers. Returns whether a consumer was running. */
     boolean suspend();
 
-    /** Starts the consumers that {@link #suspend} has stopped. */
-    void resume();
+    /** Starts the consumers that {@link #suspend} has stopped. Returns whether there were any. */
+    boolean resume();
 
     /** Like {@link #resume}, for the explorer. Returns the object that suspends the application again. */
     AutoCloseable startInstance();

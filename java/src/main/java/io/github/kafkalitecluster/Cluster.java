@@ -8,11 +8,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Brokers in a child process. In a class with {@link KafkaCluster}, declare a parameter of this type. Without JUnit,
@@ -24,13 +21,11 @@ import java.util.stream.IntStream;
 public final class Cluster implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private record Started(String bootstrapServers, String http) {}
+    private record Started(String bootstrapServers) {}
 
-    private record ClientSettings(Map<String, Object> java, HttpApi.Settings http) {}
+    private record ClientSettings(HashMap<String, Object> java) {}
 
     private final Map<String, Object> options;
-    private final Set<Integer> stoppedBrokers = ConcurrentHashMap.newKeySet();
-    private final Map<HttpApi.Settings, HttpApi> httpApis = new ConcurrentHashMap<>();
     private volatile ClusterProcess process;
     private volatile Started started;
     /** The services of the current test, or of the current run of an explored test. */
@@ -54,12 +49,7 @@ public final class Cluster implements AutoCloseable {
 
     /** Returns the URL of the HTTP API and the web console, on the first broker that is running. */
     public String httpUrl() {
-        String[] addresses = bootstrapServers().split(",");
-        int index = IntStream.range(0, addresses.length)
-                .filter(each -> !stoppedBrokers.contains(each + 1))
-                .findFirst()
-                .orElseThrow(() -> new ClusterException("All brokers are stopped. Call startBroker() first."));
-        return started.http().split(":")[0] + "://" + addresses[index];
+        return call("httpUrl").getAsString();
     }
 
     /** Returns the value for {@code schema.registry.url}. */
@@ -74,7 +64,8 @@ public final class Cluster implements AutoCloseable {
 
     /** Like {@link #clientProperties()}, with the certificate to trust and the login of a user of a secure cluster. */
     public Map<String, Object> clientProperties(String user) {
-        return new HashMap<>(clientSettings(user).java());
+        return Json.read(call("clientSettings", "user", user), ClientSettings.class)
+                .java();
     }
 
     /** Creates a topic, and returns when all brokers know it. */
@@ -150,18 +141,15 @@ public final class Cluster implements AutoCloseable {
     /** Shuts a broker down cleanly. The broker keeps its data and its port. Ids start at 1. */
     public void stopBroker(int id) {
         call("stopBroker", "broker", id);
-        stoppedBrokers.add(id);
     }
 
     /** Stops a broker like {@code kill -9}. */
     public void killBroker(int id) {
         call("killBroker", "broker", id);
-        stoppedBrokers.add(id);
     }
 
     /** Starts a stopped broker. Returns when it is part of the cluster again, which needs a majority of brokers. */
     public void startBroker(int id) {
-        stoppedBrokers.remove(id);
         call("startBroker", "broker", id);
     }
 
@@ -232,8 +220,9 @@ public final class Cluster implements AutoCloseable {
 
     /** Like {@link #request}, with the login and the rights of a user of a secure cluster. */
     public Object requestAs(String user, String method, String path, Object body) {
-        return httpApis.computeIfAbsent(clientSettings(user).http(), HttpApi::new)
-                .request(method, httpUrl() + path, body);
+        String json = body == null ? null : ObjectMapping.write(body);
+        JsonElement response = call("request", "user", user, "method", method, "path", path, "body", json);
+        return Json.read(response.getAsString(), Object.class);
     }
 
     /** Describes the topics, the groups and the errors that clients got. {@link KafkaCluster} adds it to failures. */
@@ -247,7 +236,6 @@ public final class Cluster implements AutoCloseable {
      */
     public void reset() {
         call("reset", resetArguments);
-        stoppedBrokers.clear();
     }
 
     /** Stops the services and the brokers, and waits until the process has exited. A second call does nothing. */
@@ -267,7 +255,6 @@ public final class Cluster implements AutoCloseable {
     /** Starts the process, also after it has been closed. */
     void open() {
         process = new ClusterProcess();
-        stoppedBrokers.clear();
         try {
             started = Json.read(call("start", "options", options), Started.class);
         } catch (ClusterException error) {
@@ -278,10 +265,6 @@ public final class Cluster implements AutoCloseable {
 
     JsonElement call(String command, Object... arguments) {
         return process.call(command, arguments);
-    }
-
-    private ClientSettings clientSettings(String user) {
-        return Json.read(call("clientSettings", "user", user), ClientSettings.class);
     }
 
     private static Map<String, Long> waitOptions(Duration timeout) {

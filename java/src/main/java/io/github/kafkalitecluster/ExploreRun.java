@@ -17,14 +17,15 @@ import org.opentest4j.TestAbortedException;
 /** One run of an explored test. A run passes even if its assertions fail, until the explorer reports its verdict. */
 final class ExploreRun
         implements TestTemplateInvocationContext, BeforeEachCallback, InvocationInterceptor, AfterEachCallback {
-    private static final Map<String, Object> WORDING = Json.object(
-            "subject", "test",
-            "judge", "its own assertions",
-            "start", "Cluster.start()",
-            "input", "Cluster.produce()",
-            "database", "a DataSource bean, Cluster.database() or Cluster.proxy()",
-            "include", "include = \"KIND\" to @Explore",
-            "repeatAdvice", "Clear its database and beans in a @BeforeEach method, and use waits instead of pauses.");
+    /** The words of Java, for the explorer's reports. */
+    private static final Map<String, String> WORDING = Map.ofEntries(
+            Map.entry("subject", "test"),
+            Map.entry("judge", "its own assertions"),
+            Map.entry("start", "Cluster.start()"),
+            Map.entry("input", "Cluster.produce()"),
+            Map.entry("database", "a DataSource bean, Cluster.database() or Cluster.proxy()"),
+            Map.entry("include", "include = \"KIND\" to @Explore"),
+            Map.entry("repeatAdvice", "Clear its database and beans in @BeforeEach, and use waits instead of pauses."));
 
     private enum State {
         /** JUnit has not selected this run, or not yet. */
@@ -79,15 +80,11 @@ final class ExploreRun
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        Map<String, Object> explore = Json.object(
-                "guarantee",
-                options.exactlyOnce() ? "exactly-once" : "at-least-once",
-                "skip",
-                options.skip(),
-                "include",
-                options.include(),
-                "fault",
-                options.fault().isEmpty() ? null : options.fault());
+        String guarantee = options.exactlyOnce() ? "exactly-once" : "at-least-once";
+        var explore = Json.object("guarantee", guarantee, "skip", options.skip(), "include", options.include());
+        if (!options.fault().isEmpty()) {
+            explore.put("fault", options.fault());
+        }
         cluster.call("beginRun", "explore", number == 1 ? explore : null, "wording", WORDING);
         state = State.RUNNING;
         cluster.services = new Services(cluster);

@@ -47,7 +47,8 @@ final class KafkaClusterExtension
 
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
-        prepare(context);
+        KafkaCluster settings = settingsOf(context);
+        SharedCluster.of(settings).prepareIfUsed(settings);
     }
 
     @Override
@@ -56,9 +57,7 @@ final class KafkaClusterExtension
         // With one instance for all tests, its @BeforeAll methods can use the application.
         Application application = context.getTestInstance().isPresent() ? applicationOf(context) : null;
         if (application != null) {
-            application.restoreTopics();
-            application.resume();
-            shared.waitForGroups(application);
+            shared.beginClass(settingsOf(context), application);
         }
     }
 
@@ -108,7 +107,7 @@ final class KafkaClusterExtension
         KafkaCluster settings = settingsOf(context);
         // A nested class is a part of the class around it, unless it has its own annotation.
         if (!context.getParent().flatMap(KafkaClusterExtension::findSettings).equals(Optional.of(settings))) {
-            SharedCluster.of(settings).endClass();
+            SharedCluster.of(settings).endClass(settings);
         }
     }
 

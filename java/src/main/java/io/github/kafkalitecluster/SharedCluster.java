@@ -35,8 +35,6 @@ final class SharedCluster {
     /** The application of the last test. */
     private Application current;
 
-    private boolean wasExplored;
-
     private SharedCluster(Map<String, Object> options) {
         cluster = new Cluster(options);
         fixedPort = options.get("port");
@@ -72,8 +70,17 @@ final class SharedCluster {
             cleanFor = null;
         }
         if (!settings.equals(cleanFor)) {
+            if (classTopics == null) {
+                // Spring 7 may already have restarted the cached context of this class.
+                applications.forEach(Application::leave);
+            }
             reset(settings);
         }
+    }
+
+    /** Like {@link #prepare}, but keeps a cluster that is clean for another annotation, such as that of a nested class. */
+    synchronized void prepareIfUsed(KafkaCluster settings) {
+        prepare(cleanFor == null ? settings : cleanFor);
     }
 
     /** Adds an application before it starts. Its consumers take the place of those of the other applications. */
@@ -91,10 +98,10 @@ final class SharedCluster {
      * @param isExplored true to leave the application stopped, because the explorer starts it
      */
     synchronized void beginTest(KafkaCluster settings, Application application, boolean isExplored) {
-        applications.stream().filter(other -> other != application).forEach(Application::suspend);
         boolean isNew = classTopics == null || application != current;
         current = application;
         if (isNew) {
+            applications.stream().filter(other -> other != application).forEach(Application::suspend);
             if (application != null) {
                 application.restoreTopics();
             }
@@ -105,17 +112,17 @@ final class SharedCluster {
             return;
         }
         application.rememberTopics(classTopics);
-        if (isExplored) {
-            if (application.suspend()) {
-                reset(settings);
-            }
-        } else {
-            application.resume();
-            if (isNew || wasExplored) {
-                waitForGroups(application);
-            }
+        if (!isExplored && (application.resume() || isNew)) {
+            waitForGroups(application);
+        } else if (isExplored && application.suspend()) {
+            reset(settings);
         }
-        wasExplored = isExplored;
+    }
+
+    /** Runs an application during {@code @BeforeAll} methods. The first test keeps the topics that they create. */
+    synchronized void beginClass(KafkaCluster settings, Application application) {
+        beginTest(settings, application, false);
+        current = null;
     }
 
     /** Waits until an application would get the next record, because consumers start at the latest offset by default. */
@@ -140,11 +147,15 @@ final class SharedCluster {
         cleanFor = null;
     }
 
-    synchronized void endClass() {
-        noteUse();
+    /** Deletes the records at once, because Spring 7 restarts a cached context before the next class is prepared. */
+    synchronized void endClass(KafkaCluster settings) {
         classTopics = null;
         applications.removeIf(Application::isClosed);
         applications.forEach(Application::leave);
+        if (cluster.isOpen() && !applications.isEmpty()) {
+            reset(settings);
+        }
+        noteUse();
     }
 
     private void reset(KafkaCluster settings) {

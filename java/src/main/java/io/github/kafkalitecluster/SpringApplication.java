@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.apache.kafka.streams.KafkaStreams;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -34,7 +35,7 @@ final class SpringApplication implements Application, SmartLifecycle {
     private final List<Runnable> stateDeletions = new ArrayList<>();
     private JsonObject topics;
     private boolean lacksTopics;
-    private volatile boolean hasInstance;
+    private boolean hasInstance;
     private volatile boolean isStarted;
 
     SpringApplication(ConfigurableApplicationContext context, Cluster cluster) {
@@ -73,23 +74,33 @@ final class SpringApplication implements Application, SmartLifecycle {
     }
 
     @Override
-    public synchronized void resume() {
+    public synchronized boolean resume() {
+        boolean wasSuspended = !suspended.isEmpty();
         suspended.stream().filter(consumer -> !consumer.isRunning()).forEach(SmartLifecycle::start);
         suspended.clear();
         stateDeletions.clear();
+        return wasSuspended;
     }
 
     @Override
-    public AutoCloseable startInstance() {
+    public synchronized AutoCloseable startInstance() {
         if (hasInstance) {
             throw new IllegalStateException("a Spring context can run its listeners only once");
         }
+        if (context.getBeanNamesForType(DataSource.class).length > 0) {
+            cluster.services.tellExplorer("addDatabase");
+        }
+        List<SmartLifecycle> started = List.copyOf(suspended);
         resume();
         hasInstance = true;
-        return () -> {
-            hasInstance = false;
-            suspend();
-        };
+        return () -> stopInstance(started);
+    }
+
+    private synchronized void stopInstance(List<SmartLifecycle> started) {
+        hasInstance = false;
+        suspend();
+        // A new instance also starts the consumers that an error has stopped.
+        suspended.addAll(started);
     }
 
     @Override

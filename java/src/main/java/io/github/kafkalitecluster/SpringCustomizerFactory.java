@@ -19,6 +19,13 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 /** Connects the context of a Spring test to the cluster. Only Spring loads this class, through spring.factories. */
 final class SpringCustomizerFactory implements ContextCustomizerFactory {
     private static final String APPLICATION_BEAN = "kafkaLiteClusterApplication";
+    /** All levels get the settings, because a specific one of production would override the general one. */
+    private static final List<String> PREFIXES = Stream.of("", "consumer.", "producer.", "streams.", "admin.")
+            .map(level -> "spring.kafka." + level)
+            .toList();
+
+    private static final List<String> REGISTRY_PROPERTIES =
+            List.of("properties.schema.registry.url", "properties[schema.registry.url]");
 
     @Override
     public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> any) {
@@ -38,37 +45,23 @@ final class SpringCustomizerFactory implements ContextCustomizerFactory {
                 .isEmpty());
     }
 
-    private static final class Customizer implements ContextCustomizer {
-        private final KafkaCluster settings;
-        private final SharedCluster shared;
-        private final boolean isExplored;
-        private final List<String> placeholders;
-        /** Spring shares a context between the classes with equal keys. Plain topics and schemas do not matter. */
-        private final List<Object> key;
-
-        Customizer(KafkaCluster settings, boolean isExplored) {
-            this.settings = settings;
-            this.isExplored = isExplored;
-            shared = SharedCluster.of(settings);
-            placeholders = Stream.of(settings.topics())
-                    .filter(SharedCluster::hasPlaceholder)
-                    .toList();
-            key = List.of(shared, isExplored, placeholders, settings.user(), settings.bootstrapServersProperty());
-        }
-
+    /** Spring shares a context between the classes whose customizers are equal. */
+    private record Customizer(KafkaCluster settings, boolean isExplored) implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {
+            SharedCluster shared = SharedCluster.of(settings);
             Cluster cluster = shared.cluster;
             ConfigurableEnvironment environment = context.getEnvironment();
             var application = new SpringApplication(context, cluster);
             shared.add(settings, application);
-            var topics = placeholders.stream()
+            var topics = Stream.of(settings.topics())
+                    .filter(SharedCluster::hasPlaceholder)
                     .map(environment::resolveRequiredPlaceholders)
                     .toList();
             cluster.call("restoreTopics", "topics", SharedCluster.describeTopics(topics, settings.partitions()));
             environment
                     .getPropertySources()
-                    .addFirst(new MapPropertySource("kafkaLiteCluster", properties(environment)));
+                    .addFirst(new MapPropertySource("kafkaLiteCluster", properties(cluster, environment)));
             var beans = context.getBeanFactory();
             beans.registerSingleton("kafkaLiteCluster", cluster);
             beans.registerSingleton(APPLICATION_BEAN, application);
@@ -80,39 +73,27 @@ final class SpringCustomizerFactory implements ContextCustomizerFactory {
             }
         }
 
-        private Map<String, Object> properties(ConfigurableEnvironment environment) {
-            Cluster cluster = shared.cluster;
+        private Map<String, Object> properties(Cluster cluster, ConfigurableEnvironment environment) {
             Map<String, Object> client =
                     cluster.clientProperties(settings.user().isEmpty() ? null : settings.user());
+            // Leave Confluent's mock registry alone, because the test may fill it.
+            boolean hasMockRegistry = PREFIXES.stream()
+                    .flatMap(prefix -> REGISTRY_PROPERTIES.stream().map(name -> "${" + prefix + name + ":}"))
+                    .anyMatch(name -> environment.resolvePlaceholders(name).startsWith("mock:"));
+            if (!hasMockRegistry) {
+                client.put("schema.registry.url", cluster.schemaRegistryUrl());
+            }
             var properties = new HashMap<String, Object>();
-            for (String level : List.of("", "consumer.", "producer.", "streams.", "admin.")) {
-                String prefix = "spring.kafka." + level;
+            for (String prefix : PREFIXES) {
                 client.forEach((name, value) -> properties.put(prefix + "properties." + name, value));
                 properties.put(prefix + "bootstrap-servers", cluster.bootstrapServers());
-                // Leave Confluent's mock registry alone, because the test may fill it.
-                String name = prefix + "properties.schema.registry.url";
-                String url = environment.resolvePlaceholders("${" + name + ":}");
-                if (url.isEmpty() ? level.isEmpty() : !url.startsWith("mock:")) {
-                    properties.put(name, cluster.schemaRegistryUrl());
-                }
             }
-            Stream.of(
-                            "spring.embedded.kafka.brokers",
-                            "spring.cloud.stream.kafka.binder.brokers",
-                            settings.bootstrapServersProperty())
-                    .filter(name -> !name.isEmpty())
-                    .forEach(name -> properties.put(name, cluster.bootstrapServers()));
+            properties.put("spring.embedded.kafka.brokers", cluster.bootstrapServers());
+            properties.put("spring.cloud.stream.kafka.binder.brokers", cluster.bootstrapServers());
+            if (!settings.bootstrapServersProperty().isEmpty()) {
+                properties.put(settings.bootstrapServersProperty(), cluster.bootstrapServers());
+            }
             return properties;
-        }
-
-        @Override
-        public boolean equals(Object other) {
-            return other instanceof Customizer customizer && key.equals(customizer.key);
-        }
-
-        @Override
-        public int hashCode() {
-            return key.hashCode();
         }
     }
 }

@@ -1,0 +1,2 @@
+users:
+  alice: secret
