@@ -3,7 +3,7 @@
  * ~/.m2. It needs Maven and a JDK. The artifacts contain Node.js for this platform, or with `--all-platforms` for all of them.
  */
 import { createHash } from 'node:crypto';
-import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -14,6 +14,8 @@ import { describePoms, groupId, mainArtifact, nodeArtifact, type Platform, platf
 
 /** The folder of the Java package, in which Program.java looks for its resources. */
 const packageFolder = join('io', 'github', 'kafkalitecluster');
+/** The software that provides each program. */
+const requirements = { mvn: 'Maven and a JDK, version 17 or later', jar: 'a JDK, version 17 or later', npm: 'npm' };
 
 const { values, positionals } = parseArgs({ options: { 'all-platforms': { type: 'boolean' } }, allowPositionals: true });
 const repository = resolve(positionals[0] ?? join(homedir(), '.m2', 'repository'));
@@ -27,7 +29,7 @@ const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: name } = process.env;
 
 const temporary = mkdtempSync(join(tmpdir(), 'kafka-lite-maven-'));
 try {
-  const files = [...(await buildModule()), ...included.map(buildNodeJar)];
+  const files = [...(await buildModule()), ...buildNodeJars()];
   for (const [artifactId, text] of describePoms({ version, platforms: included, url: server && name && `${server}/${name}` }))
     files.push({ artifactId, suffix: '.pom', file: write(join(temporary, `${artifactId}.pom`), text) });
   const folderOf = (artifactId: string) => join(repository, ...groupId.split('.'), artifactId, version);
@@ -69,15 +71,22 @@ async function buildModule(): Promise<ArtifactFile[]> {
   }));
 }
 
-function buildNodeJar(platform: Platform): ArtifactFile {
+function buildNodeJars(): ArtifactFile[] {
+  const installed = join(root, 'node_modules', 'node', 'node_modules');
+  const sources = included.map((platform) => (isThisMachine(platform) ? join(installed, platform.nodePackage) : download(platform)));
+  // Share one license, because the packages for Windows have none. A local build on Windows goes without it.
+  const license = sources.map((source) => join(source, 'LICENSE')).find(existsSync);
+  return included.map((platform, index) => buildNodeJar(platform, sources[index]!, license));
+}
+
+function buildNodeJar(platform: Platform, source: string, license: string | undefined): ArtifactFile {
   const content = join(temporary, platform.name);
   const file = `${content}.jar`;
-  const source = isThisMachine(platform) ? join(root, 'node_modules', 'node', 'node_modules', platform.nodePackage) : download(platform);
   const { bin } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')) as { bin: { node: string } };
   writeWithHashes(join(content, packageFolder, 'node', platform.name, basename(bin.node)), readFileSync(join(source, bin.node)), [
     'sha256',
   ]);
-  write(join(content, 'META-INF', 'LICENSE'), readFileSync(join(source, 'LICENSE')));
+  if (license !== undefined) write(join(content, 'META-INF', 'LICENSE'), readFileSync(license));
   run('jar', ['--create', '--file', file, '.'], content);
   return { artifactId: nodeArtifact, suffix: `-${platform.name}.jar`, file };
 }
@@ -101,8 +110,8 @@ function writeWithHashes(file: string, content: Buffer, algorithms: readonly str
   for (const algorithm of algorithms) write(`${file}.${algorithm}`, createHash(algorithm).update(content).digest('hex'));
 }
 
-function run(program: string, args: readonly string[], cwd: string): void {
+function run(program: keyof typeof requirements, args: readonly string[], cwd: string): void {
   const { status, error } = spawnSync(program, [...args], { cwd, stdio: 'inherit' });
-  if (error) throw new Error(`Cannot run ${program}: ${error.message}. Install Maven and a JDK, version 17 or later.`);
+  if (error) throw new Error(`Cannot run ${program}: ${error.message}. Install ${requirements[program]}.`);
   if (status !== 0) throw new Error(`${program} ${args.join(' ')} failed with exit code ${status}.`);
 }
