@@ -1,5 +1,5 @@
 # Publishes a release from a tag such as v1.2.3. A run that is started by hand is a dry run, which publishes nothing.
-# Only the last two jobs publish, and they build nothing. After a failure, choose "Re-run failed jobs": they skip what is published.
+# Only the last three jobs publish, and they build nothing. After a failure, choose "Re-run failed jobs": they skip what is published.
 # docs/internals/releasing.md lists the settings that this workflow needs. npm and PyPI trust it by the name of this file.
 name: Release
 on:
@@ -45,6 +45,10 @@ jobs:
           venv/bin/kafka-lite-cluster up -- venv/bin/kafka-lite-cluster topic create test
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: { name: packages, path: artifacts, if-no-files-found: error, overwrite: true }
+      # The runner has Maven and a JDK. The job `executables` starts these jars.
+      - run: npm run maven -- "$RUNNER_TEMP/maven" --all-platforms
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with: { name: maven, path: '${{ runner.temp }}/maven', if-no-files-found: error, overwrite: true, compression-level: 0 }
 
   tests:
     needs: packages
@@ -83,6 +87,26 @@ jobs:
           "./$FILE" up -- "./$FILE" topic create test
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: { name: 'executable-${{ matrix.target }}', path: '*.tar.gz', if-no-files-found: error, overwrite: true }
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with: { name: maven, path: maven }
+      # The class path has Node.js for all platforms, as in Gradle, so the module must choose.
+      - name: Start a cluster from the jars
+        env:
+          CLASSPATH: jars/*
+        run: |
+          mkdir jars
+          find maven -name '*.jar' ! -name '*-sources.jar' ! -name '*-javadoc.jar' -exec cp {} jars ';'
+          cat > Start.java <<'END'
+          class Start {
+              public static void main(String[] args) {
+                  try (var kafka = io.github.kafkalitecluster.Cluster.builder().topic("test", 1).start()) {
+                      kafka.produce("test", "started");
+                      System.out.println(kafka.records("test", 1));
+                  }
+              }
+          }
+          END
+          java Start.java
 
   images:
     needs: packages
@@ -163,3 +187,25 @@ jobs:
       # Pin this action to the hash of its newest release: see "Before the first release" in docs/internals/releasing.md.
       - uses: pypa/gh-action-pypi-publish@release/v1
         with: { packages-dir: artifacts/wheel, skip-existing: true }
+
+  # A job of its own, so that no other job gets these secrets. A dry run has no environment, and so no secrets.
+  maven-central:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: ${{ github.event_name == 'push' && 'release' || '' }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, package-manager-cache: false }
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with: { name: maven, path: maven }
+      - if: github.event_name == 'push'
+        run: gpg --batch --import <<< "$MAVEN_SIGNING_KEY"
+        env:
+          MAVEN_SIGNING_KEY: ${{ secrets.MAVEN_SIGNING_KEY }}
+      - run: node packaging/publish-maven.ts maven ${DRY_RUN:+--dry-run}
+        env:
+          MAVEN_CENTRAL_TOKEN: ${{ secrets.MAVEN_CENTRAL_TOKEN }}
+          DRY_RUN: ${{ github.event_name != 'push' && 'yes' || '' }}
