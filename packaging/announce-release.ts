@@ -8,8 +8,8 @@ import { findRepository, imageName, type Release, testcontainersTag } from './re
 
 const root = join(import.meta.dirname, '..');
 
-/** A line that explains how to get the program without npm, and the empty line after it. */
-const notice = /^The package is not on (?:npm|PyPI) yet\b.*\n\n?/gm;
+/** A line that explains how to get the program without a registry, and the empty line after it. */
+const notice = /^The (?:package|module) is not on (?:npm|PyPI|Maven Central) yet\b.*\n\n?/gm;
 /** Replaces the notice in the README. */
 const announcement =
   'You need no clone: `npx kafka-lite-cluster up` starts the same brokers, and `npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs.\n\n';
@@ -28,7 +28,7 @@ export function listInstructions(): string[] {
 export function announceRelease(path: string, text: string, release: Release): string {
   // The changelog describes earlier releases too.
   if (path === 'CHANGELOG.md') return text;
-  return namePublishedImage(namePublishedPackages(path, text, release), release);
+  return namePublishedImage(namePublishedModule(namePublishedPackages(path, text, release), release), release);
 }
 
 function namePublishedPackages(path: string, text: string, { version }: Release): string {
@@ -38,6 +38,13 @@ function namePublishedPackages(path: string, text: string, { version }: Release)
     .replaceAll(/(?<="kafka-lite-cluster": ")[^"]+/g, version)
     .replaceAll(/\.\/kafka-lite-cluster-[\d.]+\.tgz/g, 'kafka-lite-cluster');
   return pagesForNpx.includes(path) ? installed.replaceAll('./kafka-lite-cluster ', 'npx kafka-lite-cluster ') : installed;
+}
+
+function namePublishedModule(text: string, { version }: Release): string {
+  return text
+    .replaceAll(', and `mavenLocal()` as its first repository', '')
+    .replaceAll(/(?<=<artifactId>kafka-lite-cluster[\w-]*<\/artifactId>\s*<version>)[^<]+/g, version)
+    .replaceAll(/(?<=\("[\w.-]+:kafka-lite-cluster[\w-]*:)[^":]+/g, version);
 }
 
 function namePublishedImage(text: string, { version, repository }: Release): string {

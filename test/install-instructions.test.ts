@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { announceRelease, listInstructions } from '../packaging/announce-release.ts';
+import { groupId } from '../packaging/maven-artifacts.ts';
 import { codeBlocksOf } from './support/pages.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -23,7 +24,7 @@ const fromRegistry = new RegExp(
 /** Instructions that are obsolete after the first release. */
 const fromClone = new RegExp(
   [
-    /not on (npm|PyPI)|kafka_lite_cluster-\S+\.whl|until the package|kafka-lite-cluster-[\d.]+\.tgz/,
+    /not on (npm|PyPI|Maven Central)|mavenLocal|kafka_lite_cluster-\S+\.whl|until the package|kafka-lite-cluster-[\d.]+\.tgz/,
     /`docker build|build (the |\[)+image|image\.repository=|(^docker run .*|image:|repository:) kafka-lite-cluster( #|$)/,
   ]
     .map(({ source }) => source)
@@ -61,6 +62,23 @@ test('every wheel in the instructions has the current version', () => {
 const instructions = listInstructions();
 const announced = (path: string, release = { version: '1.2.3', repository: 'Some-Owner/fork' }) =>
   instructions.includes(path) ? announceRelease(path, read(path), release) : read(path);
+
+/** Lists the dependency lines for Maven and Gradle, each as GROUP:VERSION. */
+function listJavaDependencies(text: string): string[] {
+  const maven = /<groupId>(\S+)<\/groupId>\s*<artifactId>kafka-lite-cluster\S*\s*<version>(\S+)<\/version>/g;
+  const gradle = /"([\w.-]+):kafka-lite-cluster[\w-]*:([\w.-]+)/g;
+  return [...text.matchAll(maven), ...text.matchAll(gradle)].map(([, group, named]) => `${group}:${named}`);
+}
+
+test.each([
+  { when: 'now', textOf: read, expected: version },
+  { when: 'after an update for a release', textOf: announced, expected: '1.2.3' },
+])('every Java dependency in the instructions has our group id and the right version $when', ({ textOf, expected }) => {
+  const found = instructions.flatMap((path) => listJavaDependencies(textOf(path)));
+
+  expect(found.length).toBeGreaterThanOrEqual(3);
+  expect(new Set(found)).toEqual(new Set([`${groupId}:${expected}`]));
+});
 
 test('updating the documentation for a release puts the published image into the pages and the Helm chart', () => {
   const image = 'ghcr.io/some-owner/kafka-lite-cluster';
