@@ -11,6 +11,13 @@ updates:
     ignore:
       - { dependency-name: node, update-types: ['version-update:semver-major'] }
       - { dependency-name: '@types/node', update-types: ['version-update:semver-major'] }
+  - package-ecosystem: maven
+    directory: /java
+    schedule: { interval: weekly }
+    cooldown: { default-days: 7 }
+    # The jar contains only Gson. The other libraries stay at the oldest versions that the module supports.
+    allow:
+      - dependency-name: com.google.code.gson:gson
   - package-ecosystem: github-actions
     directory: /
     schedule: { interval: weekly }
