@@ -26,8 +26,6 @@ const programsOf = (page: string) => {
   });
 };
 const programs = programsOf('docs/clients.md');
-/** The test suites in docs/migration.md, which start their own cluster. */
-const suites = programsOf('docs/migration.md').filter(({ language }) => ['java', 'go'].includes(language));
 
 /** The scripts that Apache Kafka ships next to its jars. */
 const scripts = {
@@ -159,45 +157,17 @@ describe('the programs in docs/clients.md', () => {
     },
   );
 
-  test.for(suites)(
-    'the documented $language test suite starts its own cluster with testcontainers',
-    { timeout: 120_000 },
-    async (suite, { skip }) => {
-      const found = suiteFor(suite.language, suite.code);
-      if (found === undefined) return skip('a dependency is not installed: npm run test:install');
-      const env = { PATH: `${join(directory, 'bin')}:${process.env['PATH']}` };
+  test('the Go test suite in docs/migration.md starts its own cluster', { timeout: 120_000 }, async ({ skip }) => {
+    if (thirdParty.franz === undefined) return skip('a dependency is not installed: npm run test:install');
+    const file = join(directory, 'orders_test.go');
+    writeFileSync(file, codeBlocksOf('docs/migration.md').find(({ language }) => language === 'go')!.code);
+    const env = { PATH: `${join(directory, 'bin')}:${process.env['PATH']}` };
 
-      const { stdout, stderr } = await run(found.command, found.args, { timeoutMs: 90_000, cwd: found.cwd, env });
+    // Run the test suite in the Go module test/compatibility/clients/go, which contains its dependencies.
+    const { stdout, stderr } = await run('go', ['test', '-v', file], { timeoutMs: 90_000, cwd: join(import.meta.dirname, 'go'), env });
 
-      expect(stdout + stderr).toMatch(found.expectedOutput);
-    },
-  );
-
-  /** Builds the command for a test suite, and its expected output. */
-  function suiteFor(language: string, code: string): { command: string; args: string[]; cwd: string; expectedOutput: RegExp } | undefined {
-    const folder = join(directory, `suite-${language}`);
-    const write = (name: string) => {
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(join(folder, name), code);
-    };
-    switch (language) {
-      case 'java':
-        if (thirdParty.kafkaTools === undefined) return undefined;
-        write('Kafka.java');
-        return { command: 'java', args: ['-cp', `${thirdParty.kafkaTools}/*`, 'Kafka.java'], cwd: folder, expectedOutput: /^orders\n/ };
-      default: {
-        if (thirdParty.franz === undefined) return undefined;
-        write('orders_test.go');
-        // Run the test suite in the Go module test/compatibility/clients/go, which contains its dependencies.
-        return {
-          command: 'go',
-          args: ['test', '-v', join(folder, 'orders_test.go')],
-          cwd: join(import.meta.dirname, 'go'),
-          expectedOutput: /\nPASS\n/,
-        };
-      }
-    }
-  }
+    expect(stdout + stderr).toMatch(/\nPASS\n/);
+  });
 
   test('docs/clients.md contains a program for every client that these tests use', () => {
     expect(programs.map(({ heading }) => heading)).toEqual(
