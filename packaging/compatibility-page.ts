@@ -64,7 +64,7 @@ ${rowsOf(library)}
 
 - Queues, \`resend\`, tickets, goals, \`--restore-if-empty\`, the gateway, and the client \`kafka-lite-cluster/http\`.
 - \`explore\`, injected faults, and the snapshots of test clusters.
-- The Python package, init files, the values of the Helm chart, and the output of \`--json\`.
+- The Python package, the [Java module](java.md), init files, the values of the Helm chart, and the output of \`--json\`.
 - Our own settings, metrics, error codes and \`KAFKA_LITE_\` variables.
 
 The wording of messages and logs, the tables that commands print, and the console's pages may always change.
