@@ -6,7 +6,7 @@ export const mainArtifact = 'kafka-lite-cluster';
 /** Node.js, as one jar for each platform. The name of the platform is the classifier. */
 export const nodeArtifact = 'kafka-lite-cluster-node';
 /** Depends on all these jars. It is for Gradle, which ignores the profiles that choose one in Maven. */
-export const allNodesArtifact = 'kafka-lite-cluster-node-all';
+const allNodesArtifact = 'kafka-lite-cluster-node-all';
 
 export interface Platform {
   /** The name that Program.java derives from the JVM's properties. */
