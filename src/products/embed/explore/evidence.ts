@@ -13,6 +13,8 @@ export interface Evidence {
   readonly hasRestarted: boolean;
   readonly hasRedelivered: boolean;
   readonly isLooping: boolean;
+  /** Whether one and the same record was delivered again and again. */
+  readonly hasRetried: boolean;
   /** Whether a topic has got fewer records than without the fault. */
   readonly lacksOutput: boolean;
   /** Whether an input record was never delivered. */
@@ -21,6 +23,8 @@ export interface Evidence {
   readonly lacksReader: boolean;
   /** Whether the groups have committed all their records. */
   readonly hasCommitted: boolean;
+  /** Whether they have committed a record that they only got while the database was unavailable. */
+  readonly hasCommittedInOutage: boolean;
   /** Whether records are uncommitted, although the services have had the time to commit them. */
   readonly isStalled: boolean;
   /** The topics that may hold a record which the services have set aside: unused ones, and dead-letter topics with more records. */
@@ -38,13 +42,20 @@ export function findEvidence({ failure, seen }: RunResult, baseline: Observation
     hasRestarted: seen.restarts > 0,
     hasRedelivered: trace.redeliveries > baseline.trace.redeliveries,
     isLooping: trace.redeliveries >= baseline.trace.redeliveries + loopingRedeliveries,
+    hasRetried: mostDeliveries(seen) >= mostDeliveries(baseline) + loopingRedeliveries,
     lacksOutput: [...baseline.trace.written].some(([topic, count]) => (trace.written.get(topic) ?? 0) < count),
     lacksDelivery: [...baseline.trace.positions].some(([partition, until]) => (trace.positions.get(partition) ?? 0) < until),
     lacksReader: seen.readers < baseline.readers,
     hasCommitted: commits && !seen.hasLag,
+    hasCommittedInOutage: trace.hasCommittedInOutage,
     isStalled: seen.hasLag && (baseline.commitsPromptly || (commits && isTimeout(failure!))),
     setAsideIn: [...trace.written].filter(([topic, count]) => isSetAside(topic, count)).map(([topic]) => topic),
   };
+}
+
+function mostDeliveries({ trace }: Observation): number {
+  const byFirstRecord = Map.groupBy(trace.deliveries, ({ partition, from }) => `${partition}@${from}`);
+  return Math.max(0, ...byFirstRecord.values().map(({ length }) => length));
 }
 
 export function isDeadLetterTopic(name: string): boolean {
@@ -60,6 +71,10 @@ export const diagnoses = {
     'Records were delivered again, but the missing output was not written then. A service that recognizes a repeat must still write its output, or keep it in an outbox.',
   lossWithoutInput:
     'The failed write was never repeated. Keep an event until its write has succeeded, as an outbox does. If the service reports the failure to its caller instead, let the test check the response.',
+  swallowedError:
+    'The record was committed, although the database has failed. Let such an error through to the client, or retry until the database is back. Commit only after that.',
+  exhaustedRetries:
+    'The service retried the record, but then gave up and committed it. Retry with pauses until the work succeeds, or keep the record in a dead-letter topic. The default error handler of Spring skips a record after ten attempts.',
   order:
     'The retry of a write has overtaken, repeated or replaced other writes. Enable idempotence in the producer and give records a key, or wait for each write.',
   stopped:
@@ -78,13 +93,21 @@ export function diagnoseStandstill({ failure, isStalled, isLooping, lacksReader 
   return failure.type === 'stopped' || lacksReader ? diagnoses.stopped : diagnoses.stalled;
 }
 
-export function diagnoseRepeat({ hasRedelivered, lacksOutput }: Evidence): string | undefined {
-  return hasRedelivered && !lacksOutput ? diagnoses.repeat : undefined;
+export function diagnoseRepeat({ hasRedelivered, lacksOutput, hasCommittedInOutage }: Evidence): string | undefined {
+  return hasRedelivered && !lacksOutput && !hasCommittedInOutage ? diagnoses.repeat : undefined;
 }
 
-export function diagnoseWrite({ lacksOutput, consumes, hasRedelivered, hasRestarted, hasCommitted }: Evidence): string | undefined {
+export function diagnoseOutage({ hasCommitted, hasRedelivered, hasCommittedInOutage }: Evidence): string | undefined {
+  if (!hasCommitted) return undefined;
+  if (!hasRedelivered) return diagnoses.swallowedError;
+  return hasCommittedInOutage ? diagnoses.exhaustedRetries : undefined;
+}
+
+export function diagnoseWrite(evidence: Evidence): string | undefined {
+  const { lacksOutput, consumes, hasRedelivered, hasRetried, hasRestarted, hasCommitted } = evidence;
   if (!lacksOutput) return hasRedelivered || hasRestarted ? undefined : diagnoses.order;
   if (!consumes) return diagnoses.lossWithoutInput;
+  if (hasRetried && hasCommitted) return diagnoses.exhaustedRetries;
   if (hasRedelivered) return diagnoses.lossAfterRepeat;
   return hasCommitted ? diagnoses.loss : undefined;
 }

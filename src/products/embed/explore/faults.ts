@@ -9,7 +9,7 @@ import type { ProduceRequest } from '#protocol/apis/produce.ts';
 import { untilSameMetadata } from '../apply-set-up.ts';
 import type { ProducedRecord } from '../produce-records.ts';
 import type { FaultKind } from './api.ts';
-import { diagnoseRepeat, diagnoseWrite, excuseDeadLetter, isDeadLetterTopic } from './evidence.ts';
+import { diagnoseOutage, diagnoseRepeat, diagnoseWrite, excuseDeadLetter, isDeadLetterTopic } from './evidence.ts';
 import type { Input } from './observation.ts';
 import { restoreOrderAcrossKeys } from './repeats.ts';
 import {
@@ -188,10 +188,7 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
       });
     },
     excuse: excuseDeadLetter,
-    diagnosis: ({ hasCommitted, hasRedelivered }) =>
-      hasCommitted && !hasRedelivered
-        ? 'The record was committed, although the database has failed. Let such an error through to the client, or retry until the database is back. Commit only after that.'
-        : undefined,
+    diagnosis: diagnoseOutage,
   },
 
   'failed-write': {

@@ -15,7 +15,10 @@ export interface Input {
 /** The observations of one run. A run without faults gives the baseline, which determines the faults and the timeouts. */
 export interface Observation {
   readonly inputs: readonly Input[];
-  readonly trace: Pick<Trace, 'committedAt' | 'deliveries' | 'writes' | 'written' | 'sent' | 'positions' | 'reactionMs' | 'redeliveries'>;
+  readonly trace: Pick<
+    Trace,
+    'committedAt' | 'deliveries' | 'writes' | 'written' | 'sent' | 'positions' | 'reactionMs' | 'redeliveries' | 'hasCommittedInOutage'
+  >;
   /** The records in each topic at the end. Only a run without faults has them. */
   readonly contents: ReadonlyMap<string, readonly ReadRecord[]>;
   /** For each call of `produce`: the number of records that the services had written to each topic by then. */

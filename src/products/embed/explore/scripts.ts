@@ -147,7 +147,7 @@ export async function untilRetried({ trace: { writes }, progress, supervisor }: 
  */
 export async function playOutage(stage: Stage, beginWork: () => unknown): Promise<void> {
   const { database, trace, story, progress, supervisor, baseline } = stage;
-  const [downAt, restarts] = [trace.now, supervisor.restarts];
+  const [downAt, restarts, positions] = [trace.now, supervisor.restarts, new Map(trace.positions)];
   // End the outage when a crashed service is restarted. Few services can start without their database.
   database.isDown = () => supervisor.restarts === restarts;
   story.happen('the database becomes unavailable');
@@ -156,6 +156,7 @@ export async function playOutage(stage: Stage, beginWork: () => unknown): Promis
     if (!(await progress.until(() => progress.hasDeliveredAll && database.failedAt > downAt, progress.patienceMs)))
       throw new Error('the explorer has seen no call to the database for this record');
     await progress.until(async () => !database.isDown() || (await progress.hasCommittedAll()), retryMs);
+    trace.hasCommittedInOutage = trace.hasCommittedSince(positions);
   } finally {
     database.isDown = () => false;
   }

@@ -19,6 +19,7 @@ const seen: Observation = {
     sent: new Map([['orders-0', 1]]),
     positions: new Map([['orders-0', 1]]),
     redeliveries: 0,
+    hasCommittedInOutage: false,
     reactionMs: 1,
     committedAt: 1,
   },
@@ -180,6 +181,11 @@ const lost = { written: new Map() };
 test.each([
   { what: 'a lost write', result: seeing(lost), diagnosis: diagnoses.loss },
   { what: 'a write that is lost despite a redelivery', result: seeing({ ...lost, redeliveries: 1 }), diagnosis: diagnoses.lossAfterRepeat },
+  {
+    what: 'a write that is lost after ten deliveries of its record',
+    result: seeing({ ...lost, redeliveries: 9, deliveries: Array(10).fill(seen.trace.deliveries[0]) }),
+    diagnosis: diagnoses.exhaustedRetries,
+  },
   { what: 'lag of a running consumer', result: seeing(lost, { hasLag: true }), diagnosis: diagnoses.stalled },
   { what: 'lag without a consumer', result: seeing(lost, { hasLag: true, readers: 0 }), diagnosis: diagnoses.stopped },
   { what: 'endless redeliveries', result: seeing({ redeliveries: 9 }, { hasLag: true, readers: 0 }), diagnosis: diagnoses.looping },
@@ -192,6 +198,16 @@ test.each([
 
   expect(message).toContain(['  expected 2 to be 1', diagnosis, 'Repeat this run'].filter(Boolean).join('\n'));
   expect(message).toMatch(/\nThe last errors of the service:\n {2}ERROR: duplicate key$/);
+});
+
+test('a record that is skipped after retries during an outage is a bug of its own, although the service also fails on repeats', () => {
+  const { message } = search((fault = '') => {
+    if (fault.startsWith('redelivery')) return { failure, ...seeing({ redeliveries: 1 }) };
+    return fault.startsWith('database-outage') && { failure, ...seeing({ redeliveries: 9, hasCommittedInOutage: true }) };
+  });
+
+  expect(message).toContain(`${diagnoses.repeat}\nRepeat this run: KAFKA_FAULT='redelivery:`);
+  expect(message).toContain(`${diagnoses.exhaustedRetries}\nRepeat this run: KAFKA_FAULT='database-outage:`);
 });
 
 test('faults that show the same bug are reported once', () => {

@@ -53,6 +53,8 @@ export class Trace {
   /** The topics that each group reads. A group without partitions is missing. */
   readonly groups = new Map<string, Set<string>>();
   redeliveries = 0;
+  /** Whether a record was first delivered and also committed while the database was unavailable. */
+  hasCommittedInOutage = false;
   /**
    * Monotonic times of the latest activity, delivery, commit and fetch. Activity means a delivery, a write, or a commit of a new offset.
    */
@@ -75,6 +77,8 @@ export class Trace {
   readonly #firstOffsets = new Map<string, bigint>();
   readonly #groupsOfClients = new Map<string, Set<string>>();
   readonly #lastCommits = new Map<string, string>();
+  /** By partition and group. */
+  readonly #committedOffsets = new Map<string, number>();
   /** The groups that have not asked for their offsets since the services were last started. */
   #absentGroups = new Set<string>();
 
@@ -197,12 +201,22 @@ export class Trace {
     const { groupId } = received.request as { groupId: string };
     for (const { partition, offset } of commits) {
       this.#noteReader(groupId, topicOf(partition));
+      if (error === undefined) this.#committedOffsets.set(`${partition} ${groupId}`, offset);
       const text = `${groupId} commits offset ${offset} of ${partition}${error ? `: ${error}` : ''}`;
       if (this.#lastCommits.get(`${partition} ${groupId}`) === text) continue;
       this.#lastCommits.set(`${partition} ${groupId}`, text);
       this.activeAt = this.committedAt = this.now;
       this.#story.tell(text);
     }
+  }
+
+  /** Whether all readers of a partition have committed a record that was not yet delivered at these earlier {@link positions}. */
+  hasCommittedSince(earlier: ReadonlyMap<string, number>): boolean {
+    return this.positions.keys().some((partition) => {
+      const readers = [...this.groups].filter(([, topics]) => topics.has(topicOf(partition)));
+      const offsets = readers.map(([group]) => this.#committedOffsets.get(`${partition} ${group}`) ?? 0);
+      return offsets.length > 0 && Math.min(...offsets) > (earlier.get(partition) ?? 0);
+    });
   }
 
   /**
