@@ -74,6 +74,8 @@ const projects: Project[] = [
   { name: 'schema-files', folders: ['test/compatibility/schema-files'] },
   { name: 'package', folders: ['test/packaging/package'], globalSetup: 'test/packaging/package/pack.ts' },
   { name: 'python', folders: ['test/packaging/python'] },
+  // The files run one after another, because Maven does not lock its local repository.
+  { name: 'java-module', folders: ['test/packaging/java'], globalSetup: 'test/packaging/java/repository.ts', fileParallelism: false },
   { name: 'compose', folders: ['test/packaging/compose'], ...withProcesses },
   { name: 'deployment', folders: ['test/packaging/deployment'], ...withProcesses },
   // The files run one after another, because compose.yaml and the recipes of the docs publish fixed ports.

@@ -152,6 +152,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'release:check': 'test/release.integration.test.ts runs its program',
   format: 'it does the same as lint, and changes files',
   samples: 'it replaces committed files, which test/compatibility/samples reads',
+  maven: 'test/packaging/java/repository.ts calls it',
   wheel: 'test/packaging/python/environment.ts calls it',
 };
 

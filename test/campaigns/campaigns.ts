@@ -118,6 +118,10 @@ export const campaigns: NamedPrograms = {
   gateway: { summary: 'test the HTTP API and the console in front of Apache Kafka', command: vitestProject('gateway') },
   package: { summary: 'run the package in each runtime and test runner, and build the executable', command: vitestProject('package') },
   python: { summary: 'install the wheel in a new virtual environment without Node, and run pytest', command: vitestProject('python') },
+  'java-module': {
+    summary: 'build the Java module, and run Maven and Gradle projects with it, without Node',
+    command: vitestProject('java-module'),
+  },
   windows: { summary: "run the package with Windows' own Node.js under Wine", command: ['test/campaigns/windows/main.ts'] },
   compose: { summary: 'start the Compose files of other Kafka images in namespaces (needs root)', command: vitestProject('compose') },
   deployment: {

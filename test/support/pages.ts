@@ -8,6 +8,8 @@ export interface CodeBlock {
   readonly page: string;
   readonly line: number;
   readonly language: string;
+  /** The text after the language, such as `fix`. */
+  readonly tag: string;
   readonly code: string;
   /** The HTML comment directly above the code block. */
   readonly note: string | undefined;
@@ -24,11 +26,12 @@ export function listMarkdownFiles(folder: string): string[] {
 
 export function codeBlocksOf(page: string): CodeBlock[] {
   const text = readFileSync(join(root, page), 'utf8');
-  const found = text.matchAll(/^(?:<!-- ([^\n]*) -->\n+)?```(\w*)[^\n]*\n(.*?)^```$/gms);
-  return [...found].map(({ 1: note, 2: language, 3: code, index }) => ({
+  const found = text.matchAll(/^(?:<!-- ([^\n]*) -->\n+)?```(\w*) ?([^\n]*)\n(.*?)^```$/gms);
+  return [...found].map(({ 1: note, 2: language, 3: tag, 4: code, index }) => ({
     page,
     line: text.slice(0, index).split('\n').length,
     language: language!,
+    tag: tag!,
     code: code!,
     note,
   }));

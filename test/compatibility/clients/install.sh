@@ -3,6 +3,8 @@
 #   Installs what the slow tests and the campaigns need. Everything but Debian's packages goes to .cache/. Exits with 1 if something is missing.
 #   system          ip, curl and a C compiler
 #   java            a JDK, Maven, and Apache Kafka with its tools and clients
+#   maven           only a JDK and Maven
+#   gradle          these two, and Gradle
 #   python, go      the Kafka clients for these languages
 #   postgres        PostgreSQL, and NestJS and pg for the services that use it
 #   kcat, chromium, prometheus
@@ -13,7 +15,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 parts=" ${*:-all} "
 for part in "$@"; do
   [[ $part != --help ]] || { sed -n '2,/^set/s/^# //p' install.sh && exit; }
-  [[ $part =~ ^(system|java|python|go|postgres|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
+  [[ $part =~ ^(system|java|maven|gradle|python|go|postgres|kcat|chromium|prometheus|all|testcontainers)$ ]] && continue
   { echo "There is no part \"$part\"." && sed -n '2,/^set/s/^# //p' install.sh; } >&2
   exit 2
 done
@@ -189,12 +191,15 @@ if wants system; then
   [ "$(uname)" != Linux ] || debian_package iproute2 ip
   [ "$(uname)" != Linux ] || debian_package gcc cc libc6-dev
 fi
-if wants java; then
-  debian_package unzip unzip
+if wants java || wants maven || wants gradle; then
   debian_package default-jdk-headless javac
   debian_package maven mvn
+fi
+if wants java; then
+  debian_package unzip unzip
   install_java_clients &
 fi
+if wants gradle; then conda_package gradle=9.3.1 gradle & fi
 if wants kcat; then debian_package kcat kcat; fi
 if wants chromium; then debian_package chromium "${CHROMIUM:-chromium}" --no-install-recommends fonts-liberation; fi
 if wants postgres; then install_postgres; fi
