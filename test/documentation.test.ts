@@ -197,7 +197,8 @@ test('every kafka-lite-cluster command in the text of the documentation is valid
   const commands = documentationPages.flatMap((page) =>
     inlineCodeIn(read(page)).flatMap((span) => {
       const words = /^(?:\.\/|npx )?kafka-lite-cluster (.*)$/.exec(span)?.[1] ?? span;
-      const isOurs = words !== span || (words.includes(' ') && names.includes(words.split(' ')[0]!));
+      // An assignment such as `user = "alice"` is no command.
+      const isOurs = words !== span || (/^\S+ (?!= )/.test(words) && names.includes(words.split(' ')[0]!));
       return isOurs ? [{ page, span, error: commandParseError(words) }] : [];
     }),
   );
