@@ -86,6 +86,7 @@ const commands = new Map<string, Command>([
   ['startBroker', (cluster, { broker }) => cluster.broker(broker).start()],
   ['inject', (cluster, { fault }, { injections }) => injections.push(cluster.inject(fault)) - 1],
   ['removeFault', (_, { injection }, { injections }) => injections[injection]?.remove()],
+  ['removeFaults', (cluster, _, { injections }) => removeFaults(cluster, injections)],
   ['report', (cluster) => cluster.report()],
   [
     'beginRun',
@@ -143,6 +144,12 @@ export async function runTestCluster(): Promise<ExitCode> {
   }
   await cluster?.close();
   return exitCodes.ok;
+}
+
+/** Ends all injected faults and starts all brokers, so that clients can finish their work before a reset. */
+async function removeFaults(cluster: KafkaCluster, injections: readonly Injection[]): Promise<void> {
+  for (const injection of injections) injection.remove();
+  await Promise.all(cluster.ports.map((_, index) => cluster.broker(index + 1).start()));
 }
 
 /** Creates the topics that `addedTopics` has once returned, unless they exist with that number of partitions. */

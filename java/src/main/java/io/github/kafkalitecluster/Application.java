@@ -1,7 +1,6 @@
 package io.github.kafkalitecluster;
 
 import com.google.gson.JsonObject;
-import java.util.Set;
 
 /** An application that a framework starts before the tests, and keeps for later ones. Spring is the only such one. */
 interface Application {
@@ -20,8 +19,11 @@ interface Application {
     /** Deletes the local state of stopped consumers, because it belongs to records that a reset deletes. */
     void discardState();
 
-    /** The groups of the running consumers. */
-    Set<String> groups();
+    /** Waits until the running consumers would get the next record. By default, they start at the latest offset. */
+    void waitUntilReady();
+
+    /** Lets the listeners finish their records, or else suspends them. No record may reach them in the next test. */
+    void finishWork();
 
     /** Remembers the topics that existed after the application's start. */
     void rememberTopics(JsonObject topics);

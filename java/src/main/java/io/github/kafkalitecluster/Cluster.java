@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * default after 10 seconds. All methods are thread-safe.
  */
 public final class Cluster implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private record Started(String bootstrapServers) {}
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Finds the bugs of a service. Use it in place of {@code @Test}, in a class with {@link KafkaCluster}. The test runs
  * without faults, and then once for each fault that Kafka may cause. The test's own assertions decide.
  *
- * <p>JUnit shows each run as a test. If a bug is found, the last one fails with a story of what happened. Faults restart
+ * <p>JUnit shows each run as a test. If a bug is found, a last one fails with a story of what happened. Faults restart
  * Spring's listener containers and Kafka Streams, and the services that the test has passed to {@link Cluster#start}.
  */
 @Documented

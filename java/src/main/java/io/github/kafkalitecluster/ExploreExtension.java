@@ -10,7 +10,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 final class ExploreExtension implements TestTemplateInvocationContextProvider {
     @Override
     public boolean supportsTestTemplate(ExtensionContext context) {
-        return AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class);
+        return KafkaClusterExtension.isExplored(context);
     }
 
     @Override
@@ -19,7 +19,8 @@ final class ExploreExtension implements TestTemplateInvocationContextProvider {
                 .orElseThrow();
         SharedCluster shared = SharedCluster.of(KafkaClusterExtension.settingsOf(context));
         // JUnit finishes each run before it asks for the next one.
-        return Stream.iterate(new ExploreRun(shared, options, 1, null), run -> run != null, ExploreRun::next)
+        return Stream.iterate(
+                        new ExploreRun(shared.cluster, options, 1, null, null), run -> run != null, ExploreRun::next)
                 .map(TestTemplateInvocationContext.class::cast);
     }
 }

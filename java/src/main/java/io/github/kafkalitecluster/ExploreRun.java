@@ -39,22 +39,24 @@ final class ExploreRun
 
     private record Exploration(String summary) {}
 
-    private final SharedCluster shared;
     private final Cluster cluster;
     private final Explore options;
     private final int number;
     /** Null for a run without faults. */
     private final String fault;
+    /** If not null, this run only reports the bugs of the earlier ones. */
+    private final AssertionError bugs;
 
     private volatile State state = State.PLANNED;
     private volatile ExploreRun next;
+    private volatile CapturedOutput output;
 
-    ExploreRun(SharedCluster shared, Explore options, int number, String fault) {
-        this.shared = shared;
-        this.cluster = shared.cluster;
+    ExploreRun(Cluster cluster, Explore options, int number, String fault, AssertionError bugs) {
+        this.cluster = cluster;
         this.options = options;
         this.number = number;
         this.fault = fault;
+        this.bugs = bugs;
     }
 
     /** Returns the run after this one, or null. */
@@ -69,7 +71,7 @@ final class ExploreRun
 
     @Override
     public String getDisplayName(int index) {
-        return "[" + number + "] " + (fault == null ? "without faults" : fault);
+        return "[" + number + "] " + (bugs != null ? "verdict" : fault == null ? "without faults" : fault);
     }
 
     @Override
@@ -80,6 +82,9 @@ final class ExploreRun
 
     @Override
     public void beforeEach(ExtensionContext context) {
+        if (bugs != null) {
+            throw bugs;
+        }
         String guarantee = options.exactlyOnce() ? "exactly-once" : "at-least-once";
         var explore = Json.object("guarantee", guarantee, "skip", options.skip(), "include", options.include());
         if (!options.fault().isEmpty()) {
@@ -89,67 +94,65 @@ final class ExploreRun
         state = State.RUNNING;
         cluster.services = new Services(cluster);
         cluster.services.markTestThread();
+        // Hide the logs of later runs, because each restart of a client prints hundreds of lines.
+        output = new CapturedOutput(number == 1 || !options.fault().isEmpty() || System.getenv("KAFKA_FAULT") != null);
+        Application application = KafkaClusterExtension.applicationOf(context);
+        if (application != null) {
+            cluster.start(application::startInstance);
+            application.waitUntilReady();
+        }
     }
 
     @Override
     public void interceptTestTemplateMethod(
-            Invocation<Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
-            throws Throwable {
+            Invocation<Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context) {
+        // With @Timeout, the method may run in a thread of its own.
         cluster.services.markTestThread();
-        // Hide the logs of later runs, because each restart of a client prints hundreds of lines.
-        boolean isShown = number == 1 || !options.fault().isEmpty() || System.getenv("KAFKA_FAULT") != null;
-        Verdict verdict;
-        try (var output = new CapturedOutput(isShown)) {
-            Throwable failure = runTest(test, KafkaClusterExtension.applicationOf(context));
-            cluster.call("log", "text", output.text());
-            verdict = judge(failure);
-        }
-        if (verdict.exploration() == null) {
-            next = new ExploreRun(shared, options, number + 1, verdict.nextFault());
-        } else {
-            System.out.println(context.getRequiredTestMethod().getName() + ": "
-                    + verdict.exploration().summary());
+        Throwable failure = runTest(test);
+        cluster.call("log", "text", output.text());
+        try {
+            Verdict verdict = endRun(failure);
+            if (verdict.exploration() == null) {
+                next = new ExploreRun(cluster, options, number + 1, verdict.nextFault(), null);
+            } else {
+                output.close();
+                System.out.println(call.getExecutable().getName() + ": "
+                        + verdict.exploration().summary());
+            }
+        } catch (ClusterException error) {
+            if (fault == null) {
+                throw new AssertionFailedError(error.getMessage(), failure);
+            }
+            // Report in a run of its own, because the story may be about another fault than this one.
+            next = new ExploreRun(cluster, options, number + 1, null, new AssertionFailedError(error.getMessage()));
         }
     }
 
     /** Ends a run that has not reached its verdict, so that later tests get no faults. */
     @Override
     public void afterEach(ExtensionContext context) {
-        if (state == State.RUNNING) {
-            try {
+        try {
+            if (state == State.RUNNING) {
                 endRun(new IllegalStateException("The test was interrupted."));
-            } catch (ClusterException error) {
-                // JUnit reports the error that has ended the run.
+            }
+        } catch (ClusterException error) {
+            // JUnit reports the error that has ended the run.
+        } finally {
+            if (output != null) {
+                output.close();
             }
         }
     }
 
     /** Returns the error of the test, or null. */
-    private Throwable runTest(Invocation<Void> test, Application application) {
+    private static Throwable runTest(Invocation<Void> test) {
         try {
-            if (application != null) {
-                cluster.start(application::startInstance);
-                shared.waitForGroups(application);
-            }
             test.proceed();
             return null;
         } catch (TestAbortedException skip) {
             throw skip;
         } catch (Throwable error) {
             return error;
-        }
-    }
-
-    private Verdict judge(Throwable failure) throws Throwable {
-        try {
-            return endRun(failure);
-        } catch (ClusterException error) {
-            if (error.code().filter("INVALID_OPTION"::equals).isPresent()) {
-                throw error;
-            }
-            // The story of a bug may be about an earlier run, so only a run without faults gives its own error as
-            // cause.
-            throw new AssertionFailedError(error.getMessage(), fault == null ? failure : null);
         }
     }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** Connects JUnit's lifecycle with a {@link SharedCluster}. */
 final class KafkaClusterExtension
@@ -31,6 +32,9 @@ final class KafkaClusterExtension
     /** How to find the application of a test class. Spring adds its classes, so that no other class needs Spring. */
     static final Map<Class<?>, Function<ExtensionContext, Application>> APPLICATIONS = new ConcurrentHashMap<>();
 
+    private static final boolean HAS_SPRING =
+            ObjectMapping.exists("org.springframework.core.annotation.AnnotatedElementUtils");
+
     /** Finds the annotation of the test's class, or of a class around it. */
     static KafkaCluster settingsOf(ExtensionContext context) {
         return findSettings(context)
@@ -43,6 +47,10 @@ final class KafkaClusterExtension
         return APPLICATIONS
                 .getOrDefault(context.getRequiredTestClass(), any -> null)
                 .apply(context);
+    }
+
+    static boolean isExplored(ExtensionContext context) {
+        return AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class);
     }
 
     @Override
@@ -69,15 +77,14 @@ final class KafkaClusterExtension
         if (application == null && Stream.of(settings.topics()).anyMatch(SharedCluster::hasPlaceholder)) {
             throw new ExtensionConfigurationException("@KafkaCluster: only a Spring test can have ${...} in topics.");
         }
-        boolean isExplored = AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class);
-        shared.beginTest(settings, application, isExplored);
+        shared.beginTest(settings, application, isExplored(context));
     }
 
     /** Adds the report before the {@code @AfterEach} methods run, while the consumers are still in their groups. */
     @Override
     public void afterTestExecution(ExtensionContext context) {
         // The story of an explored test is about an earlier run.
-        if (AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class)) {
+        if (isExplored(context)) {
             return;
         }
         context.getExecutionException().ifPresent(error -> {
@@ -92,14 +99,19 @@ final class KafkaClusterExtension
 
     @Override
     public void afterEach(ExtensionContext context) {
+        // Clear an interrupt that the test has left, as JUnit does later. It would end the waits below.
+        Thread.interrupted();
         KafkaCluster settings = settingsOf(context);
         SharedCluster shared = SharedCluster.of(settings);
-        if (settings.resetBetweenTests() || AnnotationSupport.isAnnotated(context.getTestMethod(), Explore.class)) {
-            shared.noteUse();
-        }
         Services ended = shared.cluster.services;
         shared.cluster.services = new Services(null);
-        ended.stop();
+        try {
+            if (settings.resetBetweenTests() || isExplored(context)) {
+                shared.endTest();
+            }
+        } finally {
+            ended.stop();
+        }
     }
 
     @Override
@@ -116,14 +128,19 @@ final class KafkaClusterExtension
         Stream<Annotation> annotations = Stream.concat(
                 Stream.of(parameter.getParameter().getAnnotations()),
                 Stream.of(parameter.getDeclaringExecutable().getAnnotations()));
-        return parameter.getParameter().getType() == Cluster.class
+        Class<?> type = parameter.getParameter().getType();
+        return (type == Cluster.class || type.getName().equals("org.springframework.kafka.test.EmbeddedKafkaBroker"))
                 && annotations.noneMatch(
                         each -> each.annotationType().getSimpleName().equals("Autowired"));
     }
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        return SharedCluster.of(settingsOf(context)).cluster;
+        KafkaCluster settings = settingsOf(context);
+        SharedCluster shared = SharedCluster.of(settings);
+        return parameter.getParameter().getType() == Cluster.class
+                ? shared.cluster
+                : SpringEmbeddedBroker.create(shared, settings.partitions());
     }
 
     private static SharedCluster prepare(ExtensionContext context) {
@@ -134,7 +151,12 @@ final class KafkaClusterExtension
     }
 
     private static Optional<KafkaCluster> findSettings(ExtensionContext context) {
-        return AnnotationSupport.findAnnotation(context.getTestClass(), KafkaCluster.class)
+        // Spring's search also applies @AliasFor, as it does for the context.
+        return context.getTestClass()
+                .map(type -> HAS_SPRING
+                        ? AnnotatedElementUtils.findMergedAnnotation(type, KafkaCluster.class)
+                        : AnnotationSupport.findAnnotation(type, KafkaCluster.class)
+                                .orElse(null))
                 .or(() -> context.getParent().flatMap(KafkaClusterExtension::findSettings));
     }
 

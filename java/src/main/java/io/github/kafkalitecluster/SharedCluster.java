@@ -1,7 +1,6 @@
 package io.github.kafkalitecluster;
 
 import com.google.gson.JsonObject;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -113,7 +112,7 @@ final class SharedCluster {
         }
         application.rememberTopics(classTopics);
         if (!isExplored && (application.resume() || isNew)) {
-            waitForGroups(application);
+            application.waitUntilReady();
         } else if (isExplored && application.suspend()) {
             reset(settings);
         }
@@ -125,43 +124,39 @@ final class SharedCluster {
         current = null;
     }
 
-    /** Waits until an application would get the next record, because consumers start at the latest offset by default. */
-    void waitForGroups(Application application) {
-        for (String group : application.groups()) {
-            try {
-                cluster.waitForGroup(group);
-            } catch (ClusterTimeoutException error) {
-                // Only warn, because the test may not need this listener.
-                System.getLogger(KafkaCluster.class.getName())
-                        .log(Level.WARNING, "A listener is not ready, but the test starts. " + error.getMessage());
-            }
-        }
-    }
-
     /** The names of the topics of the current test class. */
     synchronized Set<String> topics() {
         return merge(resetTopics, cluster.call("addedTopics").getAsJsonObject()).keySet();
     }
 
-    synchronized void noteUse() {
+    /** Ends the work of a test, so that the next one begins with a reset. */
+    synchronized void endTest() {
         cleanFor = null;
+        if (cluster.isOpen()) {
+            cluster.call("removeFaults");
+            if (current != null) {
+                current.finishWork();
+            }
+        }
     }
 
     /** Deletes the records at once, because Spring 7 restarts a cached context before the next class is prepared. */
     synchronized void endClass(KafkaCluster settings) {
+        endTest();
         classTopics = null;
         applications.removeIf(Application::isClosed);
         applications.forEach(Application::leave);
         if (cluster.isOpen() && !applications.isEmpty()) {
             reset(settings);
+            cleanFor = null;
         }
-        noteUse();
     }
 
     private void reset(KafkaCluster settings) {
         applications.forEach(Application::discardState);
         cluster.resetArguments = resetArguments(settings);
         cluster.reset();
+        System.setProperty("spring.embedded.kafka.brokers", cluster.bootstrapServers());
         cleanFor = settings;
     }
 

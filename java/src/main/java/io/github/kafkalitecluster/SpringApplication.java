@@ -1,16 +1,16 @@
 package io.github.kafkalitecluster;
 
 import com.google.gson.JsonObject;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.apache.kafka.streams.KafkaStreams;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -28,6 +28,9 @@ final class SpringApplication implements Application, SmartLifecycle {
     private static final String BINDINGS_BEAN = "inputBindingLifecycle";
 
     private static final long STOP_TIMEOUT_SECONDS = 60;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+    /** How long a listener gets to commit after a test. Restarting it takes longer. */
+    private static final Duration COMMIT_TIMEOUT = Duration.ofMillis(300);
 
     private final ConfigurableApplicationContext context;
     private final Cluster cluster;
@@ -53,20 +56,11 @@ final class SpringApplication implements Application, SmartLifecycle {
         if (isClosed()) {
             return false;
         }
-        List<SmartLifecycle> running =
-                consumers().filter(SmartLifecycle::isRunning).toList();
+        List<SmartLifecycle> running = runningConsumers();
         if (HAS_STREAMS) {
             stateDeletions.addAll(Streams.stateDeletions(running));
         }
-        // Stop all at once, because each waits for its poll to return.
-        var stops = new ArrayList<CompletableFuture<Void>>();
-        for (SmartLifecycle consumer : running) {
-            var stopped = new CompletableFuture<Void>();
-            consumer.stop(() -> stopped.complete(null));
-            stops.add(stopped.completeOnTimeout(null, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        }
-        stops.forEach(CompletableFuture::join);
-        suspended.addAll(running);
+        stop(running);
         if (ObjectMapping.HAS_SPRING_KAFKA) {
             beans(ProducerFactory.class).forEach(ProducerFactory::reset);
         }
@@ -110,12 +104,62 @@ final class SpringApplication implements Application, SmartLifecycle {
     }
 
     @Override
-    public Set<String> groups() {
-        return consumers()
-                .filter(SmartLifecycle::isRunning)
-                .map(SpringApplication::groupOf)
-                .filter(Objects::nonNull)
-                .collect(Collectors.toSet());
+    public void waitUntilReady() {
+        for (SmartLifecycle consumer : runningConsumers()) {
+            try {
+                if (HAS_STREAMS && consumer instanceof StreamsBuilderFactoryBean streams) {
+                    cluster.waitForGroup(
+                            String.valueOf(streams.getStreamsConfiguration().get("application.id")));
+                } else if (ObjectMapping.HAS_SPRING_KAFKA && consumer instanceof MessageListenerContainer container) {
+                    waitUntilReady(container);
+                }
+            } catch (ClusterTimeoutException error) {
+                // Only warn, because the test may not need this listener.
+                System.getLogger(KafkaCluster.class.getName())
+                        .log(Level.WARNING, "A listener is not ready, but the test starts. " + error.getMessage());
+            }
+        }
+    }
+
+    private void waitUntilReady(MessageListenerContainer container) {
+        if (container.getContainerProperties().getTopicPartitions() == null && container.getGroupId() != null) {
+            cluster.waitForGroup(container.getGroupId());
+            return;
+        }
+        // Only its metrics show whether a consumer outside of a group has found its position.
+        long deadline = System.nanoTime() + Cluster.TIMEOUT.toNanos();
+        while (!hasFetched(container)) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new ClusterTimeoutException("Listener " + container.getListenerId() + " does not fetch.");
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    private static boolean hasFetched(MessageListenerContainer container) {
+        var totals = container.metrics().values().stream()
+                .flatMap(metrics -> metrics.values().stream())
+                .filter(metric -> metric.metricName().name().equals("fetch-total"))
+                .map(metric -> (Double) metric.metricValue());
+        return totals.min(Double::compare).orElse(0.0) > 0;
+    }
+
+    @Override
+    public synchronized void finishWork() {
+        if (ObjectMapping.HAS_SPRING_KAFKA) {
+            stop(runningConsumers().stream().filter(this::isBusyListener).toList());
+        }
+    }
+
+    private boolean isBusyListener(SmartLifecycle consumer) {
+        try {
+            if (consumer instanceof MessageListenerContainer container && container.getGroupId() != null) {
+                cluster.waitForLag(container.getGroupId(), 0, COMMIT_TIMEOUT);
+            }
+            return false;
+        } catch (ClusterTimeoutException error) {
+            return true;
+        }
     }
 
     @Override
@@ -159,7 +203,22 @@ final class SpringApplication implements Application, SmartLifecycle {
         return Integer.MIN_VALUE;
     }
 
-    private Stream<SmartLifecycle> consumers() {
+    /** Stops all at once, because each consumer waits for its poll to return. */
+    private void stop(List<SmartLifecycle> consumers) {
+        var stops = new ArrayList<CompletableFuture<Void>>();
+        for (SmartLifecycle consumer : consumers) {
+            var stopped = new CompletableFuture<Void>();
+            consumer.stop(() -> stopped.complete(null));
+            stops.add(stopped.completeOnTimeout(null, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        }
+        stops.forEach(CompletableFuture::join);
+        suspended.addAll(consumers);
+    }
+
+    private List<SmartLifecycle> runningConsumers() {
+        if (isClosed()) {
+            return List.of();
+        }
         var consumers = new ArrayList<SmartLifecycle>();
         if (ObjectMapping.HAS_SPRING_KAFKA) {
             beans(KafkaListenerEndpointRegistry.class).forEach(each -> consumers.addAll(each.getListenerContainers()));
@@ -171,21 +230,11 @@ final class SpringApplication implements Application, SmartLifecycle {
         if (context.containsLocalBean(BINDINGS_BEAN)) {
             consumers.add(context.getBean(BINDINGS_BEAN, SmartLifecycle.class));
         }
-        return consumers.stream().distinct();
+        return consumers.stream().distinct().filter(SmartLifecycle::isRunning).toList();
     }
 
     private <T> Collection<T> beans(Class<T> type) {
         return context.getBeansOfType(type, false, false).values();
-    }
-
-    /** Returns null if the consumer joins no group, or does not tell which. */
-    private static String groupOf(Object consumer) {
-        if (ObjectMapping.HAS_SPRING_KAFKA && consumer instanceof MessageListenerContainer container) {
-            return container.getContainerProperties().getTopicPartitions() == null ? container.getGroupId() : null;
-        }
-        return HAS_STREAMS && consumer instanceof StreamsBuilderFactoryBean streams
-                ? Objects.toString(streams.getStreamsConfiguration().get("application.id"), null)
-                : null;
     }
 
     /** A class of its own, so that Kafka Streams is loaded only if it exists. */

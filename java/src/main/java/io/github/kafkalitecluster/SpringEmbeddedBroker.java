@@ -63,6 +63,10 @@ final class SpringEmbeddedBroker implements InvocationHandler {
 
     /** @param arguments the consumer, then optionally whether to seek to the end, then optionally the topics */
     private Void consume(Object[] arguments) {
+        if (shared.cluster.services.isExplored()) {
+            throw new IllegalStateException("@Explore would take the test's consumer for a part of the service."
+                    + " Read with Cluster.records() instead.");
+        }
         var consumer = (Consumer<?, ?>) arguments[0];
         Object last = arguments[arguments.length - 1];
         consumer.subscribe(

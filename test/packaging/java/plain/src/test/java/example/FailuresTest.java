@@ -116,6 +116,7 @@ class FailuresTest {
         Events repeat = run(selectUniqueId(events.failed().list().get(0).getTestDescriptor().getUniqueId()));
 
         assertContains(onlyFailureOf(events), "expected: <[a]> but was: <[a, a]>", "KAFKA_FAULT='redelivery:payments-0@0'");
+        assertContains(events.failed().list().get(0).getTestDescriptor().getDisplayName(), "verdict");
         assertContains(onlyFailureOf(repeat), "Run the whole method");
     }
 
