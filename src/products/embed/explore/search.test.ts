@@ -65,6 +65,14 @@ function search(
 
 const notTried = (fault: string, reason: string) => expect.arrayContaining([{ fault, reason: expect.stringContaining(reason) }]);
 
+test('if a test does not wait with the cluster, its produce calls wait, so that it sees the result of each fault', () => {
+  const result = search((fault, { waitsInProduce }) =>
+    waitsInProduce ? fault === 'duplicate:orders#1' && { failure } : { hasWaited: false },
+  );
+
+  expect(result.faults).toEqual(['duplicate:orders#1']);
+});
+
 test('the search injects each fault that is relevant to the test, and each fault has a name that can be parsed', () => {
   const survived = [
     'restart:orders#1',

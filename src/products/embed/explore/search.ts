@@ -38,10 +38,13 @@ export class Search {
   /** @throws ExploreError, OptionError */
   *trials(): Trials<Exploration> {
     const { repeatAdvice } = this.#wording;
-    const first = yield* this.#runWithoutFaults(undefined, 'fails without faults, so nothing was explored.');
+    const { seen: first } = yield* this.#runWithoutFaults(undefined, 'fails without faults, so nothing was explored.');
     // Run the test a second time without faults, to check that it is repeatable. Otherwise, it would fail in every later run, and the
     // faults would be blamed.
-    const second = yield* this.#runWithoutFaults(first, `passes once, but fails when it runs again without faults. ${repeatAdvice}`);
+    const { seen: second, hasWaited } = yield* this.#runWithoutFaults(
+      first,
+      `passes once, but fails when it runs again without faults. ${repeatAdvice}`,
+    );
     const baseline = { ...second, startMs: Math.max(first.startMs, second.startMs), workMs: Math.max(first.workMs, second.workMs) };
     const plan = this.#planner.plan(baseline);
     const { survived, notTried } = this.#tally;
@@ -53,7 +56,7 @@ export class Search {
       const hasKindFailed = this.#bugs.some(({ faults }) => faults.some(({ kind }) => kind === fault.kind));
       const outcome = hasKindFailed
         ? { notTried: 'fix the bug of their kind first' }
-        : yield* this.#try({ fault, baseline, isExactlyOnce: this.#isExactlyOnce });
+        : yield* this.#try({ fault, baseline, isExactlyOnce: this.#isExactlyOnce, waitsInProduce: !hasWaited });
       this.#suspect = undefined;
       if (outcome === 'survived') survived.push(name);
       else if (outcome !== 'failed') notTried.push({ fault: name, reason: outcome.notTried });
@@ -81,7 +84,7 @@ export class Search {
       if (this.#addToKnownBug(trial, quick)) return 'failed';
       this.#suspect = bugOf(trial, quick);
     }
-    const patient = { ...trial, waitsInProduce: !quick.hasWaited };
+    const patient = { ...trial, waitsInProduce: trial.waitsInProduce || !quick.hasWaited };
     const full = yield* this.#run(patient);
     const outcome = judge(trial, full);
     if (outcome === 'failed') return yield* this.#confirm(patient, full);
@@ -110,9 +113,9 @@ export class Search {
     throw this.#errorOf([...this.#bugs, bugOf(trial, result)], 'The remaining faults were not tried.');
   }
 
-  *#runWithoutFaults(baseline: Observation | undefined, problem: string): Trials<Observation> {
+  *#runWithoutFaults(baseline: Observation | undefined, problem: string): Trials<RunResult> {
     const result = yield { baseline, isExactlyOnce: this.#isExactlyOnce };
-    if (result.failure === undefined) return result.seen;
+    if (result.failure === undefined) return result;
     const heading = `The ${this.#wording.subject} ${result.failure.type === 'stuck' ? 'cannot be explored.' : problem}`;
     throw new ExploreError([heading, describeFailure(result), ...describeErrors(result)].join('\n'), [], result.failure.error);
   }
