@@ -130,7 +130,9 @@ export function toProduceRecord({
   headers: [string, unknown][];
 }): ProduceRecord {
   const decode = (data: unknown) =>
-    Object.keys(Object(data)).join() === 'base64' ? Buffer.from((data as { base64: string }).base64, 'base64') : data;
+    typeof data === 'object' && Object.keys(data ?? {}).join() === 'base64'
+      ? Buffer.from((data as { base64: string }).base64, 'base64')
+      : data;
   return {
     ...rest,
     key: decode(key),

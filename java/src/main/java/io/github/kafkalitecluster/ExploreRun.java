@@ -145,13 +145,15 @@ final class ExploreRun
     }
 
     /** Returns the error of the test, or null. */
-    private static Throwable runTest(Invocation<Void> test) {
+    private Throwable runTest(Invocation<Void> test) {
         try {
             test.proceed();
             return null;
-        } catch (TestAbortedException skip) {
-            throw skip;
         } catch (Throwable error) {
+            // Only the first run can skip the test. Later, that would drop the bugs so far.
+            if (number == 1 && error instanceof TestAbortedException skip) {
+                throw skip;
+            }
             return error;
         }
     }

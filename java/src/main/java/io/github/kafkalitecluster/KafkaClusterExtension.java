@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
@@ -76,6 +77,9 @@ final class KafkaClusterExtension
         Application application = applicationOf(context);
         if (application == null && Stream.of(settings.topics()).anyMatch(SharedCluster::hasPlaceholder)) {
             throw new ExtensionConfigurationException("@KafkaCluster: only a Spring test can have ${...} in topics.");
+        }
+        if (isExplored(context) && AnnotationSupport.isAnnotated(context.getTestMethod(), Test.class)) {
+            throw new ExtensionConfigurationException("@Explore takes the place of @Test. Remove @Test.");
         }
         shared.beginTest(settings, application, isExplored(context));
     }

@@ -63,7 +63,8 @@ final class SharedCluster {
 
     /** Starts the cluster if necessary, and resets it unless it is clean. */
     synchronized void prepare(KafkaCluster settings) {
-        if (!cluster.isOpen()) {
+        // After a crash, a new process would get another port, which the applications do not know. Calls then fail.
+        if (!cluster.isOpen() && (applications.isEmpty() || fixedPort != null)) {
             closeOthersOnSamePort();
             cluster.open();
             cleanFor = null;
@@ -144,12 +145,12 @@ final class SharedCluster {
     synchronized void endClass(KafkaCluster settings) {
         endTest();
         classTopics = null;
-        applications.removeIf(Application::isClosed);
         applications.forEach(Application::leave);
         if (cluster.isOpen() && !applications.isEmpty()) {
             reset(settings);
             cleanFor = null;
         }
+        applications.removeIf(Application::isClosed);
     }
 
     private void reset(KafkaCluster settings) {

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.apache.kafka.streams.KafkaStreams;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -35,7 +36,11 @@ final class SpringApplication implements Application, SmartLifecycle {
     private final ConfigurableApplicationContext context;
     private final Cluster cluster;
     private final Set<SmartLifecycle> suspended = new LinkedHashSet<>();
-    private final List<Runnable> stateDeletions = new ArrayList<>();
+    /** Each deletes the state of one instance of Kafka Streams and returns true, unless that instance still runs. */
+    private final List<BooleanSupplier> stateDeletions = new ArrayList<>();
+    /** The consumers that were to run when the current run of an explored test began. */
+    private List<SmartLifecycle> beforeRun;
+
     private JsonObject topics;
     private boolean lacksTopics;
     private boolean hasInstance;
@@ -57,9 +62,7 @@ final class SpringApplication implements Application, SmartLifecycle {
             return false;
         }
         List<SmartLifecycle> running = runningConsumers();
-        if (HAS_STREAMS) {
-            stateDeletions.addAll(Streams.stateDeletions(running));
-        }
+        noteState();
         stop(running);
         if (ObjectMapping.HAS_SPRING_KAFKA) {
             beans(ProducerFactory.class).forEach(ProducerFactory::reset);
@@ -85,6 +88,7 @@ final class SpringApplication implements Application, SmartLifecycle {
             cluster.services.tellExplorer("addDatabase");
         }
         List<SmartLifecycle> started = List.copyOf(suspended);
+        beforeRun = beforeRun == null ? started : beforeRun;
         resume();
         hasInstance = true;
         return () -> stopInstance(started);
@@ -99,12 +103,13 @@ final class SpringApplication implements Application, SmartLifecycle {
 
     @Override
     public synchronized void discardState() {
-        stateDeletions.forEach(Runnable::run);
-        stateDeletions.clear();
+        stateDeletions.removeIf(BooleanSupplier::getAsBoolean);
     }
 
     @Override
     public void waitUntilReady() {
+        // Note the state now, because Spring may close the context before this class can suspend it.
+        noteState();
         for (SmartLifecycle consumer : runningConsumers()) {
             try {
                 if (HAS_STREAMS && consumer instanceof StreamsBuilderFactoryBean streams) {
@@ -146,6 +151,11 @@ final class SpringApplication implements Application, SmartLifecycle {
 
     @Override
     public synchronized void finishWork() {
+        if (beforeRun != null) {
+            // Do not start a listener again that only the explored test has started.
+            suspended.retainAll(beforeRun);
+            beforeRun = null;
+        }
         if (ObjectMapping.HAS_SPRING_KAFKA) {
             stop(runningConsumers().stream().filter(this::isBusyListener).toList());
         }
@@ -169,7 +179,7 @@ final class SpringApplication implements Application, SmartLifecycle {
 
     @Override
     public synchronized void restoreTopics() {
-        if (lacksTopics) {
+        if (lacksTopics && cluster.isOpen()) {
             cluster.call("restoreTopics", "topics", topics);
             lacksTopics = false;
         }
@@ -201,6 +211,12 @@ final class SpringApplication implements Application, SmartLifecycle {
     @Override
     public int getPhase() {
         return Integer.MIN_VALUE;
+    }
+
+    private synchronized void noteState() {
+        if (HAS_STREAMS) {
+            stateDeletions.addAll(Streams.stateDeletions(runningConsumers()));
+        }
     }
 
     /** Stops all at once, because each consumer waits for its poll to return. */
@@ -239,15 +255,23 @@ final class SpringApplication implements Application, SmartLifecycle {
 
     /** A class of its own, so that Kafka Streams is loaded only if it exists. */
     private static final class Streams {
-        static List<Runnable> stateDeletions(List<SmartLifecycle> consumers) {
-            var deletions = new ArrayList<Runnable>();
+        static List<BooleanSupplier> stateDeletions(List<SmartLifecycle> consumers) {
+            var deletions = new ArrayList<BooleanSupplier>();
             for (SmartLifecycle consumer : consumers) {
                 if (consumer instanceof StreamsBuilderFactoryBean factory && factory.getKafkaStreams() != null) {
                     KafkaStreams streams = factory.getKafkaStreams();
-                    deletions.add(streams::cleanUp);
+                    deletions.add(() -> cleanUp(streams));
                 }
             }
             return deletions;
+        }
+
+        private static boolean cleanUp(KafkaStreams streams) {
+            boolean hasStopped = streams.state().hasCompletedShutdown();
+            if (hasStopped) {
+                streams.cleanUp();
+            }
+            return hasStopped;
         }
     }
 }

@@ -65,7 +65,7 @@ final class SpringCustomizerFactory implements ContextCustomizerFactory {
             var beans = context.getBeanFactory();
             beans.registerSingleton("kafkaLiteCluster", cluster);
             beans.registerSingleton(APPLICATION_BEAN, application);
-            if (ObjectMapping.exists("org.springframework.kafka.test.EmbeddedKafkaBrokerFactory")) {
+            if (ObjectMapping.exists("org.springframework.kafka.test.EmbeddedKafkaKraftBroker")) {
                 beans.registerSingleton("embeddedKafka", SpringEmbeddedBroker.create(shared, settings.partitions()));
             }
             if (isExplored) {
