@@ -72,6 +72,8 @@ export class JavaProject implements Disposable {
 
   useSpringBoot(version: string): void {
     this.replace('pom.xml', versionOf('spring-boot-starter-parent'), version);
+    // Turn off the profile with the dependencies that only Spring Boot 4 has.
+    if (version.startsWith('3.')) this.write('.mvn/maven.config', '-Dboot3');
   }
 
   async run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Omit<Build, 'classes'>> {

@@ -3,17 +3,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { buildTimeoutMs, expectPassed, JavaProject } from './project.ts';
 
-test.for([
-  { springBoot: '4.1.0', args: [] },
-  { springBoot: '3.5.16', args: ['-Dboot3'] },
-])('with Spring Boot $springBoot, @Explore names the planted bugs, and passes the correct services', { timeout: buildTimeoutMs }, async ({
-  springBoot,
-  args,
-}) => {
+test.for(['4.1.0', '3.5.16'])('with Spring Boot %s, @Explore names the planted bugs, and passes the correct services', {
+  timeout: buildTimeoutMs,
+}, async (springBoot) => {
   using project = new JavaProject(join(import.meta.dirname, 'services'));
   project.useSpringBoot(springBoot);
 
-  const build = await project.test('Maven', args);
+  const build = await project.test('Maven');
 
   expectPassed(build);
   expect(build.output.match(/^services: \S+ in total/gm)).toHaveLength(7);
