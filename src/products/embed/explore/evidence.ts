@@ -66,7 +66,7 @@ export function isDeadLetterTopic(name: string): boolean {
 export const diagnoses = {
   repeat:
     'Kafka can deliver a record twice. Store an id with each result. For a known id, change nothing, but write the same output again.',
-  loss: 'The input was committed, but its output was never written. Commit an offset only after its writes have succeeded; many clients commit automatically before that. With an outbox, keep each row until its write has succeeded.',
+  loss: 'The input was committed, but its output was never written. Wait for each write, and commit an offset only after its writes have succeeded. Many clients commit automatically before that. With an outbox, keep each row until its write has succeeded.',
   lossAfterRepeat:
     'Records were delivered again, but the missing output was not written then. A service that recognizes a repeat must still write its output, or keep it in an outbox.',
   lossWithoutInput:

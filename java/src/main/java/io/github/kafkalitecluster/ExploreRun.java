@@ -94,6 +94,7 @@ final class ExploreRun
         state = State.RUNNING;
         cluster.services = new Services(cluster);
         cluster.services.markTestThread();
+        System.out.println(context.getRequiredTestMethod().getName() + " " + getDisplayName(number));
         // Hide the logs of later runs, because each restart of a client prints hundreds of lines.
         output = new CapturedOutput(number == 1 || !options.fault().isEmpty() || System.getenv("KAFKA_FAULT") != null);
         Application application = KafkaClusterExtension.applicationOf(context);

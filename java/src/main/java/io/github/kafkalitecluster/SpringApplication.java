@@ -82,7 +82,8 @@ final class SpringApplication implements Application, SmartLifecycle {
     @Override
     public synchronized AutoCloseable startInstance() {
         if (hasInstance) {
-            throw new IllegalStateException("a Spring context can run its listeners only once");
+            throw new IllegalStateException(
+                    "a context runs its listeners only once. Start the whole service with Cluster.start()");
         }
         if (context.getBeanNamesForType(DataSource.class).length > 0) {
             cluster.services.tellExplorer("addDatabase");
