@@ -31,13 +31,21 @@ interface CompiledCode {
   readonly brokers: number;
 }
 
+interface CompiledFile {
+  readonly path: string;
+  readonly script: vm.Script;
+  /** The size of the cluster that the cached code was written for; -1 if there is none. */
+  readonly brokers: number;
+  /** Identifies V8's flags at the time when the file was loaded. */
+  readonly tag: number;
+}
+
 // In another program's bundle, import.meta.url is missing, or names that bundle.
 if (import.meta.url === undefined) throw new Error(cannotBeBundled);
 const directory = fileURLToPath(new URL('../program', import.meta.url));
 const nodeRequire = createRequire(import.meta.url);
 const modules = new Map<string, LoadedModule>();
-/** The compiled files. `brokers` is the size of the cluster that the cached code was written for; -1 if there is none. */
-const compiled: { readonly path: string; readonly script: vm.Script; readonly brokers: number }[] = [];
+const compiled: CompiledFile[] = [];
 /** Jest runs each test file in its own context. The scripts below would run in the main context, so let Jest load them. */
 const isMainContext = vm.runInThisContext('globalThis') === globalThis;
 let cacheDirectory: string | undefined;
@@ -67,7 +75,8 @@ function compile(file: string, path: string): vm.Script {
   });
   if (cachePath !== undefined) {
     if (compiled.length === 0) saveLater();
-    compiled.push({ path: cachePath, script, brokers: script.cachedDataRejected === true ? -1 : (cached?.brokers ?? -1) });
+    const brokers = script.cachedDataRejected === true ? -1 : (cached?.brokers ?? -1);
+    compiled.push({ path: cachePath, script, brokers, tag: cachedDataVersionTag() });
   }
   return script;
 }
@@ -96,7 +105,7 @@ function saveLater(): void {
   };
   subscribe(brokerRunning, startTimer);
   process.once('exit', () => {
-    for (const { path, script, brokers } of compiled) if (brokers === -1) save(path, script, 0);
+    for (const file of compiled) if (file.brokers === -1) save(file, 0);
   });
 }
 
@@ -104,11 +113,13 @@ function saveLater(): void {
 function saveNext(brokers: number): void {
   const next = compiled.shift();
   if (next === undefined) return;
-  if (next.brokers < brokers) save(next.path, next.script, brokers);
+  if (next.brokers < brokers) save(next, brokers);
   setImmediate(saveNext, brokers);
 }
 
-function save(path: string, script: vm.Script, brokers: number): void {
+function save({ path, script, tag }: CompiledFile, brokers: number): void {
+  // V8 marks the code with its current flags, and the next start would reject code with other flags than its own.
+  if (tag !== cachedDataVersionTag()) return;
   const temporaryPath = `${path}.${process.pid}`;
   try {
     const code = script.createCachedData();

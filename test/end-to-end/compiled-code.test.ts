@@ -33,6 +33,23 @@ test('the program uses the compiled code of an earlier run, and replaces damaged
   expect(intact.map((path) => statSync(path).mtimeMs)).toEqual(writtenAt);
 });
 
+test('a cluster uses the compiled code of an earlier one, although brokers change the flags of V8', async () => {
+  const runCluster = () =>
+    runSuccessfully(process.execPath, [program, 'up', '--memory', '--', process.execPath, '-v'], {
+      env: { TMPDIR: directory, TEMP: directory },
+    });
+  // Each file begins with a checksum, and the size of the cluster. A file is also replaced once if that size grows.
+  const describe = (path: string) => `${readFileSync(path).readUInt32LE(4)} ${statSync(path).mtimeMs}`;
+  await runCluster();
+  const files = compiledFiles().filter((path) => basename(dirname(path)).startsWith('up-'));
+  const before = files.map(describe);
+
+  await runCluster();
+
+  expect(files.some((path) => basename(path).startsWith('broker-'))).toBe(true);
+  expect(files.filter((path, index) => describe(path) !== before[index] && describe(path)[0] === before[index]![0])).toEqual([]);
+}, 60_000);
+
 test('the program deletes compiled code that it could not save completely', async () => {
   await printVersion();
   const [path] = compiledFiles();
