@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
@@ -238,15 +238,26 @@ test('`up` with an unknown host in --listen reports the host, not the port', asy
 });
 
 /** Kills all brokers that an `up` command has started, with SIGKILL. */
-function killBrokers(program: Program): void {
-  const children = execFileSync('ps', ['-o', 'pid=', '--ppid', String(program.process.pid)], { encoding: 'utf8' });
-  for (const pid of children.trim().split(/\s+/)) process.kill(Number(pid), 'SIGKILL');
+function childrenOf(program: Program): number[] {
+  const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', String(program.process.pid)], { encoding: 'utf8' });
+  return (stdout.match(/\d+/g) ?? []).map(Number);
 }
 
-test('a broker of `up` can be stopped, paused and isolated over HTTP, and works again afterwards', async () => {
+function killBrokers(program: Program): void {
+  for (const pid of childrenOf(program)) process.kill(pid, 'SIGKILL');
+}
+
+test.each([
+  { flag: '--memory', children: 0 },
+  { flag: '--data=data', children: 3 },
+])('`up $flag` has $children child processes, and each broker can be stopped, paused and isolated over HTTP', async ({
+  flag,
+  children,
+}) => {
   const [port] = (await freePorts(3)) as [number];
-  const program = up(newDirectory(), port, '--memory');
+  const program = up(newDirectory(), port, flag);
   await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
+  expect(childrenOf(program)).toHaveLength(children);
   const change = async (broker: number, faults: object) =>
     expect((await http('PUT', `http://localhost:${port + 2}/v1/faults/${broker}`, JSON.stringify(faults))).status).toBe(200);
   /** Whether broker 2 responds within half a second. */
@@ -270,6 +281,7 @@ test('a broker of `up` can be stopped, paused and isolated over HTTP, and works 
 
   await change(1, { state: 'paused' });
   expect(await stopped(program), program.output + program.errors).toBe(0);
+  expect(program.errors).not.toMatch(/crashed|did not stop/);
 }, 120_000);
 
 const counts = [1, 2, 3, 4];

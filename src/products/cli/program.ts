@@ -1,15 +1,12 @@
 import { CommanderError } from 'commander';
-import { DiskError, programVersion } from '#platform';
-import { isError, UserError } from '#util';
+import { programVersion } from '#platform';
 import { addAccessCommands } from './access/commands.ts';
 import { addBackupCommands } from './backup/backup-command.ts';
 import { addRestoreCommand } from './backup/restore-command.ts';
 import { addBrokerCommand } from './broker/command.ts';
-import { exitCodeOf } from './cli-error.ts';
 import { addClusterCommands } from './cluster/commands.ts';
 import { addCompletionCommand } from './completion/command.ts';
 import { addConfigCommands } from './config/commands.ts';
-import { withDiskAdvice } from './disk-advice.ts';
 import { addDoctorCommand } from './doctor/command.ts';
 import { type ExitCode, exitCodes } from './exit-codes.ts';
 import { addExploreCommand } from './explore/command.ts';
@@ -22,9 +19,10 @@ import { addJoinTokenCommand } from './join-token/command.ts';
 import { suggestCorrection, translateKafkaOptions } from './kafka-tool-options.ts';
 import { forgetInvocation, rememberInvocation } from './own-command.ts';
 import { Command, translateHelp } from './parser.ts';
-import { printExplanation, printNotice, printNotices } from './print.ts';
+import { printExplanation, printNotices } from './print.ts';
 import { addQuorumCommands } from './quorum/commands.ts';
 import { addRecordCommands } from './records/commands.ts';
+import { reportError } from './report-error.ts';
 import { addSchemaCommands } from './schema/commands.ts';
 import { StandardOutput } from './standard-output.ts';
 import { addTestClusterCommand } from './test-cluster/command.ts';
@@ -62,19 +60,7 @@ async function executeCommand(args: readonly string[], output: StandardOutput): 
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
-    if (error instanceof UserError) {
-      printNotice(`error: ${error.message}`);
-      if (error.help !== undefined) printNotices(`${error.help}\n`);
-      return exitCodeOf(error);
-    }
-    if (output.hasFailedWith(error)) return exitCodes.ok;
-    if (error instanceof DiskError) {
-      const isDenied = ['EACCES', 'EPERM', 'EROFS'].includes(error.code);
-      printNotice(`error: ${withDiskAdvice(error)}`);
-      return isDenied ? exitCodes.usage : exitCodes.failed;
-    }
-    printNotices(`${isError(error) ? error.stack : String(error)}\n`);
-    return exitCodes.failed;
+    return output.hasFailedWith(error) ? exitCodes.ok : reportError(error);
   }
 }
 

@@ -1,16 +1,13 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
 import { Backoff, type Clock, type Timer } from '#platform';
+import type { BrokerCommand, BrokerProcess, StartProcess } from './broker-process.ts';
 import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
-import { ownCommand } from './own-command.ts';
 
 const restartDelays = { initialMs: 500, maxMs: 15_000 };
 /** A broker that crashes after running for at least 60 s is restarted with the minimum delay. */
 const stableAfterMs = 60_000;
 /** Maximum time for the clean shutdown of a broker. A broker that takes longer is killed. */
 const stopTimeoutMs = 10_000;
-/** Windows cannot pause processes. There, a paused broker only loses its network connection, which looks the same to clients. */
-const canPauseProcesses = process.platform !== 'win32';
 /** Delay before a broker is paused, so that it can first respond to the request that pauses it. */
 const pauseDelayMs = 100;
 
@@ -20,17 +17,13 @@ const exitCodes = { failed: 1, usage: 2 } as const;
 const stillStarting = 'still starting';
 
 /** A broker to be started by `up`. */
-export interface PlannedBroker {
+export interface PlannedBroker extends BrokerCommand {
   id: number;
   port: number;
   /** The broker's data directory; undefined if all data is in memory. */
   directory: string | undefined;
   /** True if the broker has data from an earlier run, so that it already belongs to a cluster. */
   hasData: boolean;
-  /** Additional environment variables of the broker process. */
-  environment?: Readonly<Record<string, string>>;
-  /** The arguments of the `broker` command. */
-  args: readonly string[];
 }
 
 export interface SupervisorEvents {
@@ -42,7 +35,7 @@ export interface SupervisorEvents {
   readonly controls: ClusterControls;
 }
 
-/** Runs a broker as a child process and restarts it after a crash. */
+/** Runs a broker in a process of its own and restarts it after a crash. */
 export class SupervisedBroker {
   readonly plan: PlannedBroker;
   /** True once the broker responds to its peers, even if it is not ready yet. */
@@ -53,7 +46,8 @@ export class SupervisedBroker {
   hasFailedToStop = false;
   readonly #clock: Clock;
   readonly #events: SupervisorEvents;
-  #child: ChildProcess | undefined;
+  readonly #startProcess: StartProcess;
+  #process: BrokerProcess | undefined;
   #faults: BrokerFaults = { state: 'running', delayMs: 0, isIsolated: false };
   #restart: Timer | undefined;
   #killTimer: Timer | undefined;
@@ -65,14 +59,11 @@ export class SupervisedBroker {
   #isClosed = false;
   #stopping: PromiseWithResolvers<void> | undefined;
 
-  constructor(plan: PlannedBroker, clock: Clock, events: SupervisorEvents) {
+  constructor(plan: PlannedBroker, startProcess: StartProcess, clock: Clock, events: SupervisorEvents) {
     this.plan = plan;
+    this.#startProcess = startProcess;
     this.#clock = clock;
     this.#events = events;
-  }
-
-  get pid(): number | undefined {
-    return this.#child?.pid;
   }
 
   /** The reason why the broker cannot serve requests yet; undefined when it is ready. */
@@ -86,27 +77,13 @@ export class SupervisedBroker {
 
   start(): void {
     this.#startedAt = this.#clock.monotonic();
-    // Redirect the broker's stdout to the stderr of `up`, because the stdout of `up` must contain only the ready message.
-    const [command, ...args] = ownCommand();
-    const child = spawn(command, [...args, ...this.plan.args], {
-      stdio: ['ignore', 2, 2, 'ipc'],
-      // Hide the console window. A detached `up` has no console, so Windows would open a new console for each broker.
-      windowsHide: true,
-      env: { ...process.env, ...this.plan.environment },
-    });
-    this.#child = child;
-    child.on('message', (message: MessageToSupervisor) => void this.#handleMessage(message));
-    let hasExited = false;
-    const onExit = (code: number | null, signal: NodeJS.Signals | null) => {
-      if (hasExited) return;
-      hasExited = true;
-      this.#child = undefined;
-      this.#problem = stillStarting;
-      this.#handleExit(code, signal);
-    };
-    child.on('exit', onExit);
-    child.on('error', () => {
-      if (child.pid === undefined) onExit(exitCodes.failed, null);
+    this.#process = this.#startProcess(this.plan, {
+      onMessage: (message) => void this.#handleMessage(message),
+      onExit: (code, signal) => {
+        this.#process = undefined;
+        this.#problem = stillStarting;
+        this.#handleExit(code, signal);
+      },
     });
   }
 
@@ -123,7 +100,7 @@ export class SupervisedBroker {
     if (state === previous) return;
     if (state === 'stopped') void this.#stop();
     else if (state === 'paused') this.#clock.after(pauseDelayMs, () => this.#pause());
-    else if (previous === 'paused') this.#continue();
+    else if (previous === 'paused') this.#process?.resume();
     // If the broker is still stopping, it is started when its process has exited.
     else if (this.#stopping === undefined) this.start();
   }
@@ -138,18 +115,18 @@ export class SupervisedBroker {
   kill(): void {
     this.#isClosed = true;
     this.#restart?.cancel();
-    this.#child?.kill('SIGKILL');
+    this.#process?.kill();
   }
 
   #stop(): Promise<void> {
     this.#restart?.cancel();
-    if (this.#child === undefined) return Promise.resolve();
+    if (this.#process === undefined) return Promise.resolve();
     if (this.#stopping !== undefined) return this.#stopping.promise;
     this.#stopping = Promise.withResolvers();
     this.#killAfter(stopTimeoutMs);
     this.#send({ type: 'stop' });
     // Resume the process first, because a paused process would not read the message.
-    this.#continue();
+    this.#process.resume();
     return this.#stopping.promise;
   }
 
@@ -157,16 +134,12 @@ export class SupervisedBroker {
     this.#killTimer?.cancel();
     this.#killTimer = this.#clock.after(timeoutMs, () => {
       this.#events.note(`Broker ${this.plan.id} did not stop within ${timeoutMs / 1000} s. Killing it.`);
-      this.#child?.kill('SIGKILL');
+      this.#process?.kill();
     });
   }
 
   #pause(): void {
-    if (canPauseProcesses && this.#faults.state === 'paused') this.#child?.kill('SIGSTOP');
-  }
-
-  #continue(): void {
-    if (canPauseProcesses) this.#child?.kill('SIGCONT');
+    if (this.#faults.state === 'paused') this.#process?.pause();
   }
 
   async #handleMessage(message: MessageToSupervisor): Promise<void> {
@@ -196,12 +169,11 @@ export class SupervisedBroker {
   /** Sends the current network faults to the broker. A broker that has just started has none until it gets this message. */
   #sendNetworkFaults(): void {
     const { state, delayMs, isIsolated } = this.#faults;
-    this.#send({ type: 'network', delayMs, isIsolated: isIsolated || (state === 'paused' && !canPauseProcesses) });
+    this.#send({ type: 'network', delayMs, isIsolated: isIsolated || (state === 'paused' && !this.#process?.pausesNetwork) });
   }
 
   #send(message: MessageToBroker): void {
-    // Ignore errors, because the broker may be exiting.
-    if (this.#child?.connected) this.#child.send(message, () => {});
+    this.#process?.send(message);
   }
 
   #handleExit(code: number | null, signal: NodeJS.Signals | null): void {
@@ -233,6 +205,7 @@ export class SupervisedBroker {
 /** Creates the brokers of `up`. Users can stop, pause, slow down and isolate each broker over HTTP. */
 export function superviseBrokers(
   plans: readonly PlannedBroker[],
+  startProcess: StartProcess,
   clock: Clock,
   events: Omit<SupervisorEvents, 'controls'>,
 ): SupervisedBroker[] {
@@ -240,6 +213,6 @@ export function superviseBrokers(
     list: async () => new Map(brokers.map(({ plan, faults }) => [plan.id, faults])),
     change: async (id: number, changes: Partial<BrokerFaults>) => brokers.find(({ plan }) => plan.id === id)?.change(changes),
   };
-  const brokers = plans.map((plan) => new SupervisedBroker(plan, clock, { ...events, controls }));
+  const brokers = plans.map((plan) => new SupervisedBroker(plan, startProcess, clock, { ...events, controls }));
   return brokers;
 }

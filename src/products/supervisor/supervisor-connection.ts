@@ -1,7 +1,7 @@
 import type { Broker } from '#broker';
 import type { BrokerFaults, ClusterControls } from '#http/cluster-controls.ts';
 import { type Platform, ProcessNetwork, sleep } from '#platform';
-import type { MessageToBroker, MessageToSupervisor } from './messages.ts';
+import type { SupervisorChannel } from './broker-process.ts';
 
 /** How often a broker that has just started checks whether it is ready. */
 const readinessIntervalMs = 5;
@@ -19,20 +19,17 @@ export class SupervisorConnection implements ClusterControls {
   /** True while `up` prints why this broker is not ready. */
   reportsStart = true;
   readonly #clock: Platform['clock'];
+  readonly #channel: SupervisorChannel;
   readonly #waiting = new Map<number, (brokers: ReadonlyMap<number, BrokerFaults>) => void>();
   #lastRequest = 0;
 
-  constructor(platform: Pick<Platform, 'clock' | 'network'>) {
+  constructor(platform: Pick<Platform, 'clock' | 'network'>, channel: SupervisorChannel) {
+    this.#channel = channel;
     this.#clock = platform.clock;
     this.network = new ProcessNetwork(platform);
     const stop = Promise.withResolvers<void>();
     this.stopRequested = stop.promise;
-    // Check whether `up` has already disconnected. Node buffers messages until the first listener is added, but does not buffer the
-    // disconnect event.
-    if (process.connected === false) stop.resolve();
-    process.on('disconnect', stop.resolve);
-    process.on('SIGHUP', () => this.#send({ type: 'hangup' }));
-    process.on('message', (message: MessageToBroker) => {
+    channel.listen((message) => {
       if (message.type === 'stop') return stop.resolve();
       if (message.type === 'restarted') {
         this.reportsStart = false;
@@ -50,12 +47,12 @@ export class SupervisorConnection implements ClusterControls {
 
   /** Tells `up` that the broker listens on its port. */
   notifyListening(): void {
-    this.#send({ type: 'listening' });
+    this.#channel.send({ type: 'listening' });
   }
 
   /** Asks `up` to wait `delayMs` longer for the shutdown of this broker before it kills the broker. */
   extendStop(delayMs: number): void {
-    this.#send({ type: 'stopping', delayMs });
+    this.#channel.send({ type: 'stopping', delayMs });
   }
 
   /** Reports to `up` why the broker is not ready yet, and then that the broker is ready. This is faster than if `up` asked over HTTP. */
@@ -64,10 +61,10 @@ export class SupervisorConnection implements ClusterControls {
     for (;;) {
       const { ready, why } = status.readiness();
       this.reportsStart &&= !ready;
-      if (ready) return this.#send({ type: 'readiness' });
+      if (ready) return this.#channel.send({ type: 'readiness' });
       const { isRetired } = status;
       const message = { type: 'readiness', problem: why, isRetired } as const;
-      if (JSON.stringify(message) !== reported) this.#send(message);
+      if (JSON.stringify(message) !== reported) this.#channel.send(message);
       reported = JSON.stringify(message);
       await sleep(this.#clock, isRetired ? retiredIntervalMs : readinessIntervalMs);
     }
@@ -85,12 +82,7 @@ export class SupervisorConnection implements ClusterControls {
     const request = ++this.#lastRequest;
     return new Promise((resolve) => {
       this.#waiting.set(request, resolve);
-      this.#send({ type: 'faults', request, ...(change !== undefined && { change }) });
+      this.#channel.send({ type: 'faults', request, ...(change !== undefined && { change }) });
     });
-  }
-
-  #send(message: MessageToSupervisor): void {
-    // Ignore errors, because `up` may have exited.
-    process.send?.(message, () => {});
   }
 }

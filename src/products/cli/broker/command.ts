@@ -1,6 +1,16 @@
 import { exitCodesHelp } from '../exit-codes.ts';
-import type { Command } from '../parser.ts';
+import { Command } from '../parser.ts';
 import { addBrokerOptions } from './flags.ts';
+import type { BrokerFlags } from './options.ts';
+
+/** Parses the arguments with which `up` starts a broker, without running the command. */
+export function parseBrokerFlags(args: readonly string[]): BrokerFlags {
+  const program = new Command(undefined, () => {});
+  addBrokerCommand(program);
+  const broker = program.commands[0]!;
+  broker.parseOptions([...args]);
+  return broker.opts();
+}
 
 /** Adds the `broker` command. */
 export function addBrokerCommand(program: Command): void {

@@ -5,7 +5,7 @@ import type { BrokerCertificateFiles } from '#certificates';
 import { expectBrokers, expectsCluster, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
-import { readConfig } from '#metadata';
+import { type ConfigTexts, readConfig } from '#metadata';
 import { saveSettings } from '#migrate/graduate/saved-settings.ts';
 import {
   background,
@@ -19,6 +19,7 @@ import {
   limitThreadHeaps,
   memoryDisk,
   NetworkError,
+  NodeClock,
   nodePlatform,
   type Platform,
   pinoLogger,
@@ -31,7 +32,7 @@ import {
 import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
-import { containerMemoryPerBroker, quietAuditOutput, SupervisorConnection } from '#supervisor';
+import { connectToParent, containerMemoryPerBroker, quietAuditOutput, SupervisorConnection } from '#supervisor';
 import { isError, type UserError } from '#util';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
@@ -51,6 +52,8 @@ import { createRejectionListener } from './unhandled-errors.ts';
 /** How long to wait for the broker to become ready before "Broker 1 running on :8080" is printed anyway. */
 const readinessTimeoutMs = 1500;
 
+const heapTuningDelayMs = 4_000;
+
 /** The data directory of a broker with --memory, on a virtual disk. */
 const memoryDirectory = '/memory';
 
@@ -66,33 +69,74 @@ export interface RunOptions {
   readonly lateRefusal?: Promise<UserError> | undefined;
 }
 
-/** Runs one broker until it is stopped by a signal, or by the `up` process that started it. */
-export async function runBroker(
+/** The process in which a broker runs. */
+interface BrokerHost {
+  readonly platform: Platform;
+  readonly supervisor: SupervisorConnection | undefined;
+  readonly stopRequested: Promise<void>;
+}
+
+/** Runs one broker as the only work of this process, until it is stopped by a signal, or by the `up` process that started it. */
+export async function runBroker(settings: BrokerSettings, options: RunOptions): Promise<ExitCode> {
+  const platform = nodePlatform({ log: createBrokerLogger(settings) });
+  const supervisor = settings.isSupervised ? new SupervisorConnection(platform, connectToParent()) : undefined;
+  // The broker's timers do not keep the process alive. Without this call, Node could exit in the middle of a shutdown.
+  const releaseProcess = keepProcessAlive();
+  tuneMemory(settings.properties, 1, supervisor && containerMemoryPerBroker(settings.peers.length + 1));
+  const [stop, abort] = [Promise.withResolvers<void>(), Promise.withResolvers<ExitCode>()];
+  const onRejection = createRejectionListener(platform.log, abort.reject);
+  process.on('unhandledRejection', onRejection);
+  const handlers = { onFirstSignal: () => stop.resolve(), onRepeatedSignal: abort.resolve };
+  if (supervisor === undefined) onStopSignals(platform.clock, handlers);
+  else {
+    void supervisor.stopRequested.then(stop.resolve);
+    // Ctrl-C and Ctrl-Break reach all processes of the terminal, but `up` decides when its brokers stop.
+    for (const signal of ['SIGINT', 'SIGBREAK']) process.on(signal, () => {});
+    // On SIGHUP, stop at once instead of waiting for `up` to stop this broker. Windows kills the processes of a closed console within 5 s.
+    onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
+  }
+  const ending = serveBroker(settings, options, { platform, supervisor, stopRequested: stop.promise });
+  return Promise.race([ending, abort.promise]).finally(() => {
+    process.off('unhandledRejection', onRejection);
+    releaseProcess();
+  });
+}
+
+export function createBrokerLogger({ logLevel }: BrokerSettings): Logger {
+  return createLeveledLogger(pinoLogger({ level: 'debug' }), logLevel);
+}
+
+/**
+ * Tunes V8 and the allocator for the brokers of this process.
+ * @param count the number of these brokers
+ * @param containerBytes the part of the container's limit that each has. Default: an equal part of all memory
+ */
+export function tuneMemory(properties: ConfigTexts, count: number, containerBytes = nodePlatform().memoryBytes! / count): void {
+  // Wait until the compiled code of the start has been saved, because that fails after a change of V8's flags.
+  new NodeClock().after(heapTuningDelayMs, limitHeapGrowth);
+  releaseIdleMemory();
+  returnFreeMemory();
+  returnLargeBuffers();
+  const brokerBytes = resolveBrokerMemory(readConfig('broker', properties, 'memory.max.bytes'), containerBytes)!;
+  collectNearLimit(count * brokerBytes);
+  const threadBytes = threadHeapBytesOf(brokerBytes);
+  if (threadBytes !== undefined) limitThreadHeaps(threadBytes);
+}
+
+/** Runs one broker until its host asks it to stop. Changes nothing that belongs to the whole process. */
+export function serveBroker(
   settings: BrokerSettings,
-  { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions = {},
+  { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions,
+  { platform: hostPlatform, supervisor, stopRequested }: BrokerHost,
 ): Promise<ExitCode> {
   // A controller-only node skips the init file, because it serves no clients. Applying the file would mean waiting for brokers, which in
   // turn wait for this controller.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
-  const logger = createLeveledLogger(pinoLogger({ level: 'debug' }), settings.logLevel);
-  const supervisor = settings.isSupervised ? new SupervisorConnection(nodePlatform({ log: logger })) : undefined;
-  const platform = createPlatform(settings, logger, supervisor);
+  const platform = createPlatform(settings, hostPlatform, supervisor);
+  const { log: logger } = platform;
   if (!settings.advertisesLocalAddress && !settings.isSupervised) void warnIfUnknown(settings.advertisedHost);
-  // The broker's timers do not keep the process alive. Without this call, Node could exit in the middle of a shutdown.
-  const releaseProcess = keepProcessAlive();
-  limitHeapGrowth();
-  releaseIdleMemory();
-  returnFreeMemory();
-  returnLargeBuffers();
-  const memoryBytes = resolveBrokerMemory(readConfig('broker', settings.properties, 'memory.max.bytes'), platform.memoryBytes)!;
-  collectNearLimit(memoryBytes);
-  const threadBytes = threadHeapBytesOf(memoryBytes);
-  if (threadBytes !== undefined) limitThreadHeaps(threadBytes);
-  const unhandled = Promise.withResolvers<never>();
-  const onRejection = createRejectionListener(logger, unhandled.reject);
-  process.on('unhandledRejection', onRejection);
-  const ending = new Promise<ExitCode>((resolve, reject) => {
+  return new Promise<ExitCode>((resolve, reject) => {
     const start = () => startBroker(platform, settings, { supervisor, certificates, init, bucket }, handleFatalError);
     const handleFatalError = (error: unknown) => {
       if (!(error instanceof RejoinError)) return reject(asFatalError(error, settings));
@@ -101,8 +145,7 @@ export async function runBroker(
       serve(starting);
     };
     let starting = start();
-    const stopRequested = Promise.withResolvers<void>();
-    stopRequested.promise
+    stopRequested
       .then(async () => stopBroker(await starting, settings, supervisor))
       .then(
         // A clean shutdown on request is a success for service managers, so the exit code is 0.
@@ -110,16 +153,6 @@ export async function runBroker(
         // Report shutdown errors here. The handler of `starting` below reports startup errors.
         (error: unknown) => reject(asCliError(error, settings)),
       );
-    const handlers = { onFirstSignal: () => stopRequested.resolve(), onRepeatedSignal: resolve };
-    if (supervisor === undefined) onStopSignals(platform.clock, handlers);
-    else {
-      void supervisor.stopRequested.then(stopRequested.resolve);
-      // Ctrl-C and Ctrl-Break reach all processes of the terminal, but `up` decides when its brokers stop.
-      for (const signal of ['SIGINT', 'SIGBREAK']) process.on(signal, () => {});
-      // On SIGHUP, stop at once instead of waiting for `up` to stop this broker. Windows kills the processes of a closed console within 5
-      // s.
-      onStopSignals(platform.clock, handlers, ['SIGTERM', 'SIGHUP']);
-    }
     let isAnnounced = false;
     const serve = (run: Promise<Broker>): void =>
       void run.then(
@@ -165,11 +198,7 @@ export async function runBroker(
       );
     serve(starting);
     // Ignore errors here, because `serve` already reports a failed start.
-    if (runsInImage(process.env)) reportToContainer(settings, () => starting, asJson).catch(ignoreError);
-  });
-  return Promise.race([ending, unhandled.promise]).finally(() => {
-    process.off('unhandledRejection', onRejection);
-    releaseProcess();
+    if (runsInImage(process.env)) reportToContainer(settings, hostPlatform, () => starting, asJson).catch(ignoreError);
   });
 }
 
@@ -189,10 +218,9 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
 
 function createPlatform(
   { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress, properties }: BrokerSettings,
-  log: Logger,
+  platform: Platform,
   supervisor: SupervisorConnection | undefined,
 ): Platform {
-  const platform = nodePlatform({ log });
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
   // Under `up`, filter the audit output only if there is no audit log file. If there is a file, the output gets only the lines that are
@@ -201,7 +229,7 @@ function createPlatform(
   return {
     ...platform,
     ...(memoryBytes !== undefined && { memoryBytes }),
-    auditOutput: isQuiet ? quietAuditOutput(stderrAuditOutput(), log) : stderrAuditOutput(),
+    auditOutput: isQuiet ? quietAuditOutput(stderrAuditOutput(), platform.log) : stderrAuditOutput(),
     ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
     ...(!advertisesLocalAddress &&
       port !== 0 && {
@@ -293,9 +321,13 @@ function errorMessage(error: unknown): string {
  * broker, `up` saves the address.
  * @param current returns the current broker instance, which changes when the broker restarts for a rejoin request
  */
-async function reportToContainer(settings: BrokerSettings, current: () => Promise<Broker>, asJson: boolean): Promise<void> {
+async function reportToContainer(
+  settings: BrokerSettings,
+  platform: Platform,
+  current: () => Promise<Broker>,
+  asJson: boolean,
+): Promise<void> {
   const { id, isSupervised } = settings;
-  const platform = nodePlatform();
   const route = localRouteOf({ ...settings, port: (await current()).port });
   const isOwn = isSupervised ? expectsCluster(platform.disk, settings.peers.length + 1) : await expectBrokers(platform.disk, [id]);
   if (!isOwn) return;

@@ -7,12 +7,13 @@ import { checkBucket, checkBucketFlags, openBrokerBucket } from './bucket.ts';
 import { brokerStartOf } from './container.ts';
 import { loadInit } from './load-init.ts';
 import { type BrokerFlags, estimateClusterSize } from './options.ts';
+import type { runBroker } from './run-broker.ts';
 import { loadBrokerSettings } from './secure-settings.ts';
 import { isSecureBroker, readSecurityFlags, requireRestoredSecurity } from './security-choice.ts';
 import { emptyEnvironment, loadEnvironment } from './settings.ts';
 
-/** `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped. */
-export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }): Promise<ExitCode> {
+/** `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped. @param run runs it elsewhere than in a process of its own */
+export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }, run?: typeof runBroker): Promise<ExitCode> {
   const containerBytes = containerMemoryPerBroker();
   await checkBucketFlags(flags);
   const restore = flags.restoreIfEmpty ? await import('../backup/restore-if-empty.ts') : undefined;
@@ -36,12 +37,12 @@ export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }
   if (restore?.needsRestore(platform.disk, [settings.directory!]))
     await restore.restoreIfEmpty(flags, { brokers: [settings], ...settings, security }, platform);
   requireRestoredSecurity(platform.disk, [settings.directory], security);
-  const { runBroker } = await import('./run-broker.ts');
+  run ??= (await import('./run-broker.ts')).runBroker;
   const opened = await openBrokerBucket(flags, settings.directory === undefined ? [] : [settings.directory], platform.disk);
   let code: ExitCode;
   try {
     const bucket = await checkBucket(opened, platform, settings);
-    code = await runBroker(settings, { asJson: flags.json, certificates, init, lateRefusal, bucket });
+    code = await run(settings, { asJson: flags.json, certificates, init, lateRefusal, bucket });
   } finally {
     opened.bucket?.store.close();
   }

@@ -1,6 +1,6 @@
 import { expectBrokers, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { type Clock, DiskError, nodePlatform, type Platform, sleep } from '#platform';
-import { type PlannedBroker, type SupervisedBroker, superviseBrokers } from '#supervisor';
+import { type PlannedBroker, type StartProcess, type SupervisedBroker, startChildProcess, superviseBrokers } from '#supervisor';
 import { commandLine } from '#util';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
@@ -47,6 +47,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
     // With --detach and --memory, do not pass --data to the brokers. The directory then holds only the log file and the control files.
     const { data: _, ...withoutData } = flags;
     const plan = await prepareCluster(isDetached && flags.memory ? withoutData : flags, platform);
+    const startProcess = await chooseProcesses(plan);
     if (runsInImage(process.env)) await reportToContainer(plan, flags, platform);
     try {
       if (!isDetached && !flags.memory) serve();
@@ -56,7 +57,7 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
       if (!(error instanceof DiskError)) throw error;
       printNotice(`note: \`down\` cannot stop this cluster: ${error.message}.`);
     }
-    brokers = superviseBrokers(plan.brokers, clock, {
+    brokers = superviseBrokers(plan.brokers, startProcess, clock, {
       note: printNotice,
       onPermanentFailure: (failedBroker) => stop(permanentFailureMessage(failedBroker), exitCodes.usage),
     });
@@ -92,6 +93,11 @@ export async function runUp(flags: UpFlags, isDetached = false): Promise<ExitCod
   await files.recordExit(await ended.promise.catch(() => exitCodes.failed));
   releaseProcess();
   return ended.promise;
+}
+
+/** Gives each broker with a disk a child process, so that it can crash alone and recover. Brokers without one share this process. */
+export async function chooseProcesses(plan: ClusterPlan): Promise<StartProcess> {
+  return plan.dataDirectory === undefined ? (await import('./embedded-brokers.ts')).embedBrokers(plan) : startChildProcess;
 }
 
 export function printReady({ text, json }: NonNullable<UpReport['ready']>, flags: UpFlags): void {

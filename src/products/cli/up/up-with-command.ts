@@ -7,7 +7,7 @@ import { printNotice } from '../print.ts';
 import { keepProcessAlive, onStopSignals } from '../signals.ts';
 import { ChildCommand, CommandStartError, checkCommand, commandEnvironment } from './child-command.ts';
 import { prepareCluster } from './prepare-cluster.ts';
-import { closeBrokers, startBrokers } from './up-command.ts';
+import { chooseProcesses, closeBrokers, startBrokers } from './up-command.ts';
 import type { UpFlags } from './up-options.ts';
 
 /**
@@ -34,6 +34,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
     { ...flags, isForTests: true, ...(hasPort ? {} : { port: '0' }), ...(temporary === undefined ? {} : { data: temporary }) },
     platform,
   );
+  const startProcess = await chooseProcesses(plan);
 
   const releaseProcess = keepProcessAlive();
   let removeSignalHandlers = () => {};
@@ -52,7 +53,7 @@ async function runWithCluster(words: readonly string[], flags: UpFlags, hasPort:
         child?.kill('SIGTERM');
         reject(failure);
       };
-      brokers = superviseBrokers(plan.brokers, platform.clock, {
+      brokers = superviseBrokers(plan.brokers, startProcess, platform.clock, {
         note: printNotice,
         onPermanentFailure: ({ id }) => failPermanently(id),
       });
