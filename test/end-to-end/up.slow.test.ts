@@ -209,7 +209,7 @@ test('if brokers start slowly, `up` names those that are not ready, and prints n
     hang,
     `if (/--id=[23]/.test(process.argv.join())) await new Promise((resolve) => process.on('message', () => process.exit()));`,
   );
-  const args = ['up', '--detach', '--memory', `--port=${port}`, '--timeout=12s'];
+  const args = ['up', '--detach', `--port=${port}`, '--timeout=12s'];
   const program = runCommand(args, { cwd: directory, env: { NODE_OPTIONS: `--import=${hang}` } });
 
   expect(await program.ended).toBe(4);

@@ -107,6 +107,8 @@ export class SupervisedBroker {
 
   /** Shuts the broker down cleanly and permanently, or kills it after a timeout. Resolves when its process has exited. */
   close(): Promise<void> {
+    // End a pause, also one that has not begun yet. It would hold up the shutdown.
+    if (this.#faults.state === 'paused') this.change({ state: 'running' });
     this.#isClosed = true;
     return this.#stop();
   }
