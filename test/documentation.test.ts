@@ -94,7 +94,7 @@ const read = (page: string) => readFileSync(join(root, page), 'utf8');
 const documentationPages = ['README.md', 'CONTRIBUTING.md', ...listMarkdownFiles('docs')];
 
 test('every source file, class and class member that is mentioned in docs/internals/ exists', () => {
-  const files = globSync('{src,simulator,test,benchmarks,packaging}/**/*.{ts,tsx}', { cwd: root });
+  const files = globSync(['{src,simulator,test,benchmarks,packaging}/**/*.{ts,tsx}', 'java/src/**/*.java'], { cwd: root });
   const existing = new Set(files.map((path) => basename(path)));
   for (const path of files) for (const name of read(path).match(/#?\w+/g) ?? []) existing.add(name);
   const missing = ['docs/architecture.md', ...listMarkdownFiles('docs/internals')].flatMap((page) =>
