@@ -52,6 +52,7 @@ import { createRejectionListener } from './unhandled-errors.ts';
 /** How long to wait for the broker to become ready before "Broker 1 running on :8080" is printed anyway. */
 const readinessTimeoutMs = 1500;
 
+/** Leaves time to save the code cache, which happens 1 s after the broker is running. */
 const heapTuningDelayMs = 4_000;
 
 /** The data directory of a broker with --memory, on a virtual disk. */
@@ -76,7 +77,7 @@ interface BrokerHost {
   readonly stopRequested: Promise<void>;
 }
 
-/** Runs one broker as the only work of this process, until it is stopped by a signal, or by the `up` process that started it. */
+/** Runs a broker in a dedicated process, until a signal or its supervisor stops it. */
 export async function runBroker(settings: BrokerSettings, options: RunOptions): Promise<ExitCode> {
   const platform = nodePlatform({ log: createBrokerLogger(settings) });
   const supervisor = settings.isSupervised ? new SupervisorConnection(platform, connectToParent()) : undefined;

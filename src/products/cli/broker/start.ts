@@ -12,7 +12,10 @@ import { loadBrokerSettings } from './secure-settings.ts';
 import { isSecureBroker, readSecurityFlags, requireRestoredSecurity } from './security-choice.ts';
 import { emptyEnvironment, loadEnvironment } from './settings.ts';
 
-/** `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped. @param run runs it elsewhere than in a process of its own */
+/**
+ * `broker`: reads the settings, restores a backup if asked to, and runs the broker until it is stopped.
+ * @param run runs the broker. The default needs a dedicated process
+ */
 export async function startBrokerCommand(flags: BrokerFlags & { json?: boolean }, run?: typeof runBroker): Promise<ExitCode> {
   const containerBytes = containerMemoryPerBroker();
   await checkBucketFlags(flags);
