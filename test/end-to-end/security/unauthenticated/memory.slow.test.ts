@@ -88,7 +88,9 @@ describe.runIf(process.platform === 'linux')('a connection without a login retai
       // Keep the requests with a wrong password in progress.
       'connection.failed.authentication.delay.ms': '6000',
     };
-    broker = fork(join(import.meta.dirname, 'measured-broker.ts'), [JSON.stringify(settings)], { execArgv: ['--expose-gc'] });
+    // By default, V8 frees the buffers of a collection later, in another thread. The garbage of a busy broker would then count as retained.
+    const execArgv = ['--expose-gc', '--no-concurrent-array-buffer-sweeping'];
+    broker = fork(join(import.meta.dirname, 'measured-broker.ts'), [JSON.stringify(settings)], { execArgv });
     [ports] = await once(broker, 'message');
     const page = await (await fetch(`http://127.0.0.1:${ports.plain}/console/`, { headers: { connection: 'close' } })).text();
     script = /assets\/[^"]+\.js/.exec(page)![0];
