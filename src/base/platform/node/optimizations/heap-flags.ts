@@ -44,8 +44,14 @@ export function setV8Flag(name: keyof typeof versionsByFlag, value: number | boo
   setFlagsFromString(typeof value === 'number' ? `--${name}=${value}` : `--${value ? '' : 'no-'}${name}`);
 }
 
+/** The larger modules of Node that every command loads. */
+const neededModules = ['assert', 'child_process', 'crypto', 'perf_hooks', 'worker_threads', 'zlib'];
+
 /** Tunes the garbage collector for a process that handles many large buffers. */
 export function setHeapFlags(): void {
+  if (!v8Flags.isActive) return;
+  // Load these first. Node comes with their compiled code, but V8 rejects it after any change of its flags.
+  for (const name of neededModules) process.getBuiltinModule(`node:${name}`);
   // Let the heap grow faster. V8 counts request buffers as heap growth, and would otherwise run a full collection after every few megabytes
   // of produced records.
   setV8Flag('heap-growing-percent', fastGrowthPercent);
