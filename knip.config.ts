@@ -26,6 +26,7 @@ export default {
     'test/campaigns/fuzz/event-loop-monitor.ts',
     'test/campaigns/handovers/faulty-disk.ts',
     'test/campaigns/services/node/suite.ts',
+    'test/campaigns/soak/count-timers.ts',
     'test/campaigns/windows/scenarios.ts',
     'test/compatibility/clients/node/{confluent,kafkajs,platformatic}-*.ts',
     'test/compatibility/clients/versions/programs/*.ts',

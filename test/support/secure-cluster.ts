@@ -23,6 +23,8 @@ export interface SecureClusterOptions {
   readonly program?: string | ((id: number) => string);
   /** Additional arguments of each broker. */
   readonly args: readonly string[];
+  /** Options of Node.js for each broker. */
+  readonly nodeArgs?: readonly string[];
 }
 
 /** Brokers that are started with `--secure` and `--join`, each in its own process, as the security guide describes. */
@@ -64,7 +66,8 @@ export class SecureCluster {
   async start(id: number, { joinToken }: { joinToken?: string } = {}): Promise<Program> {
     const flags = [`--id=${id}`, `--port=${this.address(id).port}`, ...(id === 1 ? ['--secure'] : [])];
     const options = { cwd: this.directory, env: { KAFKA_LITE_JOIN: joinToken } };
-    const broker = new Program(process.execPath, [this.#programOf(id), 'broker', ...flags, ...this.#options.args], options);
+    const { args, nodeArgs = [] } = this.#options;
+    const broker = new Program(process.execPath, [...nodeArgs, this.#programOf(id), 'broker', ...flags, ...args], options);
     this.brokers.set(id, broker);
     await broker.until(`Broker ${id} running`, { timeoutMs });
     return broker;

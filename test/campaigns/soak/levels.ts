@@ -3,7 +3,7 @@ export type Values = Readonly<Record<string, number>>;
 
 /** Garbage collection and retention make values swing. So the mean may rise by this share, or by {@link allowedRise} if that is more. */
 const allowedShare = 0.1;
-/** In MiB or descriptors. */
+/** In MiB, descriptors or timers. */
 const allowedRise = 5;
 
 /** Reports the values whose mean is higher in the last third of the samples than in the middle third. */

@@ -11,7 +11,7 @@ import { SoakLoad } from './load.ts';
 import { measureBroker, megabytesIn } from './measure.ts';
 
 const usage = `usage: npm run campaign soak -- [--minutes 90] [--port N]
-Runs three secure brokers with a bucket under a light load. Fails if a load stalls, or if memory, descriptors or disk do not level off.
+Runs three secure brokers with a bucket under a light load. Fails if a load stalls, or if memory, descriptors, timers or disk do not level off.
   --minutes N  duration (90)
   --port N     the first of three ports (free ones)`;
 
@@ -41,7 +41,11 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => pr
 const minutes = Number(values.minutes ?? 90);
 const ports = values.port === undefined ? await freePorts(brokerIds.length) : brokerIds.map((id) => Number(values.port) + id - 1);
 const args = Object.entries(settings).map(([name, value]) => `--config=${name}=${value}`);
-const cluster = new SecureCluster(ports, { program: freshBundle(), args });
+const cluster = new SecureCluster(ports, {
+  program: freshBundle(),
+  args,
+  nodeArgs: [`--import=${import.meta.resolve('./count-timers.ts')}`],
+});
 const bucket = join(cluster.directory, 'bucket');
 args.push(`--bucket=${pathToFileURL(bucket)}`);
 

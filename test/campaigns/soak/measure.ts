@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { MetricsPage } from '../../support/metrics-page.ts';
 import { run } from '../../support/processes.ts';
 import type { SecureCluster } from '../../support/secure-cluster.ts';
@@ -13,6 +15,8 @@ export async function measureBroker(cluster: SecureCluster, id: number): Promise
     'heap total': megabytesOf('nodejs_heap_size_total_bytes'),
     buffers: megabytesOf('nodejs_external_memory_bytes'),
     descriptors: page.value('process_open_fds'),
+    // count-timers.ts writes this file.
+    timers: Number(readFileSync(join(cluster.directory, `timers-${cluster.brokers.get(id)!.process.pid}`), 'utf8')),
     disk: await megabytesIn(cluster.dataDirectoryOf(id)),
   };
 }
