@@ -14,7 +14,7 @@ import { type Row, rows, units } from './rows.ts';
 const neededGb = 30;
 const usage = `npm run benchmark report -- [--smoke] [--output DIRECTORY]
 Compares a fresh bundle with Apache Kafka, and writes ${resultsPath}, docs/operating/performance.md, its charts and a part of README.md.
-Takes about 27 minutes on an idle machine with Linux, and ${neededGb} GB in the temporary directory. Fails if a case fails, but keeps the other cases.
+Takes about 35 minutes on an idle machine with Linux, and ${neededGb} GB in the temporary directory. Fails if a case fails, but keeps the other cases.
 --smoke runs every case once and briefly. --output replaces the repository as the place for the files; with --smoke, the default is a temporary directory.
 Needs Apache Kafka and franz-go: npm run test:install`;
 

@@ -23,9 +23,11 @@ import { flushPageCache } from '../page-cache.ts';
 import { readProcessUsage } from '../usage.ts';
 import { runJavaProducer } from './clients.ts';
 import { measureFailover } from './failover.ts';
-import type { CaseName, CaseResult, Results, Round, Sample, Subject } from './results.ts';
+import type { CaseName, CaseResult, Metric, Results, Round, Sample, Subject, Warmup } from './results.ts';
 import { type Row, rows, rowsWithFsync } from './rows.ts';
+import { startStackAtRest } from './stack-at-rest.ts';
 import { isRising, warmUp } from './warm-up.ts';
+import { runScript, runUpInMemory } from './whole-programs.ts';
 
 export interface Plan {
   readonly rounds: number;
@@ -50,6 +52,7 @@ const fsyncWarmupSeconds = 9;
 const transactionSeconds = 3;
 /** For the cases in which each round starts a JVM or many clients. */
 const maxSlowRounds = 3;
+const atRestSeconds = { warmup: 120, round: 15 };
 const javaRecords = 1_200_000;
 
 /**
@@ -89,7 +92,13 @@ export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'f
 
   const starts = { ours: () => measureStart(startLiteCluster, plan), kafka: () => measureStart(startApacheKafka, plan) };
   await measure('embedded', () => alternate({ ours: () => measureEmbeddedCluster(3) }, plan));
+  await measure('embeddedScript', () => measurePrograms({ ours: () => runScript(1), script: () => runScript(0) }, plan));
+  await measure('upInMemory', () => measurePrograms({ ours: runUpInMemory, script: () => runScript(3) }, plan));
   await measure('start', () => alternate(starts, slowPlan));
+  await measureGroup('one broker at rest', async (cleanup) => {
+    const clusters = { ours: cleanup.adopt(await startLiteCluster(1), stop), kafka: cleanup.adopt(await startApacheKafka(1), stop) };
+    await measure('atRest', () => measureAtRest(clusters, plan));
+  });
   // These brokers run first, because the deletion of the others' data would disturb the latencies.
   await measureGroup('three secure brokers', async (cleanup) => {
     const clusters = { ours: await startSecureLiteCluster(cleanup), kafka: await startSecureApacheKafka(cleanup) };
@@ -183,10 +192,7 @@ async function measureDelivery(
     await runDelivery(ours, rate, (warmupSeconds / 10) * plan.scale);
   }
   const { rounds } = await alternate({ ours: () => run(ours), kafka: () => run(kafka) }, plan);
-  // The rounds take longer than the warm-up, so they show best whether Kafka is still getting faster.
-  const speeds = rounds.map((round) => 1 / round.kafka!.p50Ms!);
-  const isCapped = plan.scale < 1 || isRising(speeds.slice(0, 3), speeds.slice(3));
-  return { rounds, kafkaWarmup: { seconds: warmupSeconds * plan.scale, isCapped } };
+  return { rounds, kafkaWarmup: judgeWarmup(rounds, 'p50Ms', warmupSeconds * plan.scale, plan.scale) };
 }
 
 async function measureTransactions({ ours, kafka }: Clusters<SecureBrokers>, warmupSeconds: number, plan: Plan): Promise<CaseResult> {
@@ -206,6 +212,33 @@ async function measureJavaProducer({ ours, kafka }: Clusters, plan: Plan): Promi
   };
   await alternate(runners, { ...plan, rounds: 1 }); // This round warms up the client, and the code for its API versions.
   return alternate(runners, plan);
+}
+
+/** The programs are short, so they get more rounds. */
+async function measurePrograms(runners: Runners, plan: Plan): Promise<CaseResult> {
+  await alternate(runners, { ...plan, rounds: 1 }); // This round saves the compiled code.
+  return alternate(runners, { ...plan, rounds: 3 * plan.rounds });
+}
+
+/** Measures both brokers at the same time, because the load leaves most of the cores free. */
+async function measureAtRest(clusters: Clusters, { rounds: count, scale, interrupt }: Plan): Promise<CaseResult> {
+  await using cleanup = new AsyncDisposableStack();
+  const [measureOurs, measureKafka] = [await startStackAtRest(clusters.ours, cleanup), await startStackAtRest(clusters.kafka, cleanup)];
+  const [warmupSeconds, roundSeconds] = [atRestSeconds.warmup * scale, Math.max(3, atRestSeconds.round * scale)];
+  await pause(warmupSeconds * 1000, undefined, { signal: interrupt });
+  const rounds: Round[] = [];
+  while (rounds.length < count) {
+    interrupt.throwIfAborted();
+    const [ours, kafka] = await Promise.all([measureOurs(roundSeconds), measureKafka(roundSeconds)]);
+    rounds.push({ ours, kafka });
+  }
+  return { rounds, kafkaWarmup: judgeWarmup(rounds, 'cpuPercent', warmupSeconds, scale) };
+}
+
+/** Judges a warm-up by the rounds after it, which show best whether Kafka is still getting faster. @param cost a metric where less is better */
+function judgeWarmup(rounds: readonly Round[], cost: Metric, seconds: number, scale: number): Warmup {
+  const speeds = rounds.map((round) => 1 / round.kafka![cost]!);
+  return { seconds, isCapped: scale < 1 || isRising(speeds.slice(0, 3), speeds.slice(3)) };
 }
 
 async function measureStart(start: (brokers: number) => Promise<BenchmarkedCluster>, { scale }: Plan): Promise<Sample> {

@@ -13,14 +13,38 @@ export const programNames = {
   bare: 'bare server',
 } as const;
 
-/** What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`. */
-export type Subject = keyof typeof programNames | 'disk' | 'withoutFsync' | 'kafkaWithFsync';
+/**
+ * What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`.
+ * `script` is the simpler script with which a whole program is compared.
+ */
+export type Subject = keyof typeof programNames | 'disk' | 'withoutFsync' | 'kafkaWithFsync' | 'script';
 
-export type Metric = keyof LoadResult | 'p999Ms' | 'startMs' | 'residentMb' | 'waitMs' | 'importMs' | 'startAgainMs' | 'resetMs';
+export type Metric =
+  | keyof LoadResult
+  | 'p999Ms'
+  | 'startMs'
+  | 'residentMb'
+  | 'waitMs'
+  | 'importMs'
+  | 'startAgainMs'
+  | 'resetMs'
+  | 'wallMs'
+  | 'cpuPercent';
 export type Sample = Readonly<Partial<Record<Metric, number>>>;
 export type Round = Partial<Record<Subject, Sample>>;
 
-export type CaseName = LoadName | 'busyDelivery' | 'lightDelivery' | 'transactions' | 'java' | 'start' | 'embedded' | 'failover';
+export type CaseName =
+  | LoadName
+  | 'busyDelivery'
+  | 'lightDelivery'
+  | 'transactions'
+  | 'java'
+  | 'start'
+  | 'embedded'
+  | 'embeddedScript'
+  | 'upInMemory'
+  | 'atRest'
+  | 'failover';
 
 export interface Warmup {
   readonly seconds: number;

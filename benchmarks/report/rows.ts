@@ -26,7 +26,9 @@ export const units: Readonly<Record<Metric, string>> = {
   importMs: ' ms',
   resetMs: ' ms',
   waitMs: ' ms',
+  wallMs: ' ms',
   residentMb: ' MB',
+  cpuPercent: ' % of a core',
 };
 
 const delivery = (name: keyof typeof deliveryRates): Row => ({
@@ -50,6 +52,10 @@ export const rows = {
   commit: { label: 'Offset commits', name: 'commit', metric: 'rate', limit: 'floor' },
   start: { label: 'Start, until the first record', name: 'start', metric: 'startMs' },
   memory: { label: 'Memory of an idle broker', name: 'start', metric: 'residentMb' },
+  embeddedScript: { label: 'A script that starts and closes one embedded broker', name: 'embeddedScript', metric: 'wallMs' },
+  upInMemory: { label: '`up --memory` with three brokers and a trivial command', name: 'upInMemory', metric: 'wallMs' },
+  cpuAtRest: { label: 'A stack at rest, CPU time', name: 'atRest', metric: 'cpuPercent' },
+  memoryAtRest: { label: 'A stack at rest, memory', name: 'atRest', metric: 'residentMb' },
   failover: { label: 'New leader after a kill, three brokers', name: 'failover', metric: 'waitMs' },
 } as const satisfies Readonly<Record<string, Row>>;
 

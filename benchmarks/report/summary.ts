@@ -8,6 +8,8 @@ const generatedPart =
 /** The README shows only these rows, to stay short. docs/operating/performance.md has all of them. */
 const shownRows = [
   rows.start,
+  rows.cpuAtRest,
+  rows.memoryAtRest,
   rows.failover,
   rows.lightDelivery,
   rows.busyDelivery,
