@@ -237,12 +237,20 @@ test('`up` with an unknown host in --listen reports the host, not the port', asy
   expect(program.errors).not.toContain('Stop the other process');
 });
 
-/** Kills all brokers that an `up` command has started, with SIGKILL. */
+/** Whether a broker responds within half a second. */
+function respondsOn(port: number): Promise<boolean> {
+  return fetch(`http://localhost:${port}/healthz`, { headers: { connection: 'close' }, signal: AbortSignal.timeout(500) }).then(
+    ({ ok }) => ok,
+    () => false,
+  );
+}
+
 function childrenOf(program: Program): number[] {
   const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', String(program.process.pid)], { encoding: 'utf8' });
   return (stdout.match(/\d+/g) ?? []).map(Number);
 }
 
+/** Kills all brokers that an `up` command has started, with SIGKILL. */
 function killBrokers(program: Program): void {
   for (const pid of childrenOf(program)) process.kill(pid, 'SIGKILL');
 }
@@ -260,12 +268,7 @@ test.each([
   expect(childrenOf(program)).toHaveLength(children);
   const change = async (broker: number, faults: object) =>
     expect((await http('PUT', `http://localhost:${port + 2}/v1/faults/${broker}`, JSON.stringify(faults))).status).toBe(200);
-  /** Whether broker 2 responds within half a second. */
-  const responds = () =>
-    fetch(`http://localhost:${port + 1}/healthz`, { headers: { connection: 'close' }, signal: AbortSignal.timeout(500) }).then(
-      ({ ok }) => ok,
-      () => false,
-    );
+  const responds = () => respondsOn(port + 1);
 
   for (const [fault, end] of [
     [{ state: 'stopped' }, { state: 'running' }],
@@ -282,6 +285,30 @@ test.each([
   await change(1, { state: 'paused' });
   expect(await stopped(program), program.output + program.errors).toBe(0);
   expect(program.errors).not.toMatch(/crashed|did not stop/);
+}, 120_000);
+
+test('brokers of `up --memory` keep their records when a majority is stopped and started again', async () => {
+  const [port] = (await freePorts(3)) as [number];
+  const program = up(newDirectory(), port, '--memory');
+  await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
+  const url = `http://localhost:${port}`;
+  const post = (path: string, body: object) =>
+    fetch(url + path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+  expect((await post('/v1/topics', { name: 'orders', partitions: 3, replicationFactor: 1 })).ok).toBe(true);
+  const records = [0, 1, 2].map((partition) => ({ partition, value: `order-${partition}` }));
+  expect((await post('/v1/topics/orders/records', records)).ok).toBe(true);
+
+  for (const state of ['stopped', 'running']) {
+    for (const id of [2, 3]) await http('PUT', `${url}/v1/faults/${id}`, JSON.stringify({ state }));
+    for (const id of [2, 3])
+      await eventually(
+        () => respondsOn(port + id - 1),
+        (isUp) => isUp === (state === 'running'),
+      );
+  }
+
+  const read = async () => (await http('GET', `${url}/v1/topics/orders/records?from=earliest`)).body;
+  await eventually(read, (text) => records.every(({ value }) => text.includes(value)));
 }, 120_000);
 
 const counts = [1, 2, 3, 4];

@@ -1,5 +1,13 @@
 /** Runs the brokers of `up`: restarts them after crashes, limits their heap, and injects faults. */
-export { connectToParent, type StartProcess, type SupervisorChannel, startChildProcess } from './broker-process.ts';
+export {
+  type BrokerCommand,
+  type BrokerProcess,
+  connectToParent,
+  type ProcessEvents,
+  type StartProcess,
+  type SupervisorChannel,
+  startChildProcess,
+} from './broker-process.ts';
 export { containerMemoryNotes, containerMemoryPerBroker } from './container-memory.ts';
 export { heapLimitEnvironment, restartWithHeapLimit } from './heap-limit.ts';
 export type { MessageToBroker } from './messages.ts';

@@ -11,6 +11,7 @@ import {
   background,
   collectNearLimit,
   createLeveledLogger,
+  type Disk,
   DiskError,
   formatAddress,
   ignoreError,
@@ -75,6 +76,8 @@ interface BrokerHost {
   readonly platform: Platform;
   readonly supervisor: SupervisorConnection | undefined;
   readonly stopRequested: Promise<void>;
+  /** The disk of a broker with --memory. Default: an empty one. */
+  readonly diskInMemory?: Disk;
 }
 
 /** Runs a broker in a dedicated process, until a signal or its supervisor stops it. */
@@ -128,13 +131,14 @@ export function tuneMemory(properties: ConfigTexts, count: number, containerByte
 export function serveBroker(
   settings: BrokerSettings,
   { asJson = false, certificates, init, lateRefusal, bucket }: RunOptions,
-  { platform: hostPlatform, supervisor, stopRequested }: BrokerHost,
+  host: BrokerHost,
 ): Promise<ExitCode> {
+  const { supervisor, stopRequested } = host;
   // A controller-only node skips the init file, because it serves no clients. Applying the file would mean waiting for brokers, which in
   // turn wait for this controller.
   if (!rolesOf(settings.properties).isBroker) init = undefined;
   for (const note of settings.notes) printNotice(`note: ${note}`);
-  const platform = createPlatform(settings, hostPlatform, supervisor);
+  const platform = createPlatform(settings, host);
   const { log: logger } = platform;
   if (!settings.advertisesLocalAddress && !settings.isSupervised) void warnIfUnknown(settings.advertisedHost);
   return new Promise<ExitCode>((resolve, reject) => {
@@ -199,7 +203,7 @@ export function serveBroker(
       );
     serve(starting);
     // Ignore errors here, because `serve` already reports a failed start.
-    if (runsInImage(process.env)) reportToContainer(settings, hostPlatform, () => starting, asJson).catch(ignoreError);
+    if (runsInImage(process.env)) reportToContainer(settings, host.platform, () => starting, asJson).catch(ignoreError);
   });
 }
 
@@ -219,8 +223,7 @@ async function stopBroker(broker: Broker, { id, directory }: BrokerSettings, sup
 
 function createPlatform(
   { directory, hosts, port, peers, advertisedHost, advertisedPort = port, advertisesLocalAddress, properties }: BrokerSettings,
-  platform: Platform,
-  supervisor: SupervisorConnection | undefined,
+  { platform, supervisor, diskInMemory }: BrokerHost,
 ): Platform {
   const network = supervisor?.network;
   const memoryBytes = supervisor && containerMemoryPerBroker(peers.length + 1);
@@ -231,7 +234,7 @@ function createPlatform(
     ...platform,
     ...(memoryBytes !== undefined && { memoryBytes }),
     auditOutput: isQuiet ? quietAuditOutput(stderrAuditOutput(), platform.log) : stderrAuditOutput(),
-    ...(directory === undefined && { disk: memoryDisk(), settingsDisk: platform.disk }),
+    ...(directory === undefined && { disk: diskInMemory ?? memoryDisk(), settingsDisk: platform.disk }),
     ...(!advertisesLocalAddress &&
       port !== 0 && {
         network: connectToSelfDirectly(

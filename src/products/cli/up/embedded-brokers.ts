@@ -1,6 +1,14 @@
 import { PassThrough } from 'node:stream';
-import { EmbeddedProcess, nodePlatform, pinoLogger } from '#platform';
-import { type MessageToBroker, type StartProcess, type SupervisorChannel, SupervisorConnection } from '#supervisor';
+import { type Disk, EmbeddedProcess, memoryDisk, nodePlatform, pinoLogger } from '#platform';
+import {
+  type BrokerCommand,
+  type BrokerProcess,
+  type MessageToBroker,
+  type ProcessEvents,
+  type StartProcess,
+  type SupervisorChannel,
+  SupervisorConnection,
+} from '#supervisor';
 import { parseBrokerFlags } from '../broker/command.ts';
 import { createBrokerLogger, serveBroker, tuneMemory } from '../broker/run-broker.ts';
 import { startBrokerCommand } from '../broker/start.ts';
@@ -17,10 +25,16 @@ export function embedBrokers({ brokers, properties }: ClusterPlan): StartProcess
   // End all brokers after an unexpected error, because nothing tells which of them it has corrupted.
   const onFatal = (error: unknown) => process.exit(reportError(error));
   process.on('unhandledRejection', (error) => createRejectionListener(pinoLogger(), onFatal)(error));
-  return startEmbeddedBroker;
+  // A disk outlasts the processes of its broker, so that a stopped broker comes back with its records and its vote.
+  const disks = new Map(brokers.map(({ id }) => [id, memoryDisk()]));
+  return (command, events) => startEmbeddedBroker(command, events, disks);
 }
 
-const startEmbeddedBroker: StartProcess = ({ args }, { onMessage, onExit }) => {
+function startEmbeddedBroker(
+  { args }: BrokerCommand,
+  { onMessage, onExit }: ProcessEvents,
+  disks: ReadonlyMap<number, Disk>,
+): BrokerProcess {
   const inbox = new PassThrough({ objectMode: true });
   const exit = Promise.withResolvers<Parameters<typeof onExit>>();
   let embedded: EmbeddedProcess | undefined;
@@ -37,11 +51,16 @@ const startEmbeddedBroker: StartProcess = ({ args }, { onMessage, onExit }) => {
   void exit.promise.then((result) => onExit(...result));
   void startBrokerCommand(parseBrokerFlags(args), (settings, options) => {
     const real = nodePlatform({ log: createBrokerLogger(settings) });
-    embedded = new EmbeddedProcess(real);
+    embedded = new EmbeddedProcess({ ...real, disk: disks.get(settings.id)! });
     if (hasEnded) void embedded.kill();
     const platform = { ...real, clock: embedded.platform.clock, network: embedded.platform.network };
     const supervisor = new SupervisorConnection({ clock: real.clock, network: platform.network }, channel);
-    return serveBroker(settings, options, { platform, supervisor, stopRequested: supervisor.stopRequested });
+    return serveBroker(settings, options, {
+      platform,
+      supervisor,
+      stopRequested: supervisor.stopRequested,
+      diskInMemory: embedded.platform.disk,
+    });
   })
     .catch(reportError)
     .then((code) => end(code, null));
@@ -52,4 +71,4 @@ const startEmbeddedBroker: StartProcess = ({ args }, { onMessage, onExit }) => {
     resume: () => embedded?.resume(),
     kill: () => void end(null, 'SIGKILL'),
   };
-};
+}
