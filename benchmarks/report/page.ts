@@ -2,7 +2,7 @@ import { deliverySeconds, transactionShape } from '../end-to-end/loads.ts';
 import { loads, partitionCount } from '../load/loads.ts';
 import { formatMedian } from '../statistics.ts';
 import { type Chart, charts, chartWidth } from './charts.ts';
-import { type Metric, programNames, type Results, ratiosOf } from './results.ts';
+import { isStillImproving, type Metric, programNames, type Results, ratiosOf } from './results.ts';
 import { formatValues, type Row, rows, rowsWithFsync } from './rows.ts';
 import { stackShape } from './stack-at-rest.ts';
 
@@ -56,13 +56,13 @@ ${embedded('import', 'importMs')}
 ${embedded('first `startCluster({ brokers: 3 })` of a process', 'startMs')}
 ${embedded('second `startCluster({ brokers: 3 })`', 'startAgainMs')}
 ${embedded('`reset()` without topics or clients', 'resetMs')}
-${embedded('memory of the idle process, Node.js included', 'residentMb')}
+${embedded('memory of the process after both starts, Node.js included', 'residentMb')}
 
 ## A stack at rest
 One broker serves an application at a quiet time: ${stackShape.topics} topics, ${stackShape.groups} consumer groups and ${stackShape.recordsPerSecond} records per second. Most requests are fetches that find nothing, and heartbeats.
 
 ${table(rows.cpuAtRest, rows.memoryAtRest)}
-
+${cases.atRest?.kafkaWarmup?.isCapped ? "\nApache Kafka's CPU time was still falling during these rounds, so that ratio flatters us.\n" : ''}
 ## End to end
 Three brokers use TLS, SCRAM and ACLs. franz-go sends keyed JSON records of 1 kB with lz4 to 100 partitions with three replicas. A consumer group with one member reads them.
 Latency counts from the planned send time, and includes the client's default linger of 10 ms. A round takes ${deliverySeconds} s, with segment rolls and retention. All brokers and clients share the cores.
@@ -70,7 +70,7 @@ For transactions, ${transactionShape.producers} producers each commit ${transact
 
 ${table(...withPercentiles(rows.lightDelivery), ...withPercentiles(rows.busyDelivery), rows.transactions)}
 
-The fsync explains only a part of our slowest percent. [Major garbage collections and the shared cores](../internals/measurements.md#the-slowest-percent) explain more.
+The fsync explains only a part of our slowest percent. [The shared cores and major garbage collections](../internals/measurements.md#the-slowest-percent) also contribute.
 
 ## Produce
 ${picture(charts.rate)}
@@ -146,8 +146,8 @@ function comparisonTable(results: Results, shown: readonly Row[]): string {
 }
 
 function describeWarmups({ cases }: Results): string {
-  const capped = [...Object.values<Row>(rows), ...rowsWithFsync].flatMap(({ label, name, against }) =>
-    cases[name]?.[`${against ?? 'kafka'}Warmup` as const]?.isCapped ? `\n  - ${label}` : [],
+  const capped = [...Object.values<Row>(rows), ...rowsWithFsync].flatMap(({ label, name, metric, against }) =>
+    isStillImproving(cases[name], against ?? 'kafka', metric) ? `\n  - ${label}` : [],
   );
   return capped.length === 0
     ? 'Its speed had stopped rising in all cases.'

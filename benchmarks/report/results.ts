@@ -85,3 +85,8 @@ export function ratiosOf(result: CaseResult | undefined, other: Subject, metric:
     return ours === undefined || !theirs ? [] : ours / theirs;
   });
 }
+
+/** Whether a longer warm-up could have improved a value of Apache Kafka. Its memory only grows. */
+export function isStillImproving(result: CaseResult | undefined, subject: 'kafka' | 'kafkaWithFsync', metric: Metric): boolean {
+  return metric !== 'residentMb' && result?.[`${subject}Warmup`]?.isCapped === true;
+}

@@ -1,6 +1,7 @@
 import { deliveryRates } from '../end-to-end/loads.ts';
 import { formatMedian, formatNumber } from '../statistics.ts';
 import { type CaseName, type Metric, type Results, type Subject, valuesOf } from './results.ts';
+import { stackShape } from './stack-at-rest.ts';
 
 /** One metric of one case, in a table or a chart. */
 export interface Row {
@@ -51,11 +52,11 @@ export const rows = {
   backlog: { label: 'Reading from the page cache', name: 'backlog', metric: 'mbPerSecond', limit: 'bare' },
   commit: { label: 'Offset commits', name: 'commit', metric: 'rate', limit: 'floor' },
   start: { label: 'Start, until the first record', name: 'start', metric: 'startMs' },
-  memory: { label: 'Memory of an idle broker', name: 'start', metric: 'residentMb' },
+  memory: { label: 'Memory after the start', name: 'start', metric: 'residentMb' },
   embeddedScript: { label: 'A script that starts and closes one embedded broker', name: 'embeddedScript', metric: 'wallMs' },
   upInMemory: { label: '`up --memory` with three brokers and a trivial command', name: 'upInMemory', metric: 'wallMs' },
-  cpuAtRest: { label: 'A stack at rest, CPU time', name: 'atRest', metric: 'cpuPercent' },
-  memoryAtRest: { label: 'A stack at rest, memory', name: 'atRest', metric: 'residentMb' },
+  cpuAtRest: { label: `CPU time at rest, ${stackShape.groups} consumer groups`, name: 'atRest', metric: 'cpuPercent' },
+  memoryAtRest: { label: `Memory at rest, ${stackShape.groups} consumer groups`, name: 'atRest', metric: 'residentMb' },
   failover: { label: 'New leader after a kill, three brokers', name: 'failover', metric: 'waitMs' },
 } as const satisfies Readonly<Record<string, Row>>;
 

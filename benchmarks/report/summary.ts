@@ -1,5 +1,5 @@
 import { formatNumber, medianOf } from '../statistics.ts';
-import { type CaseResult, type Results, ratiosOf, type Subject, valuesOf } from './results.ts';
+import { type CaseResult, isStillImproving, type Results, ratiosOf, type Subject, valuesOf } from './results.ts';
 import { type Row, rows, units } from './rows.ts';
 
 const generatedPart =
@@ -65,7 +65,7 @@ function compare(
   if (ratios.length === 0) return undefined;
   const measured = outcomeOf(ratios, metric);
   // Only a loss counts against a Kafka that is still getting faster.
-  const outcome = result?.[`${subject}Warmup`]?.isCapped && measured !== 'loss' ? 'undecided' : measured;
+  const outcome = isStillImproving(result, subject, metric) && measured !== 'loss' ? 'undecided' : measured;
   return { outcome, text: `${formatValue(result, subject, metric)} (${verdicts[outcome]})` };
 }
 
