@@ -121,8 +121,7 @@ final class SpringApplication implements Application, SmartLifecycle {
                 }
             } catch (ClusterTimeoutException error) {
                 // Only warn, because the test may not need this listener.
-                System.getLogger(KafkaCluster.class.getName())
-                        .log(Level.WARNING, "A listener is not ready, but the test starts. " + error.getMessage());
+                warn("A listener is not ready, but the test starts. " + error.getMessage());
             }
         }
     }
@@ -226,10 +225,17 @@ final class SpringApplication implements Application, SmartLifecycle {
         for (SmartLifecycle consumer : consumers) {
             var stopped = new CompletableFuture<Void>();
             consumer.stop(() -> stopped.complete(null));
-            stops.add(stopped.completeOnTimeout(null, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+            stops.add(stopped.orTimeout(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS).exceptionally(timeout -> {
+                warn(consumer + " did not stop within " + STOP_TIMEOUT_SECONDS + " s. It may disturb the next test.");
+                return null;
+            }));
         }
         stops.forEach(CompletableFuture::join);
         suspended.addAll(consumers);
+    }
+
+    private static void warn(String message) {
+        System.getLogger(KafkaCluster.class.getName()).log(Level.WARNING, message);
     }
 
     private List<SmartLifecycle> runningConsumers() {
