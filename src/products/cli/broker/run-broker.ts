@@ -307,8 +307,9 @@ function asCliError(error: unknown, { id, port, hosts, directory, sources }: Bro
     });
   }
   if (error instanceof NetworkError) return explainHostError(error, hosts);
-  if (error instanceof LogDirectoryError) return new CliError(`--data=${directory}: ${error.message}`, exitCodes.usage, { cause: error });
-  if (error instanceof DiskError) return new CliError(`--data=${directory}: ${withDiskAdvice(error)}`, exitCodes.usage, { cause: error });
+  const source = directory === undefined ? '' : `--data=${directory}: `;
+  if (error instanceof LogDirectoryError) return new CliError(`${source}${error.message}`, exitCodes.usage, { cause: error });
+  if (error instanceof DiskError) return new CliError(`${source}${withDiskAdvice(error)}`, exitCodes.usage, { cause: error });
   if (error instanceof KafkaError && error.errorName === 'INVALID_CONFIG') {
     const name = error.message.split('=', 1)[0] ?? '';
     return new CliError(`${sources.get(name) ?? '--config'}: ${error.message}`, exitCodes.usage, { cause: error });
