@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
-import { Program } from '#cli/testing.ts';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { mainFile, Program } from '#cli/testing.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { freePorts, isFree } from '../support/ports.ts';
 import { expandNpmCommand } from '../support/shown-commands.ts';
@@ -309,6 +309,28 @@ test('brokers of `up --memory` keep their records when a majority is stopped and
 
   const read = async () => (await http('GET', `${url}/v1/topics/orders/records?from=earliest`)).body;
   await eventually(read, (text) => records.every(({ value }) => text.includes(value)));
+}, 120_000);
+
+test.each(['--memory', '--data=data'])('brokers of `up %s` refuse connections before their descriptors run out', async (flag) => {
+  const [port] = (await freePorts(3)) as [number];
+  const command = ['ulimit -n 512 && exec "$@"', 'sh', process.execPath, mainFile, 'up', `--port=${port}`, flag];
+  const program = new Program('sh', ['-c', ...command], { cwd: newDirectory() });
+  programs.push(program);
+  await program.until('3 brokers are ready.', { timeoutMs: 60_000 });
+  const metadataRequest = Buffer.from([0, 0, 0, 14, 0, 3, 0, 0, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]);
+  /** Opens connections until the broker closes one. @returns the number that it has answered */
+  const fill = async (brokerPort: number) => {
+    for (let count = 0; ; count++) {
+      const socket = connect(brokerPort, 'localhost').on('error', () => {});
+      onTestFinished(() => void socket.destroy());
+      socket.write(metadataRequest);
+      if (await new Promise((resolve) => socket.once('data', () => resolve(false)).once('close', () => resolve(true)))) return count;
+    }
+  };
+
+  for (const id of [1, 2, 3]) expect(await fill(port + id - 1)).toBeGreaterThan(120);
+
+  await program.untilError('ulimit -n');
 }, 120_000);
 
 const counts = [1, 2, 3, 4];

@@ -50,6 +50,7 @@ export { NetworkError, SecurityError, securityErrorOf } from './network-errors.t
 export { BackgroundThread, isThreadOutOfMemory, limitThreadHeaps } from './node/background-thread.ts';
 export { NodeClock } from './node/clock.ts';
 export { containerMemoryBytes } from './node/container-memory.ts';
+export { descriptorLimits } from './node/descriptor-limits.ts';
 export { inspectDirectoryLock } from './node/directory-lock.ts';
 export { NodeDisk } from './node/disk.ts';
 export { EventLoopIdleness } from './node/event-loop.ts';

@@ -15,6 +15,8 @@ export interface ProcessNetworkOptions {
   readonly port?: ReservedPort | undefined;
   /** Maps the advertised address of a broker to the address on which it currently listens. */
   readonly route?: (address: Address) => Address;
+  /** This process's share of the connections, if it differs from the limit of `network`. */
+  readonly connectionLimit?: number | undefined;
 }
 
 /**
@@ -28,6 +30,7 @@ export type ConnectionPredicate = (dialled: Address | undefined) => boolean;
  * closed and its ports refuse new connections.
  */
 export class ProcessNetwork implements Network {
+  readonly connectionLimit: number;
   readonly #options: ProcessNetworkOptions;
   readonly #connections = new Map<ProcessConnection, Address | undefined>();
   readonly #listeners = new Set<Listener>();
@@ -47,6 +50,7 @@ export class ProcessNetwork implements Network {
 
   constructor(options: ProcessNetworkOptions) {
     this.#options = options;
+    this.connectionLimit = options.connectionLimit ?? options.network.connectionLimit ?? Number.POSITIVE_INFINITY;
     const network = this;
     this.#owner = {
       clock: options.clock,

@@ -27,11 +27,11 @@ export class EmbeddedProcess {
   readonly #network: ProcessNetwork;
   #killed: Promise<void> | undefined;
 
-  constructor({ clock, random, disk, network, log, port, route }: EmbeddedProcessOptions) {
+  constructor({ clock, random, disk, network, log, port, route, connectionLimit }: EmbeddedProcessOptions) {
     this.#shared = clock;
     this.#clock = new ProcessClock(clock);
     this.#disk = new ProcessDisk(disk);
-    this.#network = new ProcessNetwork({ network, clock, port, ...(route === undefined ? {} : { route }) });
+    this.#network = new ProcessNetwork({ network, clock, port, connectionLimit, ...(route === undefined ? {} : { route }) });
     this.platform = { clock: this.#clock, random, disk: this.#disk, network: this.#network, log };
   }
 

@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { type Disk, EmbeddedProcess, memoryDisk, nodePlatform, pinoLogger } from '#platform';
+import { type Disk, descriptorLimits, EmbeddedProcess, memoryDisk, nodePlatform, pinoLogger } from '#platform';
 import {
   type BrokerCommand,
   type BrokerProcess,
@@ -51,7 +51,7 @@ function startEmbeddedBroker(
   void exit.promise.then((result) => onExit(...result));
   void startBrokerCommand(parseBrokerFlags(args), (settings, options) => {
     const real = nodePlatform({ log: createBrokerLogger(settings) });
-    embedded = new EmbeddedProcess({ ...real, disk: disks.get(settings.id)! });
+    embedded = new EmbeddedProcess({ ...real, disk: disks.get(settings.id)!, connectionLimit: connectionsPerBroker(disks.size) });
     if (hasEnded) void embedded.kill();
     const platform = { ...real, clock: embedded.platform.clock, network: embedded.platform.network };
     const supervisor = new SupervisorConnection({ clock: real.clock, network: platform.network }, channel);
@@ -71,4 +71,10 @@ function startEmbeddedBroker(
     resume: () => embedded?.resume(),
     kill: () => void end(null, 'SIGKILL'),
   };
+}
+
+/** Divides the descriptors of this process among its brokers. They have no files, so connections get that part too. */
+function connectionsPerBroker(count: number): number {
+  const { files, connections } = descriptorLimits();
+  return Math.floor((files + connections) / count);
 }
