@@ -43,7 +43,7 @@ ${table(rows.start, rows.memory, rows.failover)}
 ### In a test
 Apache Kafka has no [brokers in memory](../embedding.md), so these rows are compared with a simpler script. The times are those of whole processes, Node.js included.
 
-| | time | compared with | its time | ratio |
+| | time | baseline | baseline time | ratio |
 |---|---|---|---|---|
 ${program(rows.embeddedScript, 'an empty script')}
 ${program(rows.upInMemory, 'a script with three embedded brokers')}

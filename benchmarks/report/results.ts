@@ -15,7 +15,7 @@ export const programNames = {
 
 /**
  * What a round measures in turn. `withoutFsync` is our broker with `flush.mode=os`, and `kafkaWithFsync` has `flush.messages=1`.
- * `script` is the simpler script with which a whole program is compared.
+ * `script` is the baseline for a startup time, such as an empty script.
  */
 export type Subject = keyof typeof programNames | 'disk' | 'withoutFsync' | 'kafkaWithFsync' | 'script';
 
