@@ -18,7 +18,7 @@ COPY --from=build /build/node_modules/@node-rs /opt/kafka-lite-cluster/node_modu
 COPY --from=build /build/node_modules/@koromix /opt/kafka-lite-cluster/node_modules/@koromix
 COPY --from=build /build/dist /opt/kafka-lite-cluster/dist
 COPY --from=build /build/deploy/docker /opt/kafka-lite-cluster/docker
-COPY --from=build /build/package.json /build/LICENSE /build/kafka-lite-cluster /opt/kafka-lite-cluster/
+COPY --from=build /build/package.json /build/LICENSE /build/NOTICE /build/kafka-lite-cluster /opt/kafka-lite-cluster/
 RUN /opt/kafka-lite-cluster/docker/install.sh
 ENV NODE_ENV=production
 # The broker then fills in defaults for its id, listeners and data directory. A Kafka setting here would override the user's.

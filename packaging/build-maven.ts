@@ -60,7 +60,7 @@ async function buildModule(): Promise<ArtifactFile[]> {
   await bundle({ main: 'src/main.ts' }, bundled, { isOneFile: true });
   writeWithHashes(join(program, 'main.cjs'), readFileSync(join(bundled, 'main.cjs')), ['sha256']);
   write(join(program, 'node-artifacts.txt'), included.map((each) => `${groupId}:${nodeArtifact}:${version}:${each.name}\n`).join(''));
-  copyFileSync(join(root, 'LICENSE'), join(resources, 'META-INF', 'LICENSE'));
+  for (const name of ['LICENSE', 'NOTICE']) copyFileSync(join(root, name), join(resources, 'META-INF', name));
   copyFileSync(join(bundled, licenseFile), join(resources, 'META-INF', licenseFile));
   run('mvn', ['--batch-mode', '--quiet', 'package'], project);
   run('jar', ['--create', '--file', join(project, 'target', 'module-sources.jar'), '.'], join(project, 'src', 'main', 'java'));

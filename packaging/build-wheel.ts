@@ -16,9 +16,9 @@ const project = mkdtempSync(join(tmpdir(), 'kafka-lite-wheel-'));
 try {
   cpSync(join(root, 'python', 'pyproject.toml'), join(project, 'pyproject.toml'));
   cpSync(join(root, 'python', 'src'), join(project, 'src'), { recursive: true });
-  cpSync(join(root, 'LICENSE'), join(project, 'LICENSE'));
+  for (const name of ['LICENSE', 'NOTICE']) cpSync(join(root, name), join(project, name));
   // Links to other pages would not work on PyPI.
-  const page = readFileSync(join(root, 'docs', 'python.md'), 'utf8');
+  const page = ['docs/python.md', 'NOTICE'].map((path) => readFileSync(join(root, path), 'utf8')).join('\n');
   writeFileSync(join(project, 'README.md'), page.replaceAll(/\[([^\]]+)\]\((?!https:|#)[^)\s]+\)/g, '$1'));
 
   const bundleDirectory = join(project, 'src', 'kafka_lite_cluster', 'bundle');

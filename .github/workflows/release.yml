@@ -79,7 +79,7 @@ jobs:
       - run: npm ci
       - run: npm run executable
       # An archive keeps the permission to execute the file.
-      - run: tar -czf "$ARCHIVE" LICENSE -C dist-executable "$FILE" -C bundle THIRD-PARTY-LICENSES.md
+      - run: tar -czf "$ARCHIVE" LICENSE NOTICE -C dist-executable "$FILE" -C bundle THIRD-PARTY-LICENSES.md
       - name: Start the executable from its archive
         run: |
           mkdir unpacked && cd unpacked

@@ -1,4 +1,4 @@
-"""A real Kafka cluster for Python tests, without Docker or Java."""
+"""A Kafka-compatible cluster for Python tests, without Docker or Java."""
 
 from ._cluster import ClusterOptions, KafkaCluster, Schemas, Topics
 from ._errors import ClusterError

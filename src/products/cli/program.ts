@@ -73,7 +73,7 @@ function explainDashedArgument(text: string): string {
 /** Defines all commands and their options. @param args the arguments that the user typed, for suggestions in error messages */
 export function createProgram(words: readonly string[] | undefined, done: (code: ExitCode) => void, args: readonly string[] = []): Command {
   const program: Command = new Command('kafka-lite-cluster', done)
-    .description('A real Kafka cluster, one npm command away.')
+    .description('A small, durable broker for Kafka clients and plain HTTP.')
     .version(programVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
     .commandsGroup('Other commands:')

@@ -222,7 +222,7 @@ export class KafkaCluster implements AsyncDisposable {
   }
 
   /**
-   * Finds bugs in a service. Runs a test without faults, and then once for each fault that a real Kafka cluster may
+   * Finds bugs in a service. Runs a test without faults, and then once for each fault that Apache Kafka may
    * cause. The test's own assertions decide whether a run passes. The cluster is reset between the runs. See docs/explore.md.
    * @returns the faults that the test has survived
    * @throws ExploreError if a bug is found, or no fault can be tried. The error describes each bug step by step

@@ -1,5 +1,5 @@
 /**
- * The faults that `explore` injects, in the order in which it tries them. Each has only effects that a real Kafka cluster, a real restart or
+ * The faults that `explore` injects, in the order in which it tries them. Each has only effects that Apache Kafka, a real restart or
  * a real database can have.
  */
 import type { InterceptedRequest } from '#broker';
