@@ -6,7 +6,7 @@ export const benchmarks: NamedPrograms = {
   'end-to-end': { summary: 'latency to a consumer, and transactions, on three secure brokers', command: ['benchmarks/end-to-end/main.ts'] },
   report: { summary: 'the comparison with Apache Kafka; writes performance.md', command: ['benchmarks/report/main.ts'] },
   'cpu-ratio': { summary: 'CPU time per request, relative to a bare server', command: ['benchmarks/check-cpu-ratio.ts'] },
-  backup: { summary: 'CPU time, PUTs and read rates of a bucket; writes backup-costs.md', command: ['benchmarks/backup/main.ts'] },
+  backup: { summary: 'CPU time, PUTs and read rates of a bucket; updates bucket-providers.md', command: ['benchmarks/backup/main.ts'] },
   partitions: { summary: 'creating, restarting and deleting thousands of partitions', command: ['benchmarks/many-partitions.ts'] },
   memory: { summary: 'resident memory of a broker under hostile load', command: ['benchmarks/memory.ts'] },
   guesses: { summary: 'how many passwords an attacker with 1,000 connections can try', command: ['benchmarks/guesses.ts'] },

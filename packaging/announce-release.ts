@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '..');
 const notice = /^The (?:package|module) is not on (?:npm|PyPI|Maven Central) yet\b.*\n\n?/gm;
 /** Replaces the notice in the README. */
 const announcement =
-  'You need no clone: `npx kafka-lite-cluster up` starts the same brokers, and `npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs.\n\n';
+  'You need no clone: `npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs, and `npx kafka-lite-cluster up` starts the three brokers.\n\n';
 /** Pages whose readers have a clone only because there is no package. Other pages, such as clients.md, keep `./kafka-lite-cluster`. */
 const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/operating/deployment.md'];
 

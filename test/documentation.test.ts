@@ -52,6 +52,17 @@ test('every documentation page and heading that is mentioned in source code or d
   expect(links.filter(isBroken)).toEqual([]);
 });
 
+test('the list of pages, which is also the sidebar of the site, has every guide and reference', () => {
+  const listed = linksOf('docs/README.md').map(({ to }) => to.replaceAll('\\', '/'));
+  const pages = listMarkdownFiles('docs').filter((page) => !/^docs\/(internals\/|README)/.test(page));
+
+  expect(pages.filter((page) => !listed.includes(page))).toEqual([]);
+});
+
+test('the README ends with the trademark notice', () => {
+  expect(read('README.md')).toContain(`<sub>${read('NOTICE').trim()}</sub>`);
+});
+
 test('headings get the same anchors as on GitHub', () => {
   const page = ['# `up -- COMMAND`', '## TLS, logins and [ACLs](a.md)', '```sh', '# a comment', '```', '## A_B', '### A_B'].join('\n');
 
@@ -62,6 +73,7 @@ test('headings get the same anchors as on GitHub', () => {
 const testsOfPages: Readonly<Record<string, string>> = {
   'README.md': 'test/end-to-end/readme.slow.test.ts',
   'docs/reference/original-interface.md': 'test/end-to-end/readme.slow.test.ts',
+  'docs/reference/http-api.md': 'test/end-to-end/http/examples.slow.test.ts',
   'docs/clients.md': 'test/compatibility/clients/snippets.test.ts',
 };
 
@@ -148,6 +160,7 @@ const scriptsNotRun: Readonly<Record<string, string>> = {
   'benchmark cpu-ratio': 'its result depends on the machine; `benchmark load` sends the same requests',
   'benchmark console': 'it takes minutes; test/end-to-end/console uses the same pages and searches',
   docs: 'it writes the pages in docs/reference, which the first test in this file checks',
+  'docs:site': 'test/end-to-end/site.slow.test.ts calls it',
   executable: 'test/packaging/package/executable.test.ts calls it',
   'release:check': 'test/release.integration.test.ts runs its program',
   format: 'it does the same as lint, and changes files',

@@ -8,7 +8,9 @@ import { createCollectors, type MetricDefinition, type MetricSource, scrapeMetri
 import { privateApis } from '#protocol';
 import { backupCostsPage } from '../benchmarks/backup/page.ts';
 import { performancePages } from '../benchmarks/report/pages.ts';
+import { commandLinePage } from '../packaging/command-line-page.ts';
 import { compatibilityPage } from '../packaging/compatibility-page.ts';
+import { httpApiPage } from '../packaging/http-api-page.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { isStableConfig } from '../packaging/kafka-names.ts';
 import { pictures } from '../packaging/pictures.ts';
@@ -31,6 +33,8 @@ export const generatedPages: readonly { readonly path: string; render(): string 
   { path: 'docs/reference/metrics.md', render: renderMetrics },
   { path: 'docs/reference/differences.md', render: renderDifferences },
   { path: 'docs/reference/init.schema.json', render: initJsonSchema },
+  commandLinePage,
+  httpApiPage,
   ciTable,
   clientsPage,
   httpClient,

@@ -10,7 +10,7 @@ import { type BackupResults, checkTargets, resultsPath } from './results.ts';
 
 const usage = `npm run benchmark backup -- [--smoke] [--output DIRECTORY]
 Measures the CPU time and the PUTs of a backup to MinIO, and the rates of a restore and of tiered reads. Writes ${resultsPath} and
-docs/operating/backup-costs.md. Takes 3 minutes on an idle machine with Linux. A missed target is no failure.
+docs/operating/bucket-providers.md. Takes 3 minutes on an idle machine with Linux. A missed target is no failure.
 --smoke runs every case once and briefly. --output replaces the repository as the place for the files; with --smoke, the default is a temporary directory.
 Needs MinIO: npm run test:install`;
 

@@ -5,10 +5,11 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { BackupStatus } from '#admin';
 import { mainFile, Program } from '#cli/testing.ts';
 import { runInProcess } from '#cli/testing-in-process.ts';
+import { runConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf, hasShellCommands } from '../support/pages.ts';
 import { Cluster, eventually } from './cluster.ts';
 
-const [start, write, ...others] = codeBlocksOf('docs/operating/backup.md')
+const [start, write, status, ...others] = codeBlocksOf('docs/operating/backup.md')
   .filter(hasShellCommands)
   .map(({ code }) => code.trimEnd());
 let cluster: Cluster;
@@ -24,7 +25,7 @@ function shell(script: string): Program {
 }
 
 async function run(script: string): Promise<string> {
-  const program = shell(script);
+  const program = shell(`exec 2>&1\n${script}`);
   expect(await program.ended, `${script}\n${program.output}${program.errors}`).toBe(0);
   return program.output;
 }
@@ -34,18 +35,16 @@ test('a new user backs up a record, loses the cluster, and restores it', { timeo
   onTestFinished(() => up.signal('SIGTERM'));
   await up.until(cluster.address(1), { timeoutMs: 60_000 });
 
-  expect(await run(write!)).toMatch(/Backup: +current, .* old\n.*NOT UPLOADED/s);
+  await runConsoleBlock(write!, run);
   await eventually(
     async () => JSON.parse((await cluster.get(1, '/v1/backup')).body) as BackupStatus,
     ({ brokers }) => brokers[0]?.pendingBytes === 0,
   );
+  await runConsoleBlock(status!, run);
   up.signal('SIGINT');
   await up.ended;
-  const printed = await run(others.join('\n'));
 
-  expect(printed).toContain('The backup is intact.');
-  expect(printed).toMatch(/^paid$/m);
-  expect(printed).toMatch(/Take over: +bucket\.take\.over=\S+:\d+/);
+  for (const block of others) await runConsoleBlock(block, run);
 });
 
 test('the commands report a stale bucket, a changed pack and a missing pack', { timeout: 30_000 }, async () => {

@@ -1,15 +1,15 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { mainFile, Program } from '#cli/testing.ts';
+import { runConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { Cluster, runCommand, temporaryDirectory } from './cluster.ts';
 
-/** The shell examples that run as one script. An example with its own comment has its own test. */
-const examples = codeBlocksOf('docs/operating/command-line.md')
-  .filter(({ language, note }) => language === 'sh' && note === undefined)
-  .map(({ code }) => code);
+/** The shell examples that run in the order of the page. An example with its own comment has its own test. */
+const examples = codeBlocksOf('docs/operating/command-line.md').filter(
+  ({ language, note }) => ['sh', 'console'].includes(language) && note === undefined,
+);
 
 /** Returns the lines of the code block that this file must run, according to a comment on the documentation page. */
 function linesOf(page: string): string[] {
@@ -22,8 +22,6 @@ let clusters: Cluster[] = [];
 let directory: string;
 /** Programs to stop after the test. */
 const programs: Program[] = [];
-/** A shell that runs the commands in order. It is killed together with the current command. */
-let shell: ChildProcess | undefined;
 
 beforeAll(async () => {
   directory = temporaryDirectory();
@@ -32,30 +30,34 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(async () => {
   for (const program of programs) program.signal('SIGKILL');
-  if (shell?.exitCode === null && shell.signalCode === null) process.kill(-shell.pid!, 'SIGKILL');
   for (const cluster of clusters) await cluster.destroy();
   rmSync(directory, { recursive: true, force: true });
 });
 
 test('every command in docs/operating/command-line.md succeeds and prints what the page describes', { timeout: 180_000 }, async () => {
   const [here, there] = clusters.map((cluster) => cluster.address(1)) as [string, string];
-  const commands = examples.join('').replaceAll('localhost:8080', here).replaceAll('localhost:9092', there);
-  const script = `set -e -o pipefail\nkafka-lite-cluster() { "${process.execPath}" "${mainFile}" "$@"; }\n${commands}`;
-  const child = spawn('bash', ['-c', script], { cwd: directory, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
-  shell = child;
+  const withAddresses = (text: string) => text.replaceAll('localhost:8080', here).replaceAll('localhost:9092', there);
+  const run = async (commands: string) => {
+    const script = `exec 2>&1\nkafka-lite-cluster() { "${process.execPath}" "${mainFile}" "$@"; }\n${commands}`;
+    const shell = kept(new Program('bash', ['-eo', 'pipefail', '-c', script], { cwd: directory, env: { KAFKA_BOOTSTRAP_SERVERS: here } }));
+    shell.endInput();
+    expect(await shell.ended, `${commands}\n${shell.output}`).toBe(0);
+    return shell.output;
+  };
   let output = '';
-  let errors = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text));
-  const code = await new Promise((resolve) => child.on('close', resolve));
 
-  expect(code, output + errors).toBe(0);
+  for (const { language, code } of examples) {
+    if (language === 'console') await runConsoleBlock(withAddresses(code), run);
+    else output += await run(withAddresses(code));
+  }
+
   expect(examples.length).toBeGreaterThanOrEqual(6);
   expect(output).toContain('"headers":[["trace","a"],["trace","b"]]');
-  expect(errors).toContain('Copied 6 records of orders to orders.');
-  expect(errors).toContain('Copied 0 records of orders to orders: all records were copied by an earlier run.');
-  expect(errors).toContain('Wrote 6 records to piped.');
-  expect(errors).toContain('Wrote 0 records to piped; 6 records already existed.');
+  expect(output).toContain('Copied 6 records of orders to orders.');
+  expect(output).toContain('Copied 0 records of orders to orders: all records were copied by an earlier run.');
+  expect(output).toContain('Wrote 6 records to piped.');
+  const [pipe] = /^.*--resume.*$/m.exec(examples.map(({ code }) => code).join(''))!;
+  expect(await run(withAddresses(pipe))).toContain('Wrote 0 records to piped; 6 records already existed.');
 });
 
 const kept = (program: Program): Program => {

@@ -51,7 +51,7 @@ const normalize = (text: string) =>
     .replaceAll(/ \d+\.\d{3} {2,}/g, (lag) => ' SECONDS'.padEnd(lag.length));
 
 test('every dialogue in docs/operating/command-line.md has a test in this file', () => {
-  expect(dialogues.map(({ args }) => args.slice(0, 2).join(' '))).toEqual(['topic describe', 'group describe']);
+  expect(dialogues.map(({ args }) => args.slice(0, 2).join(' '))).toEqual(['group describe', 'topic describe']);
 });
 
 test('group describe prints the documented output while the only member hangs', { timeout: 60_000 }, async () => {

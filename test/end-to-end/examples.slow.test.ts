@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, syml
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { runConsoleBlock } from '../support/console-block.ts';
 import { installPackage } from '../support/installed-package.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { run, runSuccessfully } from '../support/processes.ts';
@@ -79,7 +80,7 @@ test('the example for Vitest and all documented tests pass, and tests that injec
   );
 
   const report = JSON.parse(readFileSync(outputFile, 'utf8')) as VitestReport;
-  expect(report).toMatchObject({ numPassedTests: 10, numTotalTests: 10, success: true });
+  expect(report).toMatchObject({ numPassedTests: 9, numTotalTests: 9, success: true });
   const faults = report.testResults.find(({ name }) => name.endsWith('faults.test.ts'))!.assertionResults;
   expect(faults.length).toBeGreaterThan(2);
   // Each of these tests takes less than a second on an idle machine.
@@ -151,6 +152,30 @@ test("when a test hits Vitest's timeout, explore still prints its failure report
   expect(output).not.toContain('Test timed out');
 });
 
+const [billing, billingTest] = blocksOf('docs/embedding.md', 'ts') as [string, string];
+
+test('the first test of docs/embedding.md prints the documented result', { timeout: 120_000 }, async () => {
+  await runConsoleBlock(blocksOf('docs/embedding.md', 'console')[0]!, async (command) => {
+    expect(command).toBe('npx vitest run');
+    return (await runTests('vitest', { 'billing.ts': billing, 'billing.test.ts': billingTest })).output;
+  });
+});
+
+test('the service in docs/embedding.md keeps running through a reset, and repeats an invoice after a failed commit', {
+  timeout: 120_000,
+}, async () => {
+  const second = `
+    test('a failed commit repeats an invoice', async () => {
+      await cluster.produce('orders', { value: { id: 'b', cents: 100 } });
+      await cluster.waitFor.lag('billing', 0);
+      cluster.inject({ api: 'OffsetCommit', error: 'REBALANCE_IN_PROGRESS', times: 1 });
+      await cluster.produce('orders', { value: { id: 'c', cents: 100 } });
+      expect(await cluster.records('invoices', { n: 3 })).toMatchObject([{ key: 'b' }, { key: 'c' }, { key: 'c' }]);
+    });`;
+
+  expect(await runTests('vitest', { 'billing.ts': billing, 'billing.test.ts': billingTest + second })).toMatchObject({ code: 0 });
+});
+
 test('the service in docs/embedding.md survives all faults', { timeout: 120_000 }, async () => {
   const test = `
     import { useCluster } from 'kafka-lite-cluster/vitest';
@@ -164,7 +189,7 @@ test('the service in docs/embedding.md survives all faults', { timeout: 120_000 
       expect(await cluster.records('invoices', { n: 1 })).toMatchObject([{ key: 'a', value: '2.5 EUR' }]);
     }));`;
 
-  expect(await runTests('vitest', { 'billing.ts': snippets(' module')[0]!, 'billing.test.ts': test })).toMatchObject({ code: 0 });
+  expect(await runTests('vitest', { 'billing.ts': billing, 'billing.test.ts': test })).toMatchObject({ code: 0 });
 });
 
 test('every documented program runs without an error', { timeout: 60_000 }, async () => {

@@ -1,11 +1,24 @@
 import { describe, expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import { runConsoleBlock } from '../support/console-block.ts';
 import { explore, relay, startExploring } from '../support/explore-command.ts';
+import { codeBlocksOf } from '../support/pages.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
 const passed = { code: 0, stdout: expect.stringMatching(/^The service survives /), leftovers: [] };
 
 describe('a correct service', () => {
+  test('with the init file of docs/explore.md, explore prints the documented summary', { timeout: 400_000 }, async () => {
+    const blocks = codeBlocksOf('docs/explore.md');
+    const init = parse(blocks.find(({ language }) => language === 'yaml')!.code) as object;
+
+    await runConsoleBlock(blocks.find(({ language }) => language === 'console')!.code, async (command) => {
+      expect(command).toMatch(/^kafka-lite-cluster explore --init billing.yaml -- /);
+      return (await explore(relay(), { init })).stdout;
+    });
+  });
+
   test('a correct service passes, and explore prints a line for each fault and a summary', async () => {
     const result = await explore(relay(), { flags: ['--skip=duplicate,restart:orders#2'] });
 

@@ -7,7 +7,7 @@ import { type ISocketFactory, Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hasOwnNetwork, mainFile, Program } from '#cli/testing.ts';
 import { cacheDirectory } from '../compatibility/clients/installed.ts';
-import { applyExport, parseConsoleBlock } from '../support/console-block.ts';
+import { applyExport, parseConsoleBlock, runConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { freePorts } from '../support/ports.ts';
 import { temporaryDirectory } from './cluster.ts';
@@ -19,12 +19,12 @@ const blocks = codeBlocksOf('docs/getting-started.md')
   .map(({ code }) => ({ code: code.replaceAll('npx kafka-lite-cluster', './kafka-lite-cluster') }));
 /** The first words of each code block that this file runs, in the order of the page. */
 const firstWords = {
-  beside: '$ ./kafka-lite-cluster up --memory --',
   up: '$ ./kafka-lite-cluster up\n',
   topic: '$ ./kafka-lite-cluster topic create shop',
+  curl: "$ curl 'localhost:8080/v1/topics",
   program: 'from confluent_kafka',
   python: '$ .venv/bin/python',
-  curl: "$ curl 'localhost:8080/v1/topics",
+  beside: '$ ./kafka-lite-cluster up --memory --',
   secure: '$ ./kafka-lite-cluster up --secure',
   write: '$ export KAFKA_LITE_COMMAND_CONFIG',
   keepLogin: '$ cp secure-data',
@@ -77,17 +77,13 @@ afterAll(async () => {
 
 const runInTerminal = (command: string) => new Program('bash', ['-o', 'pipefail', '-c', command], { cwd: folder, env: variables });
 
-/** Runs each command of a documented code block and compares its output. `...` stands for the rest of an output. */
-async function runBlock(name: keyof typeof firstWords): Promise<void> {
-  for (const { command, prints } of parseConsoleBlock(findBlock(name))) {
-    if (applyExport(command, variables)) continue;
+function runBlock(name: keyof typeof firstWords): Promise<void> {
+  return runConsoleBlock(findBlock(name), async (command) => {
+    if (applyExport(command, variables)) return '';
     const program = runInTerminal(`{ ${command}; } 2>&1`);
     expect(await program.ended, `${command}\n${program.output}`).toBe(0);
-    // Some responses of the HTTP API do not end with a newline.
-    const output = program.output.replace(/([^\n])$/, '$1\n');
-    const shortened = prints.endsWith('...\n') ? `${output.slice(0, prints.lastIndexOf('...'))}...\n` : output;
-    expect({ command, prints: shortened }).toEqual({ command, prints });
-  }
+    return program.output;
+  });
 }
 
 /** Starts the documented command in the first terminal, and waits until the cluster is ready. */
@@ -124,8 +120,8 @@ test('a Python client, curl and the CLI write to and read from three brokers', {
 
   expect(await startUp('up')).toBe(parseConsoleBlock(findBlock('up'))[0]!.prints.trimEnd());
   await runBlock('topic');
-  await runBlock('python');
   await runBlock('curl');
+  await runBlock('python');
   await stopUp();
 });
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { Program } from '#cli/testing.ts';
 import { createClient } from '#http/client/index.ts';
+import { runConsoleBlock } from '../support/console-block.ts';
 import { installPackage } from '../support/installed-package.ts';
 import { codeBlocksOf } from '../support/pages.ts';
 import { runSuccessfully } from '../support/processes.ts';
@@ -38,22 +39,8 @@ async function readWhile(write: () => Promise<unknown>, command: string): Promis
   return reader.output;
 }
 
-test('the five documented curl commands create a topic, write, read and follow records, and show the lag of groups', async () => {
-  const [create, write, read, follow, lag, ...others] = overview!.code.trim().split('\n').map(here);
-  expect(others).toEqual([]);
-  const curl = async (line: string) => JSON.parse(await runSuccessfully('bash', ['-c', line]));
-  const record = { key: 'alice', value: { item: 'tea' } };
-
-  expect(await curl(create!)).toMatchObject({ name: 'orders', partitions: 3 });
-  const { partition, offset } = await curl(write!);
-  expect(await curl(read!)).toMatchObject({ records: [{ ...record, partition, offset }] });
-
-  const [line = ''] = (await readWhile(() => curl(write!), follow!)).trim().split('\n');
-  expect(JSON.parse(line)).toMatchObject(record);
-
-  const offsets = { offsets: [{ topic: 'orders', partition, offset: 1 }] };
-  await fetch(`http://${cluster.address(1)}/v1/groups/billing/offsets`, { method: 'PUT', body: JSON.stringify(offsets) });
-  expect(await curl(lag!)).toMatchObject({ groups: [{ group: 'billing', state: 'Empty', lag: expect.any(Number) }] });
+test('the first documented commands create a topic, write a record and read it, with the documented responses', async () => {
+  await runConsoleBlock(here(overview!.code), (command) => runSuccessfully('bash', ['-c', command]));
 });
 
 test('each documented command for reading and searching prints records', async () => {
@@ -73,6 +60,9 @@ test('each documented command for groups and administration succeeds', async () 
 
     expect(printed, command).toMatch(/\n20\d$/);
   }
+  expect(JSON.parse((await cluster.get(1, '/v1/groups?lag=true')).body)).toMatchObject({
+    groups: [{ group: 'billing', state: 'Empty', lag: expect.any(Number) }],
+  });
 });
 
 test('the documented worker gets each record once, acknowledges records while a long job runs, and exits after SIGTERM', async () => {

@@ -10,9 +10,12 @@ const records = Array.from({ length: 120 }, (_, index) => `record ${index}`);
 const brokerCommand = (id: number) =>
   `kafka-lite-cluster broker --id=${id} --port=808${id - 1} --peers=localhost:8080,localhost:8081,localhost:8082`;
 
-const commandsOf = (page: string) =>
+const resizePage = 'docs/operating/resize.md';
+
+/** @param section a heading of the second level; by default, the whole page */
+const commandsOf = (page: string, section?: string) =>
   codeBlocksOf(page)
-    .filter(hasShellCommands)
+    .filter((block) => hasShellCommands(block) && (section === undefined || block.section === section))
     .flatMap(({ code }) => code.trimEnd().split('\n'));
 
 /** Starts a line as a reader would, with the ports of the test cluster. @param first the broker that stands for localhost:8080 */
@@ -34,9 +37,9 @@ async function run(line: string, first?: number): Promise<string> {
   return program.output + program.errors;
 }
 
-async function runPage(page: string): Promise<string> {
+async function runSection(section: string): Promise<string> {
   let printed = '';
-  for (const line of commandsOf(page)) printed += await run(line);
+  for (const line of commandsOf(resizePage, section)) printed += await run(line);
   return printed;
 }
 
@@ -63,7 +66,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.destroy());
 
 test('when a cluster grows to four brokers, the new broker gets its share of the replicas', { timeout: 90_000 }, async () => {
-  const printed = await runPage('docs/operating/grow.md');
+  const printed = await runSection('Add a broker');
 
   expect(printed).toContain('4 of 4 brokers running');
   expect(printed).toContain('The cluster is balanced.');
@@ -112,7 +115,7 @@ test('without a majority of the voters, cluster status shows which brokers are d
 test('replace: a new broker takes over from a dead one', { timeout: 90_000 }, async () => {
   await cluster.end(4, 'SIGKILL');
 
-  expect(await runPage('docs/operating/replace.md')).toContain('Retired: broker 4');
+  expect(await runSection('Replace a broker')).toContain('Retired: broker 4');
 
   await untilReplicas((counts) => Object.keys(counts).join() === '1,2,3,5' && counts[5]! > 0);
 });
@@ -120,7 +123,7 @@ test('replace: a new broker takes over from a dead one', { timeout: 90_000 }, as
 test('shrink: one broker remains, with all records', { timeout: 90_000 }, async () => {
   let printed = '';
   // The fourth broker is now broker 5.
-  for (const line of commandsOf('docs/operating/shrink.md')) printed += await run(line.replace('retire 4', 'retire 5'));
+  for (const line of commandsOf(resizePage, 'Remove a broker')) printed += await run(line.replace('retire 4', 'retire 5'));
   for (const id of [2, 3, 5]) await cluster.end(id, 'SIGKILL');
 
   expect(printed).toContain('the replication factor falls from 3 to 1 for orders');

@@ -17,9 +17,9 @@ const blocks = [...pages.matchAll(/^```(\w+)[^\n]*\n(.*?)^```$/gms)].map(([, lan
 /** The first words of each block in both pages, in order. */
 const firstWords = {
   clone: 'npm ci ',
-  firstRecord: `curl localhost:8080/create-topic -d '{"topic":"hello"`,
   embedded: "import { useCluster } from 'kafka-lite-cluster/vitest'",
   story: 'The test passes without faults',
+  firstRecord: `curl localhost:8080/create-topic -d '{"topic":"hello"`,
   brokers: './kafka-lite-cluster broker --id=1',
   http: `curl localhost:8080/create-topic -d '{"topic":"test"`,
   dialogue: '$ ./kafka-lite-cluster producer',

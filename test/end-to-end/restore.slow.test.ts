@@ -1,13 +1,16 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
+import { isShownOutput, parseConsoleBlock } from '../support/console-block.ts';
+import { codeBlocksOf } from '../support/pages.ts';
 import { freePorts } from '../support/ports.ts';
 import { http, runCommand, temporaryDirectory } from './cluster.ts';
 
-const page = readFileSync(join(import.meta.dirname, '../../docs/operating/restore.md'), 'utf8');
-const [restoreAll, upAll, restoreFirst, restoreIfEmpty] = page.match(/^kafka-lite-cluster .*/gm) as [string, string, string, string];
+const [restoreAll, upAll, restoreFirst, restoreIfEmpty] = codeBlocksOf('docs/operating/restore.md')
+  .filter(({ note }) => note === 'run by test/end-to-end/restore.slow.test.ts')
+  .map(({ code }) => code.trim()) as [string, string, string, string];
 
 test('the documented commands restore a lost cluster in three ways: as one broker, with `up`, and on separate servers', {
   timeout: 120_000,
@@ -58,7 +61,11 @@ test('the documented commands restore a lost cluster in three ways: as one broke
   expect(await (await fetch(`${url}/schemas/ids/1`)).json()).toMatchObject({ schema: '"string"' });
   await stopAndLose(second);
 
-  expect(await finish(run(restoreAll))).toMatch(/Restored 1 topic .* up --count=3 \S+ --secure /s);
+  const [{ command, prints }] = parseConsoleBlock(restoreAll) as [{ command: string; prints: string }];
+  const restoring = run(command);
+  expect(await finish(restoring)).toMatch(/Restored 1 topic .* up --count=3 \S+ --secure /s);
+  const terminal = (restoring.errors + restoring.output).replaceAll(pathToFileURL(bucket).href, 's3://backups/kafka');
+  expect(isShownOutput(terminal, prints), terminal).toBe(true);
   const secure = run(upAll, `--port=${ports[0]}`, '--secure');
   await secure.until('3 brokers are ready', { timeoutMs: 60_000 });
   const settings = '--command-config=kafka-lite-data/1/security/client.properties';

@@ -1,6 +1,7 @@
 /** Finds the links of Markdown pages and the mentions of pages in other files, and checks their targets. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { slugOf } from '../../packaging/markdown.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -45,16 +46,6 @@ export function anchorsIn(markdown: string): string[] {
     const repeats = slugs.slice(0, index).filter((earlier) => earlier === slug).length;
     return repeats === 0 ? slug : `${slug}-${repeats}`;
   });
-}
-
-/** GitHub's rule: lower case, no punctuation except hyphens and underscores, and a hyphen for each space. */
-function slugOf(heading: string): string {
-  return heading
-    .trim()
-    .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{M}\p{N} _-]/gu, '')
-    .replaceAll(' ', '-');
 }
 
 function withoutCodeBlocks(markdown: string): string {

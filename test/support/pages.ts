@@ -7,6 +7,8 @@ const root = join(import.meta.dirname, '..', '..');
 export interface CodeBlock {
   readonly page: string;
   readonly line: number;
+  /** The last heading of the second level above the code block. */
+  readonly section: string | undefined;
   readonly language: string;
   /** The text after the language, such as `fix`. */
   readonly tag: string;
@@ -30,6 +32,10 @@ export function codeBlocksOf(page: string): CodeBlock[] {
   return [...found].map(({ 1: note, 2: language, 3: tag, 4: code, index }) => ({
     page,
     line: text.slice(0, index).split('\n').length,
+    section: text
+      .slice(0, index)
+      .match(/(?<=^## ).*/gm)
+      ?.at(-1),
     language: language!,
     tag: tag!,
     code: code!,

@@ -1,4 +1,4 @@
-/** The exit codes of the program. Listed in every --help and in docs/operating/exit-codes.md. */
+/** The exit codes of the program. Listed in every --help and in docs/reference/command-line.md. */
 export const exitCodes = {
   ok: 0,
   failed: 1,

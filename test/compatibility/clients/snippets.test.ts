@@ -106,7 +106,7 @@ describe('the programs in docs/clients.md', () => {
       });
 
       const expectedOutput = code.startsWith('kafka-configs.sh') ? 'Completed updating config' : 'order-1 paid';
-      if (heading !== 'Clients') expect(printed).toContain(expectedOutput);
+      if (heading !== 'Kafka clients') expect(printed).toContain(expectedOutput);
     },
   );
 

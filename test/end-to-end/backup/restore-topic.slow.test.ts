@@ -8,7 +8,9 @@ import { Bucket, RestoreSource } from '#bucket';
 import { runInProcess } from '#cli/testing-in-process.ts';
 import { nodePlatform, openObjectStore } from '#platform';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
+import { type DocumentedCommand, isShownOutput, parseConsoleBlock } from '../../support/console-block.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
+import { codeBlocksOf } from '../../support/pages.ts';
 import { until } from '../../support/until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'kafka-lite-'));
@@ -92,20 +94,18 @@ test('a topic that was deleted by mistake comes back with the same offsets, tran
   await run('topic', 'delete', 'orders', '--yes');
   await client.createTopic('orders', 1);
   await awaitPoint();
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/operating/restore.md'), 'utf8');
-  const command = /^kafka-lite-cluster (restore .*--topic.*)/m.exec(page)![1]!;
+  const { code } = codeBlocksOf('docs/operating/restore.md').find(({ note }) => note?.endsWith('restore-topic.slow.test.ts'))!;
+  const [{ command, prints }] = parseConsoleBlock(code) as [DocumentedCommand];
   const result = await runInProcess(
     command
       .replace(/s3:\S+/, bucketUrl)
       .replace('8080', String(brokers.port(1)))
-      .split(' '),
+      .split(' ')
+      .slice(1),
   );
 
-  expect(result).toMatchObject({
-    code: 0,
-    errors: '',
-    output: expect.stringMatching(/^Restored orders to .*3 partitions.*\n.*1 group: billing/),
-  });
+  expect(result).toMatchObject({ code: 0, errors: '' });
+  expect(isShownOutput(result.output, prints), result.output).toBe(true);
   expect(await readValues(client, 'orders', 1)).toEqual(['0:d', '1:committed', '6:last']);
   const abortMarker = expect.objectContaining({ offset: 7n });
   expect(await readAll()).toEqual([before[0], [...before[1], abortMarker]]);

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { exampleServer } from '#http/docs/example-command.ts';
 import { BrokersInProcess } from '../../support/brokers-in-process.ts';
+import { codeBlocksOf, hasShellCommands } from '../../support/pages.ts';
 import { runSuccessfully } from '../../support/processes.ts';
 
 let cluster: BrokersInProcess;
@@ -23,6 +24,13 @@ async function exampleCommands(): Promise<string[]> {
   );
   return [...commands.filter((command) => !command.includes('-X DELETE')), ...commands.filter((command) => command.includes('-X DELETE'))];
 }
+
+test('docs/reference/http-api.md has the same example commands as /docs', async () => {
+  const shown = codeBlocksOf('docs/reference/http-api.md').filter(hasShellCommands);
+  const { host } = new URL(cluster.url(0, '/'));
+
+  expect(shown.map(({ code }) => code.trim().replace(exampleServer, host)).sort()).toEqual((await exampleCommands()).sort());
+});
 
 test('every example command in /docs succeeds when pasted, unless it refers to a resource that does not exist', {
   timeout: 60_000,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Program } from '#cli/testing.ts';
-import { applyExport, parseConsoleBlock } from '../../support/console-block.ts';
+import { applyExport, parseConsoleBlock, runConsoleBlock } from '../../support/console-block.ts';
 import { SimulatedNetwork } from '../../support/namespaces.ts';
 import { codeBlocksOf } from '../../support/pages.ts';
 import { until } from '../../support/until.ts';
@@ -57,7 +57,7 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
 
   const blocksFor = (page: string) =>
     codeBlocksOf(page).filter(({ note }) => note === 'run by test/packaging/deployment/three-machines.test.ts');
-  const [deployment, ...othersOfDeployment] = blocksFor('docs/operating/deployment.md');
+  const [deployment, check, ...othersOfDeployment] = blocksFor('docs/operating/deployment.md');
 
   beforeAll(async () => {
     const bin = join(folder, 'bin');
@@ -115,6 +115,7 @@ describe.runIf(canMakeNamespaces)('a cluster on three simulated machines', { tim
   });
 
   test('doctor, quorum describe and /readyz report a healthy cluster', async () => {
+    await runConsoleBlock(check!.code, async (command) => (await type(command)).stdout);
     await runBlock(healthCheck, (text) =>
       withoutIds(text)
         .replaceAll(/(Node|kafka-lite-cluster|Disk of broker \d): .*/g, '$1')

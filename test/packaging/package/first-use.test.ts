@@ -1,5 +1,5 @@
 /** The part of the package campaign that the gate runs. It must stay fast, so it downloads nothing. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from 'vitest';
@@ -49,6 +49,17 @@ test("the README's example test detects the bug in the example when it runs with
 
   expect(stdout + stderr).toContain("Repeat this run: KAFKA_FAULT='redelivery:payments-0@0'");
   expect(stdout + stderr).not.toContain('State of the Kafka cluster');
+});
+
+test('the README states the size of the download, within 5 %', () => {
+  const [, megabytes] = /\*\*([\d.]+) MB\*\* download/.exec(readFileSync(join(root, 'README.md'), 'utf8'))!;
+  const measured = statSync(inject('tarball')).size / 1e6;
+
+  expect(Math.abs(Number(megabytes) / measured - 1), `the package has ${measured} MB`).toBeLessThan(0.05);
+});
+
+test('the package has the trademark notice, but not the site', () => {
+  expect(['NOTICE', 'docs/.vitepress'].map((path) => existsSync(join(installed, path)))).toEqual([true, false]);
 });
 
 test('the package contains each file listed in its exports, and the tests in this file cover each entry point', () => {

@@ -35,7 +35,7 @@ function addGoalCommands(cluster: Command): void {
     .addHelpText(
       'after',
       `
-The brokers may be running or dead. Stop a running broker only after it is retired. See docs/operating/shrink.md.
+The brokers may be running or dead. Stop a running broker only after it is retired. See docs/operating/resize.md.
 ${goalHelp}
 ${examplesHelp('cluster retire 4 --dry-run', 'cluster retire 4 5 --throttle=20MiB', 'cluster retire 4 --cancel')}`,
     )
@@ -44,7 +44,7 @@ ${examplesHelp('cluster retire 4 --dry-run', 'cluster retire 4 5 --throttle=20Mi
     .addHelpText(
       'after',
       `
-Run it after you have added brokers. It waits until all brokers are running. See docs/operating/grow.md.
+Run it after you have added brokers. It waits until all brokers are running. See docs/operating/resize.md.
 ${goalHelp}
 ${examplesHelp('cluster balance --dry-run', 'cluster balance --throttle=20MiB')}`,
     )

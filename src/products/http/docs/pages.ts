@@ -57,7 +57,7 @@ export function renderRoutesPage({ info, tags, paths, components: { schemas } }:
         `<section id="section-${index}"><h2>${escapeHtml(name)}</h2>${routes.map((route) => renderRoute(route, schemas)).join('')}</section>`,
     ),
     `<section id="registry"><h2>Schema registry</h2><p>The API of Confluent's schema registry, with its error format. docs/schemas/registry.md describes it.</p>${renderTable(registryRoutes)}</section>`,
-    `<section id="unversioned"><h2>Routes outside /v1</h2><p>For health checks, metrics and people, and the API that existed before /v1. docs/operating/http-api.md describes them.</p>${renderTable(unversionedRoutes)}</section>`,
+    `<section id="unversioned"><h2>Routes outside /v1</h2><p>For health checks, metrics and people, and the API that existed before /v1. docs/reference/http-api.md links to their guides.</p>${renderTable(unversionedRoutes)}</section>`,
     `<section id="types"><h2>Types</h2>${Object.entries(schemas)
       .map(([name, schema]) => `<article id="${name}"><h3>${name}</h3>${renderType(schema, schemas)}</article>`)
       .join('')}</section>`,

@@ -1,0 +1,128 @@
+/** Builds the site as the workflow does, and uses it in Chromium. */
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { mainFile, Program } from '#cli/testing.ts';
+import { parseConsoleBlock, runConsoleBlock } from '../support/console-block.ts';
+import { freePorts } from '../support/ports.ts';
+import { runSuccessfully } from '../support/processes.ts';
+import { temporaryDirectory } from './cluster.ts';
+import { ConsoleBrowser, findAccessibilityProblems, hasChromium } from './console/console-browser.ts';
+
+const root = join(import.meta.dirname, '..', '..');
+const built = join(root, 'docs', '.vitepress', 'dist');
+const base = '/fork/';
+const phone = { viewport: { width: 375, height: 667 } };
+
+describe.runIf(hasChromium)('the site', () => {
+  let server: Program;
+  let browser: ConsoleBrowser;
+  let home: string;
+
+  beforeAll(async () => {
+    const env = { ...process.env, NODE_ENV: 'production', GITHUB_REPOSITORY: 'owner/fork', SITE_PATH: base.slice(0, -1) };
+    await runSuccessfully('npm', ['run', 'docs:site'], { cwd: root, env, timeoutMs: 240_000 });
+    const [port] = await freePorts(1);
+    const preview = ['node_modules/vitepress/bin/vitepress.js', 'preview', 'docs', '--base', base, '--port', String(port)];
+    server = new Program(process.execPath, preview, { cwd: root });
+    await server.until(`:${port}`, { timeoutMs: 60_000 });
+    home = `http://localhost:${port}${base}`;
+    browser = await ConsoleBrowser.launch();
+  }, 300_000);
+  afterAll(async () => {
+    await browser?.[Symbol.asyncDispose]();
+    server?.signal('SIGKILL');
+    await server?.ended;
+    expect(browser?.errors).toEqual([]);
+  });
+
+  async function open(path: string, options = {}): Promise<Page> {
+    const page = await browser.open(home + path, options);
+    onTestFinished(() => page.context().close());
+    page.setDefaultTimeout(60_000);
+    await page.waitForFunction("document.querySelector('#app').__vue_app__ !== undefined");
+    return page;
+  }
+
+  test('every link and picture has a target on the site or outside it, and so has every anchor', () => {
+    const files = new Set(globSync('**/*.*', { cwd: built }));
+    const pages = new Map(
+      [...files].filter((path) => path.endsWith('.html')).map((path) => [path, readFileSync(join(built, path), 'utf8')]),
+    );
+    const links = [...pages].flatMap(([from, html]) =>
+      Array.from(html.matchAll(/<(?:a|img) [^>]*?\b(?:href|src)="([^"]+)"/g), ([, to]) => ({ from, to: new URL(to!, home + from) })),
+    );
+
+    const broken = links.filter(({ to }) => {
+      if (to.origin !== new URL(home).origin) return false;
+      const path = to.pathname.slice(base.length) || 'index.html';
+      const hasAnchor = to.hash === '' || pages.get(path)?.includes(` id="${decodeURIComponent(to.hash.slice(1))}"`);
+      return !to.pathname.startsWith(base) || !files.has(path) || !hasAnchor;
+    });
+
+    expect(broken.map(({ from, to }) => `${from}: ${to}`)).toEqual([]);
+    expect(links.map(({ to }) => to.href)).toContain('https://github.com/owner/fork/blob/main/CONTRIBUTING.md');
+  });
+
+  test.each([
+    { words: 'restore deleted topic', title: 'Restore' },
+    { words: 'reset offsets', title: 'Command line' },
+    { words: 'spring boot', title: 'Test in Java' },
+  ])('a search for "$words" leads to the guide $title', async ({ words, title }) => {
+    const page = await open('');
+
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill(words);
+    await page.getByRole('option').filter({ hasText: title }).first().click();
+
+    await page.getByRole('heading', { level: 1, name: title }).waitFor();
+  });
+
+  test('a reader follows the first guide from the home page to a record in the console', { timeout: 180_000 }, async () => {
+    const [folder, port] = [temporaryDirectory(), (await freePorts(3))[0]!];
+    writeFileSync(join(folder, 'kafka-lite-cluster'), `#!/bin/sh\nexec "${process.execPath}" "${mainFile}" "$@"\n`, { mode: 0o755 });
+    const here = (text: string) => text.replaceAll('npx kafka', './kafka').replaceAll('localhost:8080', `localhost:${port}`);
+    const page = await open('');
+    const codeAfter = async (heading: string) => here((await page.locator(`${heading} ~ div pre code`).first().textContent())!);
+
+    await page.getByRole('link', { name: 'Get started' }).click();
+    const [start] = parseConsoleBlock(await codeAfter('#start-a-cluster'));
+    const up = new Program('bash', ['-c', `exec ${start!.command} --port=${port}`], { cwd: folder });
+    onTestFinished(async () => {
+      up.signal('SIGTERM');
+      await up.ended;
+      rmSync(folder, { recursive: true });
+    });
+    await up.until('3 brokers are ready.', { timeoutMs: 90_000 });
+    await runConsoleBlock(await codeAfter('#write-and-read-a-record'), (command) =>
+      runSuccessfully('bash', ['-c', `${command} 2>&1`], { cwd: folder }),
+    );
+    await page.goto(here((await page.getByRole('link', { name: 'http://localhost:8080/' }).getAttribute('href'))!));
+
+    await page.getByRole('link', { name: 'Topics', exact: true }).first().click();
+    await page.getByRole('link', { name: 'shop', exact: true }).click();
+    await page.getByText('placed').first().waitFor();
+  });
+
+  test.each([
+    '',
+    'getting-started.html',
+    'architecture.html',
+    'reference/command-line.html',
+  ])('the page /%s fits on a phone, and has the trademark notice', async (path) => {
+    const page = await open(path, phone);
+
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(phone.viewport.width);
+    expect(await page.getByText('not endorsed by, The Apache Software Foundation').isVisible()).toBe(true);
+  });
+
+  test.each(['light', 'dark'])('the %s theme shows its own pictures, and readable text', async (colorScheme) => {
+    const page = await open('architecture.html', { colorScheme });
+
+    const pictures = await page.locator('main img:visible').evaluateAll((all) => all.map((each) => each.getAttribute('class')));
+
+    expect(new Set(pictures)).toEqual(new Set([`in-${colorScheme}`]));
+    expect((await findAccessibilityProblems(page)).filter((problem) => problem.startsWith('color-contrast'))).toEqual([]);
+  });
+});
