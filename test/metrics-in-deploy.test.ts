@@ -24,7 +24,9 @@ const fromProcess = ['process_cpu_seconds_total', 'process_resident_memory_bytes
 
 const { groups } = parse(alerts) as { groups: { rules: { alert?: string; expr: string; labels?: { severity: string } }[] }[] };
 const rules = groups.flatMap((group) => group.rules).filter(({ alert }) => alert !== undefined);
-const { panels } = JSON.parse(dashboard) as { panels: { type: string; title: string; targets?: { expr: string }[] }[] };
+const { panels } = JSON.parse(dashboard) as {
+  panels: { type: string; title: string; targets?: { expr: string; legendFormat?: string }[] }[];
+};
 
 test('metric names are unique, and only the names of counters end with _total', () => {
   const names = definitions.map(({ name }) => name);
@@ -105,8 +107,15 @@ test('docs/operating/metrics.md lists exactly the alerts that are defined for Pr
   );
 });
 
-test('alerts and panels give `doctor` an address, because it otherwise checks only the machine', () => {
-  const commands = `${alerts}${dashboard}`.match(/kafka-lite-cluster doctor( -b )?/g);
+// Without an address, `doctor` checks only the machine, and the other commands ask the cluster at localhost:8080.
+test('each command in an alert or a panel has the address of the cluster or of its bucket', () => {
+  const commands = `${alerts}${dashboard}`.match(/(?<=Run kafka-lite-cluster )[^.]+/g)!;
+  expect(commands.length).toBeGreaterThan(10);
 
-  expect(new Set(commands)).toEqual(new Set(['kafka-lite-cluster doctor -b ']));
+  const flagOf = (command: string) => (command.startsWith('backup verify') ? ' --bucket=URL' : ' -b HOST:PORT');
+  expect(commands.filter((command) => !command.includes(flagOf(command)))).toEqual([]);
+});
+
+test('alerts say "broker" before an id, and "broker at" before an address', () => {
+  expect(alerts.match(/.*(?<!broker at )\{\{ \$labels\.instance \}\}.*/g)).toBeNull();
 });

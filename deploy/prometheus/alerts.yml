@@ -26,7 +26,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Partitions of {{ $labels.kafka_cluster }} have no leader
-          description: Clients can neither write to them nor read from them. Run kafka-lite-cluster topic recover to see why.
+          description: Clients can neither write to them nor read from them. Run kafka-lite-cluster topic recover -b HOST:PORT to see why.
 
       - alert: KafkaLiteUnderMinIsr
         expr: kafkalite:problem{kind="below-min-isr"}
@@ -82,7 +82,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.kafka_cluster }} has no recent restore point'
-          description: New records are not in the backup, and the disks may fill up. Run kafka-lite-cluster backup status.
+          description: New records are not in the backup, and the disks may fill up. Run kafka-lite-cluster backup status -b HOST:PORT.
 
       - alert: KafkaLiteBucketUnusable
         expr: kafkalite:problem{kind="bucket-unusable"} unless on (kafka_cluster) kafkalite:problem{kind="backup-stale"}
@@ -90,7 +90,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} cannot use its bucket
-          description: Run kafka-lite-cluster backup status.
+          description: Run kafka-lite-cluster backup status -b HOST:PORT.
 
       - alert: KafkaLiteUnderReplicated
         expr: kafkalite:problem{kind="under-replicated"} unless on (kafka_cluster) kafkalite:problem{kind=~"broker-down|disk-unwritable|disk-slow"}
@@ -130,7 +130,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} has not become a voter
-          description: The metadata quorum tolerates fewer failures. Run kafka-lite-cluster quorum describe.
+          description: The metadata quorum tolerates fewer failures. Run kafka-lite-cluster quorum describe -b HOST:PORT.
 
       - alert: KafkaLitePossibleLoss
         expr: kafkalite:problem{kind="possible-loss"}
@@ -153,7 +153,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Replicas of a partition in {{ $labels.kafka_cluster }} share a rack, although more racks exist
-          description: The failure of that rack can block writes. Run kafka-lite-cluster cluster balance.
+          description: The failure of that rack can block writes. Run kafka-lite-cluster cluster balance -b HOST:PORT.
 
       - alert: KafkaLiteUnbalanced
         expr: kafkalite:problem{kind="unbalanced"} unless on (kafka_cluster) kafkalite:problem{kind=~"broker-down|disk-unwritable|disk-slow"}
@@ -161,14 +161,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Some brokers of {{ $labels.kafka_cluster }} have many more replicas or leaders than others
-          description: Run kafka-lite-cluster cluster balance.
+          description: Run kafka-lite-cluster cluster balance -b HOST:PORT.
 
       - alert: KafkaLiteBackupDamaged
         expr: kafkalite:problem{kind="backup-damaged"}
         labels: { severity: warning }
         annotations:
           summary: Objects in the backup of {{ $labels.kafka_cluster }} are missing or damaged
-          description: Some restore points are lost. Run kafka-lite-cluster backup verify to see which.
+          description: Some restore points are lost. Run kafka-lite-cluster backup verify --bucket=URL to see which.
 
       - alert: KafkaLiteCertificateExpires
         expr: kafkalite:problem{kind="certificate-expires"}
@@ -184,7 +184,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Group {{ or $labels.consumergroup "(one of many)" }} of {{ $labels.kafka_cluster }} is behind
-          description: Run kafka-lite-cluster group describe NAME to see why.
+          description: Run kafka-lite-cluster group describe NAME -b HOST:PORT to see why.
 
       - alert: KafkaLiteHealthUnknown
         expr: kafkalite:problem{kind="unknown"} unless on (kafka_cluster) kafkalite:problem{kind=~"no-controller|broker-down"}
@@ -202,14 +202,14 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: Prometheus cannot scrape broker {{ $labels.instance }}
+          summary: Prometheus cannot scrape the broker at {{ $labels.instance }}
           description: No other broker reports it as down. Either all brokers are down, or Prometheus cannot reach this one.
 
       - alert: KafkaLiteBrokerRestarts
         expr: changes(process_start_time_seconds{job="kafka-lite-cluster"}[30m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: Broker {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes
+          summary: The broker at {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes
           description: The broker's log has the reason, unless the system has killed it for lack of memory.
 
       # One incident affects many partitions, so count how often the counter rises, not by how much.
@@ -242,7 +242,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.kafka_cluster }} has not reached its goal "{{ $labels.kind }}" for six hours'
-          description: The goal is blocked, or its throttle is too low. Run kafka-lite-cluster cluster status.
+          description: The goal is blocked, or its throttle is too low. Run kafka-lite-cluster cluster status -b HOST:PORT.
 
       - alert: KafkaLiteBackupDisabled
         expr: |
@@ -261,7 +261,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The disk of broker {{ $labels.instance }} will be full within four hours
+          summary: The disk of the broker at {{ $labels.instance }} will be full within four hours
           description: The forecast uses the growth of the last hour.
 
       # The brokers compare their disks with each other. This alert also fires if all disks are slow.
@@ -272,7 +272,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: An fsync on broker {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p99)
+          summary: An fsync on the broker at {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p99)
           description: Producers with acks=all wait for the fsync.
 
       - alert: KafkaLiteEventLoopLate
@@ -280,7 +280,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The event loop of broker {{ $labels.instance }} lags by {{ $value | humanizeDuration }}
+          summary: The event loop of the broker at {{ $labels.instance }} lags by {{ $value | humanizeDuration }}
           description: The broker needs more than one CPU core, or gets less than one.
 
       - alert: KafkaLiteMetricsIncomplete
@@ -288,5 +288,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Broker {{ $labels.instance }} cannot collect the {{ $labels.collector }} metrics
+          summary: The broker at {{ $labels.instance }} cannot collect the {{ $labels.collector }} metrics
           description: The broker's log contains the reason. Alerts that use these metrics do not work.
