@@ -119,3 +119,27 @@ test('each command in an alert or a panel has the address of the cluster or of i
 test('alerts say "broker" before an id, and "broker at" before an address', () => {
   expect(alerts.match(/.*(?<!broker at )\{\{ \$labels\.instance \}\}.*/g)).toBeNull();
 });
+
+test("the dashboard's legends name each broker by its id", () => {
+  const legends = panels.flatMap(({ targets = [] }) => targets.map(({ legendFormat = '' }) => legendFormat));
+
+  expect(new Set(legends.filter((legend) => /instance|broker|follower/.test(legend)))).toEqual(
+    new Set(['broker {{broker}} ({{instance}})', 'broker {{follower}}']),
+  );
+});
+
+test('graphs of the records and bytes in and out omit internal topics', () => {
+  const selectors = panels
+    .flatMap(({ targets = [] }) => targets)
+    .flatMap(({ expr }) => expr.match(/brokertopicmetrics_(messages|bytes)\w+\{.*?\}/g) ?? []);
+  expect(selectors.length).toBeGreaterThan(2);
+
+  for (const selector of selectors) {
+    const omitted = new RegExp(`^(${/topic!~"(.*?)"/.exec(selector)?.[1]})$`);
+    const topics = ['orders', '_orders', '__consumer_offsets', '__transaction_state', '__share_group_state', '_schemas'];
+    expect(
+      topics.filter((topic) => !omitted.test(topic)),
+      selector,
+    ).toEqual(['orders', '_orders']);
+  }
+});

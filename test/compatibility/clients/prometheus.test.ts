@@ -13,9 +13,16 @@ import { publicAlerts, publicQueries } from './prometheus/public-queries.ts';
 
 const deployDirectory = join(import.meta.dirname, '..', '..', '..', 'deploy');
 const dashboard = readFileSync(join(deployDirectory, 'grafana', 'dashboards', 'kafka-lite-cluster.json'), 'utf8');
-const { panels } = JSON.parse(dashboard) as { panels: { title: string; type: string; targets?: { expr: string }[] }[] };
+const { panels } = JSON.parse(dashboard) as {
+  panels: { title: string; type: string; targets?: { expr: string; legendFormat?: string }[] }[];
+};
 const dashboardQueries = panels.flatMap(({ title, type, targets = [] }) =>
-  targets.map(({ expr }) => ({ title, type, query: expr.replaceAll(/\$__(rate_interval|range)/g, '1m').replaceAll(/\$\w+/g, '.*') })),
+  targets.map(({ expr, legendFormat }) => ({
+    title,
+    type,
+    legend: legendFormat,
+    query: expr.replaceAll(/\$__(rate_interval|range)/g, '1m').replaceAll(/\$\w+/g, '.*'),
+  })),
 );
 
 /**
@@ -165,6 +172,16 @@ describe.runIf(thirdParty.prometheus !== undefined)('scraping our brokers with P
 
     for (const { title, query } of dashboardQueries)
       expect([title, query, (await prometheus.query(query)).length > 0]).toEqual([title, query, true]);
+  });
+
+  test("the dashboard's graphs by broker have one line for each broker, with its id and its address", async () => {
+    const graphs = dashboardQueries.filter(({ legend }) => legend?.includes('{{instance}}'));
+    expect(graphs.length).toBeGreaterThan(5);
+
+    for (const { title, query } of graphs) {
+      const lines = (await prometheus.query(query)).map(({ metric }) => `${metric['broker']} ${metric['instance']}`);
+      expect(lines.sort(), title).toEqual(brokers.ids.map((id) => `${id} localhost:${brokers.port(id)}`));
+    }
   });
 
   describe.runIf(thirdParty.kafkaTools !== undefined)("metrics that Apache Kafka's tools also print", () => {

@@ -55,6 +55,12 @@ const memoryWaiting = defineGauge(
   ['use'],
   'Large requests that wait until memory is free.',
 );
+const brokerInfo = defineGauge(
+  'kafkalite_broker_info',
+  'broker',
+  ['broker'],
+  'Always 1. The label broker is the id of this broker. Join on the label instance to add the id to other metrics.',
+);
 const brokerState = defineGauge(
   'kafka_server_kafkaserver_brokerstate',
   'broker',
@@ -81,6 +87,7 @@ export function serverCollector(): Collector {
   return {
     title: 'Broker',
     metrics: [
+      brokerInfo,
       brokerState,
       connectionCount,
       rejectedConnectionCount,
@@ -99,7 +106,8 @@ export function serverCollector(): Collector {
 }
 
 function collectServerMetrics({ telemetry, samples }: ScrapeContext): void {
-  const { image, memory, clientLogins } = telemetry.services;
+  const { image, nodeId, memory, clientLogins } = telemetry.services;
+  samples.set(brokerInfo, 1, String(nodeId));
   samples.set(brokerState, brokerStateNumbers[telemetry.state]);
   for (const [listener, count] of telemetry.connections.kafka) samples.set(connectionCount, count, listener);
   samples.set(connectionCount, telemetry.connections.http, 'HTTP');
