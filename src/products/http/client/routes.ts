@@ -476,11 +476,11 @@ export type HealthProblem = {
 
 export type BrokerHistory = {
   broker: number;
-  /** Records written per second */
+  /** Records written per second, without internal topics */
   recordsIn: (number | null)[];
-  /** Bytes written per second */
+  /** Bytes written per second, without internal topics */
   bytesIn: (number | null)[];
-  /** Bytes sent to consumers per second */
+  /** Bytes sent to consumers per second, without internal topics */
   bytesOut: (number | null)[];
   /** Median latency of the Produce requests on Kafka connections */
   produceP50Ms: (number | null)[];

@@ -13,9 +13,9 @@ const values = (description: string) => Type.Array(nullable(Type.Number()), { de
 const BrokerHistory = Type.Object(
   {
     broker: Type.Integer(),
-    recordsIn: values('Records written per second'),
-    bytesIn: values('Bytes written per second'),
-    bytesOut: values('Bytes sent to consumers per second'),
+    recordsIn: values('Records written per second, without internal topics'),
+    bytesIn: values('Bytes written per second, without internal topics'),
+    bytesOut: values('Bytes sent to consumers per second, without internal topics'),
     produceP50Ms: values('Median latency of the Produce requests on Kafka connections'),
     produceP99Ms: values('p99 latency of the same requests'),
     fetchP50Ms: values('Median latency of the Fetch requests of consumers, including their wait for new records'),

@@ -102,5 +102,13 @@ test('only the busiest topics have a history, and internal topics have none', ()
     'new',
     ...Array.from({ length: maxTopicsWithHistory - 1 }, (_, index) => `topic-${1_000 - index}`),
   ]);
-  expect(values.recordsIn).toEqual([50_550, 210]);
+  expect(values.recordsIn).toEqual([50_050, 210]);
+});
+
+test("the broker's throughput omits internal topics", () => {
+  const { history, write, sample } = createHistory();
+  for (const topic of ['orders', '__consumer_offsets', '_schemas']) write(topic, 10);
+  sample();
+
+  expect(history.describe(hourMs).values).toMatchObject({ recordsIn: [1], bytesIn: [100] });
 });

@@ -109,6 +109,8 @@ export class BrokerHistory {
     for (const [topic, traffic] of counters.traffic) {
       const { messagesIn = 0, bytesIn = 0, bytesOut = 0 } = this.#previousTraffic.get(traffic) ?? {};
       if (traffic.bytesIn === bytesIn && traffic.bytesOut === bytesOut) continue;
+      // Omit internal topics. Otherwise, offset commits would look like records from producers.
+      if (isInternalTopic(topic) || topic === schemasTopic) continue;
       const amounts = {
         recordsIn: traffic.messagesIn - messagesIn,
         bytesIn: traffic.bytesIn - bytesIn,
@@ -153,13 +155,12 @@ export class BrokerHistory {
   }
 }
 
-/** Names of the topics with the most traffic in bytes, excluding internal topics. */
+/** Names of the topics with the most traffic in bytes. */
 function busiest(topics: ReadonlyMap<string, Amounts>): string[] {
   const names: string[] = [];
   // Sort a plain array of numbers, because that is several times faster with 10,000 topics.
   const sizes = new Float64Array(topics.size);
-  for (const [topic, amounts] of topics)
-    if (!isInternalTopic(topic) && topic !== schemasTopic) sizes[names.push(topic) - 1] = bytesOf(amounts);
+  for (const [topic, amounts] of topics) sizes[names.push(topic) - 1] = bytesOf(amounts);
   const least = sizes.toSorted().at(-maxTopicsWithHistory) ?? 0;
   const larger = names.filter((_, index) => sizes[index]! > least);
   return [...larger, ...names.filter((_, index) => sizes[index] === least)].slice(0, maxTopicsWithHistory);
