@@ -20,7 +20,7 @@ export {
   throttledRateOf,
 } from './configs/goals.ts';
 export type { InitConfigName } from './configs/init-configs.ts';
-export { ignoredConfigs } from './configs/kafka-only-configs.ts';
+export { explainForeignConfig, ignoredConfigs } from './configs/kafka-only-configs.ts';
 export { isMissingInKafka } from './configs/missing-in-kafka.ts';
 export { brokerConfigDefinition } from './configs/prefixes.ts';
 export { type CheckedName, type ConfigName, type ConfigTexts, hasAuthorizer, readConfig } from './configs/read.ts';

@@ -75,6 +75,12 @@ test.each([
   expect(read.notes).toEqual([expect.stringMatching(new RegExp(`^${ignored}: ignored`))]);
 });
 
+test('an environment variable for a setting that Apache Kafka has removed is not called misspelled', () => {
+  expect(readEnvironment({ KAFKA_CONTROL_PLANE_LISTENER_NAME: 'CONTROL' }).notes).toEqual([
+    'KAFKA_CONTROL_PLANE_LISTENER_NAME: ignored. Apache Kafka has removed it.',
+  ]);
+});
+
 test('an environment variable for an unknown broker setting is ignored with a warning that suggests a similar name', () => {
   expect(readEnvironment({ KAFKA_LOG_RETENTON_MS: '1' })).toMatchObject({
     settings: new Map(),

@@ -1,4 +1,4 @@
-import { brokerConfigs, ignoredConfigs } from '#metadata';
+import { brokerConfigs, explainForeignConfig, ignoredConfigs } from '#metadata';
 import type { Environment } from '#platform';
 import { findSimilarNames, splitList } from '#text';
 import { clientVariables, loginVariables } from './client-variables.ts';
@@ -138,6 +138,8 @@ function toConfigName(rest: string): string {
 
 function unknownSettingNote(variable: string, rest: string): string {
   const name = toConfigName(rest);
+  const reason = explainForeignConfig(name);
+  if (reason !== undefined) return `${variable}: ignored. ${reason}`;
   const similar = findSimilarNames(name, [...brokerConfigs.keys()]).map((known) => `KAFKA_${known.toUpperCase().replaceAll('.', '_')}`);
   const suggestion = similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
   return `${variable}: ignored, unknown setting ${name}.${suggestion}`;

@@ -311,6 +311,26 @@ test.each([
   expect(createEffectiveConfigs({ [name]: value }).broker(emptyImage, name)).toBe(expected);
 });
 
-test.each(['zookeeper.connect', 'zookeeper.session.timeout.ms'])('the warning for %s says that brokers do not use ZooKeeper', (name) => {
-  expect(checkBrokerProperties(new Map([[name, '1']]), [])).toEqual([expect.stringContaining('Brokers do not use ZooKeeper')]);
+test.each([
+  ['zookeeper.connect', 'Brokers do not use ZooKeeper'],
+  ['zookeeper.session.timeout.ms', 'Brokers do not use ZooKeeper'],
+  ['reserved.broker.max.id', 'Set node.id'],
+  ['advertised.host.name', 'Set listeners and advertised.listeners'],
+  ['log.message.format.version', 'Apache Kafka has removed it'],
+  ['control.plane.listener.name', 'Apache Kafka has removed it'],
+  ['confluent.license.topic.replication.factor', 'Confluent Platform'],
+  ['config.providers.file.class', 'Config providers are not supported'],
+  ['rsm.config.storage.root', 'Tiered storage is built in'],
+  ['max.request.size', 'a setting of clients'],
+])('the setting %s is not called misspelled, and its warning says: %s', (name, reason) => {
+  expect(checkBrokerProperties(new Map([[name, '1']]), [])).toEqual([expect.stringContaining(reason)]);
+  expect(findMisspelledBrokerConfig(name)).toEqual([]);
+});
+
+test.each([
+  ['retention.ms', 'It is a setting of topics. For all topics, set log.retention.ms.'],
+  ['max.message.bytes', 'It is a setting of topics. For all topics, set message.max.bytes.'],
+  ['confluent.value.schema.validation', 'It is a setting of topics.'],
+])('the warning for the topic setting %s on a broker says: %s', (name, reason) => {
+  expect(checkBrokerProperties(new Map([[name, '1']]), [])).toEqual([`ignoring broker setting ${name}: ${reason}`]);
 });

@@ -158,6 +158,43 @@ export const ignoredConfigs: ReadonlyMap<string, string> = new Map(
   ),
 );
 
+/**
+ * Names that are common in a server.properties, although brokers of the current Apache Kafka do not define them. A name that ends with a
+ * dot is a prefix.
+ */
+const foreignNamesByReason: readonly (readonly [reason: string, names: string])[] = [
+  ['Brokers do not use ZooKeeper. They find each other through controller.quorum.voters or --peers.', 'zookeeper.'],
+  ['Broker ids are not generated. Set node.id or --id.', 'broker.id.generation.enable reserved.broker.max.id'],
+  ['Apache Kafka has removed it. Set listeners and advertised.listeners.', 'advertised.host.name advertised.port host.name port'],
+  [
+    'Apache Kafka has removed it. Set log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms.',
+    'log.message.timestamp.difference.max.ms',
+  ],
+  ['Apache Kafka has removed it. Set a default quota for all client ids.', 'quota.consumer.default quota.producer.default'],
+  [
+    'Apache Kafka has removed it.',
+    `auto.include.jmx.reporter control.plane.listener.name controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms
+    delegation.token.master.key group.coordinator.new.enable leader.imbalance.per.broker.percentage log.message.downconversion.enable
+    log.message.format.version offsets.commit.required.acks password.encoder.`,
+  ],
+  ['It is a setting of Confluent Platform, not of Apache Kafka.', 'confluent. kafka.rest. ldap.'],
+  ['Metrics are available at /metrics. Reporters are not supported.', 'cruise.control. kafka.csv.metrics.'],
+  ['Config providers are not supported.', 'config.providers.'],
+  ['Tiered storage is built in, and has no plugins.', 'remote.log.metadata. rlmm.config. rsm.config.'],
+  [
+    'It is a setting of clients, not of brokers.',
+    `acks auto.offset.reset batch.size bootstrap.servers buffer.memory client.id enable.auto.commit enable.idempotence group.id linger.ms
+    max.partition.fetch.bytes max.poll.interval.ms max.poll.records max.request.size retries sasl.mechanism security.protocol`,
+  ],
+];
+
+const foreignNames = foreignNamesByReason.flatMap(([reason, names]) => splitNames(names).map((name) => ({ name, reason })));
+
+/** Explains why brokers ignore a setting of an old Apache Kafka, a plugin or another program. Returns undefined for any other name. */
+export function explainForeignConfig(setting: string): string | undefined {
+  return foreignNames.find(({ name }) => (name.endsWith('.') ? setting.startsWith(name) : setting === name))?.reason;
+}
+
 /** The ignored configs that Apache Kafka can change while it runs, by type. None of them is a secret. */
 const dynamicNamesByType: readonly (readonly [type: ConfigType, names: string])[] = [
   ['boolean', 'follower.fetch.last.tiered.offset.enable transaction.partition.verification.enable'],

@@ -4,7 +4,7 @@ import type { ConfigResource } from '../image/image.ts';
 import { brokerConfigs } from './broker-configs.ts';
 import type { ConfigDefinition } from './definition.ts';
 import { checkGroupDefaults } from './group-limits.ts';
-import { ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './kafka-only-configs.ts';
+import { explainForeignConfig, ignoredConfigs, ignoredDynamicConfigs, ignoredTopicConfigs } from './kafka-only-configs.ts';
 import { escapeUserInput, explainSubstitution, parseConfigValue, validateConfigValue } from './parse.ts';
 import { brokerConfigDefinition, explainIneffectivePrefix, listenerPrefix, splitConfigName } from './prefixes.ts';
 import { configTable, hasAuthorizer, readConfig, readOwnConfig } from './read.ts';
@@ -149,10 +149,15 @@ function explainUnusedRestriction(
 }
 
 function reasonForIgnoring(name: string): string | undefined {
-  // Match these by prefix. Apache Kafka has removed them, so they are not in the list of its configs.
-  if (name.startsWith('zookeeper.'))
-    return 'Brokers do not use ZooKeeper. They find each other through controller.quorum.voters or --peers.';
-  return ignoredConfigs.get(splitConfigName(name)?.setting ?? name);
+  return ignoredConfigs.get(splitConfigName(name)?.setting ?? name) ?? explainTopicConfig(name) ?? explainForeignConfig(name);
+}
+
+/** Explains that a topic config has no effect on a broker, and names the broker config that sets its default. */
+function explainTopicConfig(name: string): string | undefined {
+  const definition = configTable('topic').get(name);
+  if (definition === undefined) return undefined;
+  const [synonym] = definition.synonyms;
+  return `It is a setting of topics.${synonym === undefined ? '' : ` For all topics, set ${synonym.broker}.`}`;
 }
 
 function explainIgnoredConfig(name: string): string {
@@ -168,11 +173,12 @@ export function isKnownBrokerConfig(name: string): boolean {
 }
 
 /**
- * Suggests valid names for a misspelled broker config. Returns an empty list if this broker or Apache Kafka knows the name. The list is
- * also empty if no config has a similar name, as with the configs of plugins.
+ * Suggests valid names for a misspelled broker config. Returns an empty list if the name is a known setting, also of another program. The
+ * list is also empty if no config has a similar name, as with the configs of plugins.
  */
 export function findMisspelledBrokerConfig(name: string): string[] {
-  return isKnownBrokerConfig(name) ? [] : findSimilarNames(name, [...brokerConfigs.keys()]);
+  if (isKnownBrokerConfig(name) || explainForeignConfig(name) !== undefined) return [];
+  return findSimilarNames(name, [...brokerConfigs.keys()]);
 }
 
 /** Validates one config value. @throws KafkaError INVALID_CONFIG */
