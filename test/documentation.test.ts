@@ -240,6 +240,12 @@ const thirdPartyFlags: Readonly<Record<string, string>> = {
   '--max-messages': "Kafka's kafka-console-consumer",
   '--from-beginning': "Kafka's kafka-console-consumer",
   '--metrics': "Kafka's kafka-client-metrics",
+  '--kafka-addr': 'Redpanda',
+  '--advertise-kafka-addr': 'Redpanda',
+  '--schema-registry-addr': 'Redpanda',
+  '--node-id': 'Redpanda',
+  '--smp': 'Redpanda',
+  '--overprovisioned': 'Redpanda',
 };
 
 test('every flag in the text of a documentation page belongs to a kafka-lite-cluster command or to another program on that page', () => {

@@ -16,6 +16,16 @@ function recipesOf(page: string): string[] {
   return codeBlocksOf(page).flatMap(({ note, code }) => (note === 'run by test/packaging/docker/recipes.test.ts' ? [code.trim()] : []));
 }
 
+/** Creates a project from the text of a Compose file, with the image under test. The end of the test removes the project. */
+function createProject(recipe: string): ComposeProject {
+  const folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-recipe-'));
+  const file = join(folder.path, 'compose.yaml');
+  writeFileSync(file, recipe.replaceAll(/image: \S*kafka-lite-cluster\S*/g, `image: ${image}`));
+  const project = new ComposeProject(file);
+  onTestFinished(() => project.remove().finally(folder.remove));
+  return project;
+}
+
 /** Starts one of three brokers, with the usual variables of deployment.md. */
 function startBroker(id: number, flags: readonly string[], environment: object): Promise<Container> {
   return Container.run({
@@ -46,11 +56,7 @@ test('brokers and clients in one Docker network need no advertised addresses', a
 });
 
 test('the Compose file of migration.md creates its topic, and the topic is still in the volume after `docker compose down`', async () => {
-  const folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-recipe-'));
-  const file = join(folder.path, 'compose.yaml');
-  writeFileSync(file, recipesOf('docs/migration.md')[0]!.replaceAll(/image: \S*kafka-lite-cluster\S*/g, `image: ${image}`));
-  const project = new ComposeProject(file);
-  onTestFinished(() => project.remove().finally(folder.remove));
+  const project = createProject(recipesOf('docs/migration.md')[0]!);
   const [kafka, topics] = [project.container('kafka'), project.container('topics')];
 
   await project.compose('up', '--detach');
@@ -63,6 +69,28 @@ test('the Compose file of migration.md creates its topic, and the topic is still
   await project.compose('up', '--detach');
 
   expect([await topics.exitCode(), await topics.logs()]).toEqual([0, 'orders already exists.\n']);
+});
+
+test("the Compose file for users of Redpanda serves records and schemas on Redpanda's ports, and keeps them in its volume", async () => {
+  const project = createProject(recipesOf('docs/migration.md')[1]!);
+  const topics = project.container('topics');
+  const versions = 'subjects/orders-value/versions';
+
+  await project.compose('up', '--detach');
+
+  expect([await topics.exitCode(), await topics.logs()]).toEqual([0, 'Created orders with 3 partitions and 1 replica each.\n']);
+  expect(await roundTrip('localhost:19092')).toEqual(['localhost:19092']);
+  const app = await Container.run({ flags: [`--network=${project.network}`], command: ['sleep', 'infinity'] });
+  expect(await roundTripInside(app, '--bootstrap-server redpanda:9092')).toEqual(['redpanda:9092']);
+  const { stdout } = await app.exec('curl', '-sS', '--json', JSON.stringify({ schema: '"string"' }), `http://redpanda:8081/${versions}`);
+  expect(JSON.parse(stdout)).toMatchObject({ id: 1 });
+
+  await docker('stop', app.name);
+  await project.compose('down');
+  await project.compose('up', '--detach');
+
+  expect([await topics.exitCode(), await topics.logs()]).toEqual([0, 'orders already exists.\n']);
+  expect(await (await fetch(`http://localhost:18081/${versions}/1`)).json()).toMatchObject({ id: 1, schema: '"string"' });
 });
 
 test('the containers of security.md form a cluster that serves the admin, and rejects a client without a login', async () => {
