@@ -5,6 +5,8 @@ case "$*" in
   # Keeps a container alive, as in `tail -f /dev/null`.
   'tail -'[fF]' /'*) exec "$@" ;;
   tail | 'tail '*) exec kafka-lite-cluster "$@" ;;
+  # The start command of Redpanda. Compose files also write several words as one argument, or only the flags.
+  'redpanda '* | 'rpk '* | start | 'start '* | --*kafka-addr* | --*smp* | --*overprovisioned* | --*dev-container*) exec redpanda ;;
 esac
 case "${1-}" in
   */*) exec "$@" ;;

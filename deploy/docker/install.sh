@@ -23,6 +23,7 @@ link() {
 tools=$(kafka-lite-cluster kafka-tool)
 for tool in $tools; do link kafka-tool.sh "$tool"; done
 link zookeeper-server-start.sh zookeeper-server-start
+for name in rpk redpanda; do ln -s "$here/redpanda.sh" /usr/bin/$name; done
 
 # script PATH LINE...: these are files, not links, because Testcontainers and Compose files edit them.
 script() {

@@ -1,6 +1,7 @@
 import { type Disk, type Environment, readTextIfExists } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { splitList } from '#text';
+import { InvalidInputError } from '#util';
 import { readMountedSettings } from './mounted-settings.ts';
 import type { SetUp } from './set-up.ts';
 
@@ -17,17 +18,24 @@ export function findDataDirectory(disk: Disk, environment: Environment): string 
 }
 
 export function fillDataDirectory(setUp: SetUp): void {
-  if (setUp.get('log.dir') === undefined) setUp.fill('log.dirs', findVolume(setUp.disk), 'the default of the image');
+  if ((setUp.get('log.dirs') ?? setUp.get('log.dir')) === undefined)
+    setUp.fill('log.dirs', findVolume(setUp.disk), 'the default of the image');
 }
 
 /**
  * Chooses the data volume. Prefers a volume that is mounted at the data path of another Kafka image. Keeps using /data if only /data
  * contains broker data.
+ * @throws InvalidInputError if the user expects the data in a volume for Redpanda
  */
 function findVolume(disk: Disk): string {
   // Ignore a mount at /tmp, because it is meant for temporary files.
   const volumes = listMountPoints(disk).filter((path) => path !== '/tmp');
   const mounted = otherDirectories.filter((directory) => volumes.some((path) => `${directory}/`.startsWith(`${path}/`)));
+  const forRedpanda = volumes.find((path) => path === '/var/lib/redpanda' || path === '/var/lib/redpanda/data');
+  if (mounted.length === 0 && forRedpanda !== undefined)
+    throw new InvalidInputError(
+      `The volume at ${forRedpanda} is for Redpanda, and the broker would store nothing in it. Replace it with a new volume at ${ownDirectory}. See "From Redpanda" in docs/migration.md.`,
+    );
   const hasData = (directory: string) => ['', '/1'].some((broker) => disk.stat(`${directory}${broker}/meta.properties`) !== undefined);
   return (mounted.length > 0 && [...mounted, ownDirectory].find(hasData)) || (mounted[0] ?? ownDirectory);
 }

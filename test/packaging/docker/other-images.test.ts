@@ -97,6 +97,22 @@ test('the entry point runs both other programs and kafka-lite-cluster commands',
   });
 });
 
+test.each([
+  { command: ['redpanda', 'start', '--smp', '1'] },
+  { command: ['redpanda start', '--smp 1'] },
+  { command: ['start', '--node-id=0'] },
+  { command: ['--kafka-addr internal://0.0.0.0:9092'] },
+  { command: ['sh', '-c', 'rpk topic create orders'] },
+  { flags: ['--entrypoint=/usr/bin/rpk'], command: ['redpanda', 'start'] },
+  { flags: ['--volume=/var/lib/redpanda/data'], command: ['broker'] },
+  { flags: ['--volume=/var/lib/redpanda/data'], command: ['up'] },
+])('a container that is configured for Redpanda exits with one error that names the guide: %j', async (options) => {
+  const container = await Container.run({ environment: plaintext, ...options });
+
+  await expect.poll(() => container.state()).toMatchObject({ Running: false, ExitCode: 2 });
+  expect(await container.logs()).toMatch(/^error: .* See "From Redpanda" in docs\/migration\.md\.\n$/);
+});
+
 test('a script with the steps of Testcontainers for .NET starts a broker', async () => {
   const script = `echo > /etc/confluent/docker/ensure
     echo clientPort=2181 > zk.properties

@@ -48,6 +48,17 @@ test('a container keeps using /data if it contains data, even if another volume 
 });
 
 test.each([
+  '/var/lib/redpanda',
+  '/var/lib/redpanda/data',
+])('a volume at %s is rejected, unless the user has chosen a data directory', async (path) => {
+  const volumes = [path];
+
+  await expect(read(open, { volumes })).rejects.toThrow(`The volume at ${path} is for Redpanda`);
+  expect((await read({ ...open, KAFKA_LOG_DIRS: '/own' }, { volumes })).directory).toBe('/own');
+  expect((await read(open, { volumes: [path, '/var/lib/kafka'] })).directory).toBe('/var/lib/kafka/data');
+});
+
+test.each([
   { kind: 'ZooKeeper', text: 'broker.id=1\nversion=0\n', fix: '`topic copy`' },
   { kind: 'KRaft', text: '#\n#Mon Mar 02 10:15:00 UTC 2026\nnode.id=1\nversion=1\n', fix: '`adopt`' },
 ])('a volume that holds Apache Kafka data with $kind is rejected', async ({ text, fix }) => {
