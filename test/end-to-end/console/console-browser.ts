@@ -64,3 +64,20 @@ export async function findAccessibilityProblems(page: Page): Promise<string[]> {
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .map(({ id, help, nodes }) => `${id}: ${help} (${nodes.map(({ target }) => target.join(' ')).join(', ')})`);
 }
+
+/** Finds panels, such as cards, tables and notices, that have no gap above them. @returns the first words of each pair that touches */
+export function findTouchingPanels(page: Page): Promise<string[]> {
+  return page.evaluate(`{
+    const isPanel = (element) => {
+      const { display, borderTopWidth, borderLeftWidth } = getComputedStyle(element);
+      return !display.startsWith('inline') && parseFloat(borderTopWidth) > 0 && parseFloat(borderLeftWidth) > 0;
+    };
+    const panelsIn = (parent) => [...parent.children].flatMap((child) => (isPanel(child) ? [child] : panelsIn(child)));
+    const panels = panelsIn(document.querySelector('main')).map((element) => ({
+      name: element.textContent.slice(0, 30),
+      box: element.getBoundingClientRect(),
+    }));
+    const touches = (upper, lower) => Math.abs(lower.top - upper.bottom) < 4 && lower.left < upper.right && upper.left < lower.right;
+    panels.flatMap((upper) => panels.filter(({ box }) => touches(upper.box, box)).map(({ name }) => upper.name + ' / ' + name));
+  }`);
+}

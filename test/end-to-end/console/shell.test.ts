@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createClient } from '#http/client/index.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { until } from '../../support/until.ts';
-import { ConsoleBrowser, findAccessibilityProblems, hasChromium } from './console-browser.ts';
+import { ConsoleBrowser, findAccessibilityProblems, findTouchingPanels, hasChromium } from './console-browser.ts';
 
 let cluster: BrokerProcesses;
 let browser: ConsoleBrowser;
@@ -72,6 +72,7 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     expect(await topics.allTextContents()).toEqual(['clicks', 'orders']);
     expect(files.length).toBeGreaterThan(3);
     expect((await Promise.all(files)).reduce((sum, file) => sum + gzipSync(file).length, 0)).toBeLessThan(100_000);
+    expect(await findTouchingPanels(page)).toEqual([]);
     expect(await findAccessibilityProblems(page)).toEqual([]);
 
     await page.getByRole('link', { name: 'billing' }).click();
@@ -95,5 +96,15 @@ describe.skipIf(!hasChromium)('the page "Overview"', { timeout: 90_000 }, () => 
     await page.getByRole('heading', { name: 'Topics' }).waitFor();
     await page.getByRole('link', { name: 'clicks' }).waitFor();
     expect(browser.errors).toEqual([]);
+  });
+
+  test('without a controller, the panels of the overview do not touch each other', async () => {
+    await cluster.kill(2);
+    const page = await browser.open(cluster.url(1, '/console/'));
+
+    await page.getByText('unknown, because brokers are missing').waitFor({ timeout });
+    await page.getByRole('figure').filter({ hasText: 'Data per second' }).locator('canvas').waitFor({ timeout });
+
+    expect(await findTouchingPanels(page)).toEqual([]);
   });
 });

@@ -57,14 +57,16 @@ export default function OverviewPage(): JSX.Element {
           ) : (
             <>
               {hasHistory && <Throughput />}
-              {lacksController ? (
-                <p class="empty">The busiest topics and the lag of groups are unknown, because brokers are missing.</p>
-              ) : (
-                <div class="overview-columns">
-                  {hasHistory ? <BusiestTopics /> : <SampledTopics />}
-                  <GroupsBehind groups={groups} />
-                </div>
-              )}
+              <div class="overview-section">
+                {lacksController ? (
+                  <p class="empty">The busiest topics and the lag of groups are unknown, because brokers are missing.</p>
+                ) : (
+                  <div class="overview-columns">
+                    {hasHistory ? <BusiestTopics /> : <SampledTopics />}
+                    <GroupsBehind groups={groups} />
+                  </div>
+                )}
+              </div>
             </>
           )}
           <Brokers brokers={status.brokers} health={health} />
