@@ -206,18 +206,21 @@ test('recovery deletes no segment while the checkpoint with the log start offset
     appendRecords(log, 20);
     await log.syncFiles();
     log.highWatermark = 20n;
+    const readCheckpoint = () => world.disk.readFile('/data/log-start-offset-checkpoint').toString();
     // Kill the broker during the directory fsync, before the new checkpoint is durable.
     world.disk.loseSyncs({ path: /^\/data$/ });
     const syncDirectory = world.disk.syncDirectory.bind(world.disk);
     await new Promise<void>((endProcess) => {
       world.disk.syncDirectory = async (path) => {
+        // Another checkpoint file may be replaced first.
+        const isRenamed = path === '/data' && readCheckpoint().includes('orders 0 15');
         await syncDirectory(path);
-        if (path === '/data') await new Promise(() => endProcess());
+        if (isRenamed) await new Promise(() => endProcess());
       };
-      void log.incrementLogStartOffset(15n);
+      log.incrementLogStartOffset(15n).catch(() => {});
     });
     world.disk = world.disk.restart();
-    expect(world.disk.readFile('/data/log-start-offset-checkpoint').toString()).toContain('orders 0 15');
+    expect(readCheckpoint()).toContain('orders 0 15');
     const opening = openDirectory({ ...world }).catch(() => {});
     await runPartly(world.disk, opening);
     world.disk = world.disk.crash('hostile');
