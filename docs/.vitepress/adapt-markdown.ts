@@ -1,6 +1,6 @@
-/** Plugins for markdown-it that make the links and pictures of a page for GitHub work on the site. */
+/** Plugins that make the links, pictures and examples of a page for GitHub work on the site. */
 import { posix } from 'node:path';
-import type { MarkdownEnv, MarkdownRenderer } from 'vitepress';
+import type { MarkdownEnv, MarkdownOptions, MarkdownRenderer } from 'vitepress';
 
 /**
  * Points links to files that are not pages of the site, such as sources and CONTRIBUTING.md, at the repository.
@@ -34,3 +34,16 @@ export function adaptPictures(markdown: MarkdownRenderer): void {
     );
   });
 }
+
+/** Makes the copy button of a `console` block leave out the prompts and the output, so that readers can paste the result into a shell. */
+export const copyOnlyCommands: NonNullable<MarkdownOptions['codeTransformers']>[number] = {
+  tokens(lines) {
+    if (this.options.lang !== 'console') return;
+    const ignored = { htmlAttrs: { class: 'vp-copy-ignore' } };
+    return lines.map((tokens) => {
+      const [first, ...others] = tokens;
+      if (!first?.content.startsWith('$')) return tokens.map((token) => ({ ...token, ...ignored }));
+      return [{ ...first, content: '$', ...ignored }, { ...first, content: first.content.slice(1) }, ...others];
+    });
+  },
+};

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type DefaultTheme, defineConfig } from 'vitepress';
 import { slugOf } from '../../packaging/markdown.ts';
 import { findRepository } from '../../packaging/release-names.ts';
-import { adaptLinks, adaptPictures } from './adapt-markdown.ts';
+import { adaptLinks, adaptPictures, copyOnlyCommands } from './adapt-markdown.ts';
 import { describeHome } from './home.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -28,7 +28,8 @@ export default defineConfig({
     // On GitHub, braces are text.
     attrs: false,
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-default' },
-    preConfig: (markdown) => void markdown.use(adaptLinks, repositoryUrl).use(adaptPictures),
+    codeTransformers: [copyOnlyCommands],
+    config: (markdown) => void markdown.use(adaptLinks, repositoryUrl).use(adaptPictures),
   },
   transformPageData: ({ relativePath }) => (relativePath === 'index.md' ? { frontmatter: describeHome(name, read('README.md')) } : {}),
   themeConfig: {
@@ -41,7 +42,7 @@ export default defineConfig({
     ],
     sidebar: readSidebar(read('docs/README.md')),
     outline: [2, 3],
-    socialLinks: repositoryUrl === undefined ? [] : [{ icon: 'github', link: repositoryUrl }],
+    ...(repositoryUrl !== undefined && { socialLinks: [{ icon: 'github', link: repositoryUrl }] }),
     footer: { message: read('NOTICE').trim(), copyright: 'Released under the MIT licence.' },
     search: {
       provider: 'local',

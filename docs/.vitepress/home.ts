@@ -9,13 +9,14 @@ export function describeHome(name: string, readme: string): Record<string, unkno
     titleTemplate: false,
     hero: {
       name,
-      tagline: `${sentence} ${numbers}`,
+      tagline: sentence,
       actions: [
         { theme: 'brand', text: 'Get started', link: '/getting-started' },
         { theme: 'alt', text: 'Keep your Compose file', link: '/migration#from-a-compose-file' },
       ],
     },
     features: [
+      { title: 'Small and quick', details: numbers, link: '/operating/performance' },
       {
         title: 'In your tests',
         details: 'Start a cluster from Vitest, Jest, pytest or JUnit. You need neither Docker nor a sleep.',
