@@ -11,10 +11,9 @@ const root = join(import.meta.dirname, '..');
 /** A line that explains how to get the program without a registry, and the empty line after it. */
 const notice = /^The (?:package|module) is not on (?:npm|PyPI|Maven Central) yet\b.*\n\n?/gm;
 /** Replaces the notice in the README. */
-const announcement =
-  'You need no clone: `npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs, and `npx kafka-lite-cluster up` starts the three brokers.\n\n';
-/** Pages whose readers have a clone only because there is no package. Other pages, such as clients.md, keep `./kafka-lite-cluster`. */
-const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/operating/deployment.md'];
+const announcement = '`npm i -D kafka-lite-cluster vitest kafkajs` installs what this test needs.\n\n';
+/** Pages whose readers have a clone only because there is no package. Other pages, such as original-interface.md, keep `./kafka-lite-cluster`. */
+const pagesForNpx = ['README.md', 'docs/getting-started.md', 'docs/clients.md', 'docs/operating/deployment.md'];
 
 /** Lists the files that tell users how to install or start the program, relative to the root of the repository. */
 export function listInstructions(): string[] {
@@ -34,6 +33,7 @@ export function announceRelease(path: string, text: string, release: Release): s
 function namePublishedPackages(path: string, text: string, { version }: Release): string {
   const installed = text
     .replaceAll(notice, path === 'README.md' ? announcement : '')
+    .replace(/(?<=in a clone, with Node\.js 20 or later\.) (?=Then point)/, ' Without a clone, run `npx kafka-lite-cluster up`. ')
     .replaceAll(/\.\/python\/dist\/kafka_lite_cluster-\S+\.whl/g, 'kafka-lite-cluster')
     .replaceAll(/(?<="kafka-lite-cluster": ")[^"]+/g, version)
     .replaceAll(/\.\/kafka-lite-cluster-[\d.]+\.tgz/g, 'kafka-lite-cluster');
@@ -42,7 +42,7 @@ function namePublishedPackages(path: string, text: string, { version }: Release)
 
 function namePublishedModule(text: string, { version }: Release): string {
   return text
-    .replaceAll(', and `mavenLocal()` as its first repository', '')
+    .replaceAll(', and `mavenLocal()` as your first repository', '')
     .replaceAll(/(?<=<artifactId>kafka-lite-cluster[\w-]*<\/artifactId>\s*<version>)[^<]+/g, version)
     .replaceAll(/(?<=\("[\w.-]+:kafka-lite-cluster[\w-]*:)[^":]+/g, version);
 }

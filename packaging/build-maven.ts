@@ -3,7 +3,7 @@
  * ~/.m2. It needs Maven and a JDK. The artifacts contain Node.js for this platform, or with `--all-platforms` for all of them.
  */
 import { createHash } from 'node:crypto';
-import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -60,7 +60,9 @@ async function buildModule(): Promise<ArtifactFile[]> {
   await bundle({ main: 'src/main.ts' }, bundled, { isOneFile: true });
   writeWithHashes(join(program, 'main.cjs'), readFileSync(join(bundled, 'main.cjs')), ['sha256']);
   write(join(program, 'node-artifacts.txt'), included.map((each) => `${groupId}:${nodeArtifact}:${version}:${each.name}\n`).join(''));
-  for (const name of ['LICENSE', 'NOTICE']) copyFileSync(join(root, name), join(resources, 'META-INF', name));
+  copyFileSync(join(root, 'LICENSE'), join(resources, 'META-INF', 'LICENSE'));
+  // The module's own NOTICE is about Gson.
+  appendFileSync(join(resources, 'META-INF', 'NOTICE'), `\n${readFileSync(join(root, 'NOTICE'), 'utf8')}`);
   copyFileSync(join(bundled, licenseFile), join(resources, 'META-INF', licenseFile));
   run('mvn', ['--batch-mode', '--quiet', 'package'], project);
   run('jar', ['--create', '--file', join(project, 'target', 'module-sources.jar'), '.'], join(project, 'src', 'main', 'java'));

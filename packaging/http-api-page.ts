@@ -39,7 +39,7 @@ function render(): string {
 function describe({ method, path, operation }: { method: string; path: string; operation: Operation }): string[] {
   const { summary, description = '', parameters, requestBody, responses } = operation;
   const { default: _, ...successes } = responses;
-  const bodies = Object.entries({ Body: requestBody, ...successes }).flatMap(([name, part]) =>
+  const bodies = [['Body', requestBody] as const, ...Object.entries(successes)].flatMap(([name, part]) =>
     Object.entries(part?.content ?? {}).map(([type, { schema }]) => ({ title: `${name.replace(/^\d/, 'Response $&')}: ${type}`, schema })),
   );
   return [

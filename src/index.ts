@@ -1,2 +1,2 @@
-/** Public interface of the package: a Kafka cluster inside your own process. */
+/** Public interface of the package: a Kafka-compatible cluster inside your own process. */
 export * from '#embed';

@@ -6,6 +6,7 @@ import { slugOf } from '../../packaging/markdown.ts';
 import { findRepository } from '../../packaging/release-names.ts';
 import { adaptLinks, adaptPictures, copyOnlyCommands } from './adapt-markdown.ts';
 import { describeHome } from './home.ts';
+import { addRowAnchors, searchOptions } from './search.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
@@ -25,11 +26,12 @@ export default defineConfig({
   ignoreDeadLinks: 'localhostLinks',
   markdown: {
     anchor: { slugify: slugOf },
-    // On GitHub, braces are text.
+    // Addresses in the references are examples, and braces are text.
+    linkify: false,
     attrs: false,
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-default' },
     codeTransformers: [copyOnlyCommands],
-    config: (markdown) => void markdown.use(adaptLinks, repositoryUrl).use(adaptPictures),
+    config: (markdown) => void markdown.use(adaptLinks, repositoryUrl).use(adaptPictures).use(addRowAnchors),
   },
   transformPageData: ({ relativePath }) => (relativePath === 'index.md' ? { frontmatter: describeHome(name, read('README.md')) } : {}),
   themeConfig: {
@@ -44,18 +46,7 @@ export default defineConfig({
     outline: [2, 3],
     ...(repositoryUrl !== undefined && { socialLinks: [{ icon: 'github', link: repositoryUrl }] }),
     footer: { message: read('NOTICE').trim(), copyright: 'Released under the MIT licence.' },
-    search: {
-      provider: 'local',
-      options: {
-        detailedView: true,
-        miniSearch: {
-          searchOptions: {
-            // Users search for tasks. So guides rank above references, and pages for contributors come last.
-            boostDocument: (id: string) => (id.includes('/internals/') ? 0.15 : id.includes('/reference/') ? 0.5 : 1),
-          },
-        },
-      },
-    },
+    search: { provider: 'local', options: searchOptions },
   },
 });
 

@@ -19,7 +19,7 @@ export function describeHome(name: string, readme: string): Record<string, unkno
       { title: 'Small and quick', details: numbers, link: '/operating/performance' },
       {
         title: 'In your tests',
-        details: 'Start a cluster from Vitest, Jest, pytest or JUnit. You need neither Docker nor a sleep.',
+        details: 'Start a cluster from Vitest, Jest, pytest or JUnit. You do not need Docker.',
         link: '/embedding',
       },
       {

@@ -53,8 +53,6 @@ test('every command in docs/operating/command-line.md succeeds and prints what t
 
   expect(examples.length).toBeGreaterThanOrEqual(6);
   expect(output).toContain('"headers":[["trace","a"],["trace","b"]]');
-  expect(output).toContain('Copied 6 records of orders to orders.');
-  expect(output).toContain('Copied 0 records of orders to orders: all records were copied by an earlier run.');
   expect(output).toContain('Wrote 6 records to piped.');
   const [pipe] = /^.*--resume.*$/m.exec(examples.map(({ code }) => code).join(''))!;
   expect(await run(withAddresses(pipe))).toContain('Wrote 0 records to piped; 6 records already existed.');

@@ -73,7 +73,7 @@ test('the documented commands restore a lost cluster in three ways: as one broke
   expect(await finish(run(`kafka-lite-cluster user list ${settings}`))).toContain('alice');
   await stopAndLose(secure);
 
-  const printed = await finish(run(restoreFirst.replace('/var/lib/kafka-lite', 'server-1')));
+  const printed = await finish(run(restoreFirst.replace('/var/lib/kafka-lite-cluster', 'server-1')));
   const others = printed.match(/\S*kafka-lite-cluster restore .*/g)!;
   await Promise.all(others.map((line, index) => finish(run(line.replace('server-1', `server-${index + 2}`)))));
   const peers = `--peers=${ports.map((port) => `localhost:${port}`).join()}`;

@@ -79,6 +79,17 @@ describe.runIf(hasChromium)('the site', () => {
     await page.getByRole('heading', { level: 1, name: title }).waitFor();
   });
 
+  test('a search for a setting leads to its row in the reference', async () => {
+    const page = await open('');
+
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill('num.partitions');
+    await page.locator('a[href$="#num.partitions"]').click();
+
+    const row = page.locator('tr[id="num.partitions"]');
+    await expect.poll(async () => (await row.boundingBox())!.y).toBeLessThan(page.viewportSize()!.height);
+  });
+
   test('a reader follows the first guide from the home page to a record in the console', { timeout: 180_000 }, async () => {
     const [folder, port] = [temporaryDirectory(), (await freePorts(3))[0]!];
     writeFileSync(join(folder, 'kafka-lite-cluster'), `#!/bin/sh\nexec "${process.execPath}" "${mainFile}" "$@"\n`, { mode: 0o755 });
@@ -103,6 +114,18 @@ describe.runIf(hasChromium)('the site', () => {
     await page.getByRole('link', { name: 'Topics', exact: true }).first().click();
     await page.getByRole('link', { name: 'shop', exact: true }).click();
     await page.getByText('placed').first().waitFor();
+  });
+
+  test('the copy button of an example copies the commands, without prompts and output', async () => {
+    const page = await open('getting-started.html', { permissions: ['clipboard-read', 'clipboard-write'] });
+    const example = page.locator('#write-and-read-a-record ~ div').first();
+    const commands = parseConsoleBlock((await example.locator('code').textContent())!).map(({ command }) => command);
+
+    await example.hover();
+    await example.locator('button').click();
+
+    const copied = async () => ((await page.evaluate('navigator.clipboard.readText()')) as string).trim().split(/\n\s*/);
+    await expect.poll(copied).toEqual(commands);
   });
 
   test.each([

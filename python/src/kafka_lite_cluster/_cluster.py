@@ -71,7 +71,7 @@ class ClusterOptions(TypedDict, total=False):
 
 
 class KafkaCluster:
-    """A Kafka cluster in a child process: `with KafkaCluster(topics=["orders"]) as kafka: ...`.
+    """A Kafka-compatible cluster in a child process: `with KafkaCluster(topics=["orders"]) as kafka: ...`.
 
     Methods raise ClusterError with the broker's message. They block, so with asyncio, wait in a thread:
     `await asyncio.to_thread(kafka.wait_for_group, "billing")`.

@@ -118,7 +118,7 @@ def kafka_cluster(kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
 
 @pytest.fixture
 def kafka(request: pytest.FixtureRequest, kafka_options: ClusterOptions) -> Iterator[KafkaCluster]:
-    """A Kafka cluster without the records, topics, schemas, groups and stopped brokers of earlier tests.
+    """A Kafka-compatible cluster without the records, topics, schemas, groups and stopped brokers of earlier tests.
 
     Applications that are still running keep their groups, and the offsets in their topics continue.
     """

@@ -1,4 +1,4 @@
-/** The library API: a Kafka cluster in the caller's process, for tests and development, with fault injection. */
+/** The library API: a Kafka-compatible cluster in the caller's process, for tests and development, with fault injection. */
 import './check-node.ts';
 
 export type { AclOptions, InitOptions, SchemaOptions, Schemas, SeedRecord, TopicOptions, Topics } from '#init';

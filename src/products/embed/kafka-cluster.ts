@@ -47,8 +47,8 @@ export interface ClusterParts extends ResetParts {
 }
 
 /**
- * A Kafka cluster in this process. Create it with {@link startCluster}. Close it with {@link close}, or with `await using` at the end of
- * the scope. Only the members that docs/compatibility.md lists are stable.
+ * A Kafka-compatible cluster in this process. Create it with {@link startCluster}. Close it with {@link close}, or with `await using` at
+ * the end of the scope. Only the members that docs/compatibility.md lists are stable.
  */
 export class KafkaCluster implements AsyncDisposable {
   static {

@@ -50,8 +50,8 @@ const retryTimeoutMs = 10_000;
 const maxPortAttempts = 50;
 
 /**
- * Starts a Kafka cluster in this process. When the promise resolves, all brokers are unfenced, all coordinators are loaded, and the topics,
- * users, ACLs and seed records exist.
+ * Starts a Kafka-compatible cluster in this process. When the promise resolves, all brokers are unfenced, all coordinators are loaded,
+ * and the topics, users, ACLs and seed records exist.
  * @throws OptionError for an invalid option; NetworkError if a port cannot be used; TimeoutError with the last state; the signal's reason
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<KafkaCluster> {

@@ -72,7 +72,7 @@ describe('the programs in docs/clients.md', () => {
         if (code.includes('kcat') && thirdParty.kcat === undefined) return undefined;
         if (/kafka-\w+\.sh/.test(code) && thirdParty.kafkaTools === undefined) return undefined;
         const own = `"${process.execPath}" "${join(root, 'kafka-lite-cluster')}"`;
-        const script = `PATH="${directory}/bin:$PATH"\n${code.replaceAll('./kafka-lite-cluster', own)}`;
+        const script = `PATH="${directory}/bin:$PATH"\n${code.replaceAll(/(?:\.\/|npx )kafka-lite-cluster/g, own)}`;
         return { command: 'bash', args: ['-e', '-o', 'pipefail', '-c', script] };
       }
       case 'js':
@@ -106,7 +106,7 @@ describe('the programs in docs/clients.md', () => {
       });
 
       const expectedOutput = code.startsWith('kafka-configs.sh') ? 'Completed updating config' : 'order-1 paid';
-      if (heading !== 'Kafka clients') expect(printed).toContain(expectedOutput);
+      if (heading !== 'Examples') expect(printed).toContain(expectedOutput);
     },
   );
 

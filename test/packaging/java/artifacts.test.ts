@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { programVersion } from '#platform';
@@ -71,6 +72,14 @@ test("the jar has classes only in the module's package, so it cannot conflict wi
 
   expect(classes).toContain('io/github/kafkalitecluster/Cluster.class');
   expect(classes.filter((name) => !name.startsWith('io/github/kafkalitecluster/'))).toEqual([]);
+});
+
+test('the jar has the notices about Gson and the trademark', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'kafka-lite-notice-'));
+
+  await runSuccessfully('jar', ['--extract', '--file', mainJar, 'META-INF/NOTICE'], { cwd: folder.path });
+
+  expect(readFileSync(join(folder.path, 'META-INF', 'NOTICE'), 'utf8')).toMatch(/contains Gson.*trademarks of The Apache/s);
 });
 
 test('the POMs name no artifact of another project', () => {
