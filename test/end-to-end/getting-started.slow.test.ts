@@ -24,6 +24,7 @@ const firstWords = {
   curl: "$ curl 'localhost:8080/v1/topics",
   program: 'from confluent_kafka',
   python: '$ .venv/bin/python',
+  failover: '$ curl -X PUT',
   beside: '$ ./kafka-lite-cluster up --memory --',
   secure: '$ ./kafka-lite-cluster up --secure',
   write: '$ export KAFKA_LITE_COMMAND_CONFIG',
@@ -122,6 +123,7 @@ test('a Python client, curl and the CLI write to and read from three brokers', {
   await runBlock('topic');
   await runBlock('curl');
   await runBlock('python');
+  await runBlock('failover');
   await stopUp();
 });
 
