@@ -43,6 +43,15 @@ test('the `docker run` of deployment.md starts a broker for clients on this mach
   expect(await roundTrip('localhost:9092')).toEqual(['localhost:9092']);
 });
 
+test('the Compose file of deployment.md serves clients on this machine and in containers', async () => {
+  const project = createProject(recipesOf('docs/operating/deployment.md')[1]!);
+
+  await project.compose('up', '--detach', '--wait');
+
+  expect(await roundTrip('localhost:9092')).toEqual(['localhost:9092']);
+  expect(await roundTripInside(project.container('kafka'), '--bootstrap-server kafka:19092')).toEqual(['kafka:19092']);
+});
+
 test('brokers and clients in one Docker network need no advertised addresses', async () => {
   const flags = [`--network=${await createTemporary('network')}`];
   const environment = { KAFKA_LITE_INSECURE: 'true', KAFKA_LISTENERS: 'PLAINTEXT://:9092' };
