@@ -224,6 +224,19 @@ describe('ISR shrinkage', () => {
     expect(leader.proposeShrinkage(ends, 60_000, acknowledged)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
   });
 
+  test.each([
+    { when: 'it is cut off too', context: bothCutOff, expected: [3, 2] },
+    { when: 'it reports nothing', context: { cutOffFollowers: () => [2] }, expected: [1, 3] },
+    { when: 'it has fetched since its report', context: bothCutOff, fetchedAt: 59_500, expected: [1, 3] },
+  ])('if one follower is cut off and lags, and the other has all records, the leader proposes $expected when $when', (example) => {
+    const leader = createLeader({ isr: [1, 2, 3] }, { ...example.context, minInsyncReplicas: () => 2 });
+    const ends = log({ logEndOffset: 10n, highWatermark: 9n });
+    recordFetch(leader, 2, 9n, ends);
+    recordFetch(leader, 3, 10n, ends, example.fetchedAt);
+
+    expect(leader.proposeShrinkage(ends, 60_000, 0n)?.isr.map(({ brokerId }) => brokerId)).toEqual(example.expected);
+  });
+
   test('an in-sync follower that fetches below the high watermark leaves the ISR immediately, because it has lost committed records', () => {
     const leader = createLeader({ isr: [1, 2] });
     const ends = log({ logEndOffset: 10n, highWatermark: 8n });

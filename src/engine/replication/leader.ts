@@ -387,7 +387,9 @@ export class Leader {
     const minimum = context.minInsyncReplicas(this.#partition);
     if (staying.length < this.isr.length) {
       const cutOff = followers.filter((id) => !staying.includes(id) && isCutOff(id));
-      return staying.length >= minimum || cutOff.length === 0 ? [] : [...followers.filter((id) => staying.includes(id)), ...cutOff];
+      // A follower that got the last record just before the cut does not lag, but cannot confirm the next record either.
+      const usable = staying.filter((id) => id === context.nodeId || !isCutOff(id));
+      return usable.length >= minimum || cutOff.length === 0 ? [] : [...followers.filter((id) => staying.includes(id)), ...cutOff];
     }
     // Leave an idle partition too, although nobody lags. A transaction coordinator's partition, for example, may be idle only because other
     // brokers cannot reach its leader.
