@@ -134,16 +134,16 @@ test("when a test hits Vitest's timeout, explore still prints its failure report
   timeout: 120_000,
 }, async () => {
   const withTimeout = (ms: number, test: string) => test.replace(/\}\)\);\s*$/, `}), ${ms});`);
-  // After the fault, this test waits in vain.
+  // After the fault, this test waits in vain. Its wait is longer than its timeout, so the timeout ends it at any speed of the machine.
   const waiting = walletTest.replace(
     'expect(database',
-    "await cluster.records('payments', { until: () => database.get('ann') === 500 });\n$&",
+    "await cluster.records('payments', { until: () => database.get('ann') === 500, timeout: 60_000 });\n$&",
   );
   const slow = walletTest.replace('expect(database', 'await new Promise((resolve) => setTimeout(resolve, 1_000));\n$&');
 
   const { output } = await runTests('vitest', {
     'wallet.ts': wallet,
-    'a.test.ts': withTimeout(5_000, waiting),
+    'a.test.ts': withTimeout(20_000, waiting),
     'b.test.ts': withTimeout(2_000, slow),
   });
 

@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { explainConnections } from '#cli/broker/first-start.ts';
 import { mainFile, type Program } from '#cli/testing.ts';
 import { applyExport, isShownOutput, runConsoleBlock } from '../support/console-block.ts';
 import { codeBlocksOf } from '../support/pages.ts';
@@ -38,7 +39,16 @@ test('the guide to a secure cluster works as described', { timeout: 90_000 }, as
   broker = runCommand(findBlock('kafka-lite-cluster broker').split(' ').slice(1), { cwd: directory });
   await broker.until('Broker 1 running');
 
-  const printed = broker.errors + broker.output;
+  // The broker prints the password only on a terminal.
+  const security = './kafka-lite-data/1/security';
+  expect(broker.errors).toContain(`${security}/client.properties`);
+  const printed = explainConnections({
+    broker: { host: 'localhost', port },
+    credentials: { user: 'admin', password: 'secret' },
+    settingsPath: `${security}/client.properties`,
+    caPath: `${security}/ca.pem`,
+    keyPath: `${security}/ca-key.pem`,
+  });
   expect(isShownOutput(printed, `...\n${greeting}\n...`), printed).toBe(true);
   await runConsoleBlock(addUser!, type);
   await runConsoleBlock(connect!, type);
