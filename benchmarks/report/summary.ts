@@ -51,7 +51,7 @@ export function updateSummary(readme: string, results: Results): string {
 function updateStart(readme: string, { cases }: Results): string {
   const [time, memory] = [rows.start, rows.memory].map(({ name, metric }) => valuesOf(cases[name], 'ours', metric));
   if (time!.length === 0) return readme;
-  const sentence = `starts in **${Math.round(medianOf(time!))} ms**, and then uses **${Math.round(medianOf(memory!))} MB**`;
+  const sentence = `starts in **${formatNumber(medianOf(time!))} ms**, and then uses **${formatNumber(medianOf(memory!))} MB**`;
   return readme.replace(/starts in \*\*.*?\*\*, and then uses \*\*.*?\*\*/, sentence);
 }
 
