@@ -13,6 +13,7 @@ import { compatibilityPage } from '../packaging/compatibility-page.ts';
 import { httpApiPage } from '../packaging/http-api-page.ts';
 import { httpClient } from '../packaging/http-client.ts';
 import { isStableConfig } from '../packaging/kafka-names.ts';
+import { renderTable } from '../packaging/markdown.ts';
 import { pictures } from '../packaging/pictures.ts';
 import { surfaceFiles } from '../packaging/public-surface.ts';
 import { ciTable } from './ci-table.ts';
@@ -60,11 +61,11 @@ function renderConfiguration(): string {
     '',
     '## Topics',
     '',
-    ...configTable(topicConfigs),
+    configTable(topicConfigs),
     '',
     '## Brokers',
     '',
-    ...configTable(brokerConfigs),
+    configTable(brokerConfigs),
     '',
     '## Ignored broker settings of Apache Kafka',
     '',
@@ -81,18 +82,20 @@ function renderConfiguration(): string {
 
 const scopeNotes = { broker: '', listener: ' Per listener.', mechanism: ' Per listener and mechanism.' };
 
-function configTable(definitions: ReadonlyMap<string, ConfigDefinition>): string[] {
-  const rows = [...definitions.values()].filter(({ privateTo }) => privateTo === undefined).sort((a, b) => (a.name < b.name ? -1 : 1));
-  return [
-    '| name | type | default | has effect | |',
-    '|---|---|---|---|---|',
-    ...rows.map(({ name, type, default: value, effect, dynamic, scope, doc }) => {
-      const sentence = `${doc}${dynamic ? ' Dynamic.' : ''}${scopeNotes[scope]}${isStableConfig(name) ? '' : ' Experimental.'}`;
-      // Such a default depends on the cluster or the topic.
-      const initial = /\bDefault: /.test(doc) ? 'see text' : value === null || value === '' ? '' : `\`${value}\``;
-      return `| \`${name}\` | ${type} | ${initial} | ${effect === 'acts' ? 'yes' : ''} | ${sentence.replaceAll('|', '\\|')} |`;
-    }),
-  ];
+function configTable(definitions: ReadonlyMap<string, ConfigDefinition>): string {
+  const shown = [...definitions.values()].filter(({ privateTo }) => privateTo === undefined).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const rows = shown.map((definition) => {
+    const { name, type, effect, dynamic, scope, doc } = definition;
+    const sentence = `${doc}${dynamic ? ' Dynamic.' : ''}${scopeNotes[scope]}${isStableConfig(name) ? '' : ' Experimental.'}`;
+    return [`\`${name}\``, type, describeDefault(definition), effect === 'acts' ? 'yes' : '', sentence];
+  });
+  return renderTable(['name', 'type', 'default', 'has effect', ''], rows);
+}
+
+function describeDefault({ default: value, doc }: ConfigDefinition): string {
+  // Such a default depends on the cluster or the topic.
+  if (/\bDefault: /.test(doc)) return 'see text';
+  return value === null || value === '' ? '' : `\`${value}\``;
 }
 
 function renderDifferences(): string {
@@ -169,25 +172,23 @@ function renderAccess(): string {
     '',
     '## Kafka',
     '',
-    ...accessTable('API', accessByApi),
+    accessTable('API', accessByApi),
     '',
     '## HTTP',
     '',
-    ...accessTable('route', accessByRoute),
+    accessTable('route', accessByRoute),
     '',
     '## Schema registry',
     '',
     'The topic is [the topic of the subject](../schemas/registry.md#access).',
     '',
-    ...accessTable('route', accessByRegistryRoute),
+    accessTable('route', accessByRegistryRoute),
   );
 }
 
-function accessTable(first: string, table: Readonly<Record<string, RequiredAccess>>): string[] {
-  const rows = Object.entries(table).map(
-    ([name, { needs, note = '' }]) => `| ${name} | ${needs.map(describeGrant).join(', ')} | ${note} |`,
-  );
-  return [`| ${first} | needs | |`, '|---|---|---|', ...rows];
+function accessTable(first: string, table: Readonly<Record<string, RequiredAccess>>): string {
+  const rows = Object.entries(table).map(([name, { needs, note = '' }]) => [name, needs.map(describeGrant).join(', '), note]);
+  return renderTable([first, 'needs', ''], rows);
 }
 
 function describeGrant(grant: Grant): string {
@@ -229,11 +230,11 @@ function renderMetrics(): string {
     '',
     'Metrics marked "per partition" are omitted in clusters with more than 1,000 partitions, unless you add `?detail=partition`. For consumer groups the limit is 1,000 committed offsets per',
     'coordinator.',
-    ...collectors.flatMap(({ title, metrics }) => ['', `## ${title}`, '', ...metricTable(metrics)]),
+    ...collectors.flatMap(({ title, metrics }) => ['', `## ${title}`, '', metricTable(metrics)]),
     '',
     '## The scrape itself',
     '',
-    ...metricTable(scrapeMetrics),
+    metricTable(scrapeMetrics),
     '',
     '## The process',
     '',
@@ -249,15 +250,12 @@ const sources: Readonly<Record<MetricSource, string>> = {
   coordinator: "reported by the group's coordinator.",
 };
 
-function metricTable(metrics: readonly MetricDefinition[]): string[] {
-  return [
-    '| name | type | labels | from | |',
-    '|---|---|---|---|---|',
-    ...metrics.map(({ name, type, labels, reportedBy, help }) => {
-      const notes = labels.includes('partition') ? ' Per partition.' : '';
-      return `| \`${name}\` | ${type} | ${labels.join(', ')} | ${reportedBy} | ${help}${notes} |`;
-    }),
-  ];
+function metricTable(metrics: readonly MetricDefinition[]): string {
+  const rows = metrics.map(({ name, type, labels, reportedBy, help }) => {
+    const notes = labels.includes('partition') ? ' Per partition.' : '';
+    return [`\`${name}\``, type, labels.join(', '), reportedBy, `${help}${notes}`];
+  });
+  return renderTable(['name', 'type', 'labels', 'from', ''], rows);
 }
 
 function page(...lines: readonly string[]): string {
