@@ -1185,7 +1185,7 @@ export interface RouteMethods {
   /**
    * Write records to a topic.
    *
-   * The body is a record, an array of records, an endless stream with one record per line, or, with any other content type, the value of one record. Each result is sent when all in-sync replicas have the record on disk.
+   * In JSON, the body is one record or an array of records. In NDJSON, it is a stream with one record per line. With any other content type, the body is the value of one record. Each result is sent when all in-sync replicas have the record on disk.
    *
    * - If the subject `TOPIC-value` or `TOPIC-key` exists, its latest version encodes the JSON. If a record does not match, the error has the keys `index`, `part`, `field` and `reason`, and no record of the array is written.
    * - If some records of an array fail, the error has a key `results` with one entry per record.
