@@ -9,10 +9,12 @@ const height = 150;
 const minSeconds = 60;
 /** Distances between the times on the axis, in seconds. */
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600];
-/** Distances between the values on the axis. */
+const countSteps = Array.from({ length: 16 }, (_, exponent) => [1, 2, 5].map((factor) => factor * 10 ** exponent)).flat();
+/** Distances between the values on the axis. With smaller ones, two labels could show the same rounded value. */
 const valueSteps = {
   bytes: Array.from({ length: 50 }, (_, exponent) => 2 ** exponent),
-  count: Array.from({ length: 16 }, (_, exponent) => [1, 2, 5].map((factor) => factor * 10 ** exponent)).flat(),
+  count: countSteps,
+  rate: [0.1, 0.2, 0.5, ...countSteps],
 };
 /** Number of variables --plot-1, --plot-2 and so on in theme.css. */
 const colors = 4;
@@ -29,7 +31,7 @@ export interface PlotProps {
   readonly timestamps: readonly number[];
   readonly series: readonly Series[];
   format(value: number): string;
-  /** Decides which values count as round numbers on the axis: powers of 2 for bytes, and whole numbers for counts. */
+  /** Decides which values count as round numbers on the axis: powers of 2 for bytes, whole numbers for counts, and tenths for rates. */
   readonly unit?: keyof typeof valueSteps;
 }
 

@@ -24,6 +24,7 @@ export function Throughput(): JSX.Element {
               timestamps={history.timestamps}
               series={[{ name: 'Written', values: totalOf(history, 'recordsIn') }]}
               format={formatRate}
+              unit="rate"
             />
             <Plot
               title="Data per second"

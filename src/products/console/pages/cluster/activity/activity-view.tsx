@@ -56,7 +56,7 @@ function Charts({
   const first = timestamps.findIndex((time) => time >= timestamps.at(-1)! - seconds * 1000);
   const [quantile, label] = isMedian ? (['P50', 'median'] as const) : (['P99', 'p99'] as const);
   const charts: Chart[] = [
-    { title: 'Records written per second', name: 'recordsIn', format: formatRate },
+    { title: 'Records written per second', name: 'recordsIn', format: formatRate, unit: 'rate' },
     { title: 'Data received from producers', name: 'bytesIn', format: formatByteRate, unit: 'bytes' },
     { title: 'Data sent to consumers', name: 'bytesOut', format: formatByteRate, unit: 'bytes' },
     { title: `Produce latency (${label})`, name: `produce${quantile}Ms`, format: formatMilliseconds },
