@@ -178,7 +178,11 @@ test("corrupt schemas, payloads and JSON throw only the registry's own error typ
   for (let round = 0; round < Number(process.env['ROUNDS'] ?? 400); round++) {
     const schema = attempt(() => avro(damageText(JSON.stringify(original)), [], { isRegistered: round % 2 === 0 })) ?? first;
     const reparsed = avro(finishSteps(schema.canonicalText(round % 3 === 0)), [], { isRegistered: true });
-    expect(finishSteps(reparsed.findIncompatibilities(schema, backward))).toEqual([]);
+    // If the damage turns the alias of one field into the name of another, the schema cannot read itself. That is so in Apache Avro too.
+    const { fields = [] } = JSON.parse(finishSteps(schema.canonicalText(false))) as { fields?: { name: string; aliases?: string[] }[] };
+    const ambiguous = fields.filter((field) => fields.some((other) => other !== field && field.aliases?.includes(other.name)));
+    const rules = finishSteps(reparsed.findIncompatibilities(schema, backward)).map(({ rule }) => rule);
+    expect(rules).toEqual(ambiguous.map(() => 'AMBIGUOUS_FIELD_ALIAS'));
     finishSteps(schema.findIncompatibilities(first, backward));
     const example = attempt(() => schema.example());
     if (example === undefined) continue;
