@@ -106,6 +106,23 @@ test('a topic copy creates the target topic with the configs of the source topic
   });
 });
 
+test('a topic copy warns if an existing target keeps records for less time, until you run the suggested command', {
+  timeout: 60_000,
+}, async () => {
+  await command('topic', 'create', 'ledger', '--config=retention.ms=-1');
+  await command('topic', 'create', 'short-ledger');
+  const copy = async () => {
+    const program = runCommand(['topic', 'copy', 'ledger', 'short-ledger', '-b', brokers.address(1)]);
+    expect(await program.ended, program.errors).toBe(0);
+    return program.errors;
+  };
+
+  const [, advice] = /^warning: short-ledger may soon delete .* (config set .*)$/m.exec(await copy())!;
+  await command(...advice!.split(' '));
+
+  expect(await copy()).not.toContain('warning');
+});
+
 test('with --groups, a topic copy commits offsets so that each group resumes at the same record in the target', {
   timeout: 120_000,
 }, async () => {

@@ -14,6 +14,7 @@ import { type Codec, errorSentence, KafkaError, type LogRecord, type RecordInput
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { pluralize } from '#text';
 import { InFlight, SingleFlight, UserError } from '#util';
+import { compareRetention } from './compare-retention.ts';
 import { CopiedGroups, type CopiedGroupsOptions, type Side } from './copied-groups.ts';
 import { copyableSettings, timestampSettings } from './copied-settings.ts';
 
@@ -47,6 +48,8 @@ export async function startCopy(options: CopyOptions): Promise<StartedCopy> {
   const id = `${source.topic.name} with id ${source.topic.id}`;
   const copy = await ExactCopy.start({ cluster: target.cluster, name, target: target.topic, source: id, mayAppend, compression });
   const ranges = await remainingRanges(options, copy);
+  const warning = await compareRetention(source, target);
+  if (warning !== undefined) options.note(`warning: ${warning}`);
   return { ...options, copy, ranges, total: ranges.reduce((sum, { from, until }) => sum + Number((until ?? from) - from), 0) };
 }
 

@@ -1,0 +1,36 @@
+import { readTopicSettings } from '#client';
+import { splitList } from '#text';
+import { commandLine } from '#util';
+import type { Side } from './copied-groups.ts';
+
+type Settings = ReadonlyMap<string, string | null>;
+
+const limits = ['retention.ms', 'retention.bytes'];
+
+/**
+ * Returns a warning if the target topic would delete records that its source keeps, or if the settings cannot be read. A shorter retention
+ * is not refused, because it is what a copy for tests often wants.
+ */
+export async function compareRetention(source: Side, target: Side): Promise<string | undefined> {
+  const read = async ({ cluster, topic: { name } }: Side) =>
+    (await readTopicSettings(cluster, [name], ['cleanup.policy', ...limits])).get(name);
+  const [from, to] = await Promise.all([read(source), read(target)]);
+  const { name } = target.topic;
+  if (from === undefined || to === undefined)
+    return `Cannot read the settings of both topics. Check that ${name} keeps records long enough.`;
+  const changes = changesToKeepRecords(from, to);
+  if (changes.length === 0) return undefined;
+  const command = commandLine`config set topic ${name} ${changes}`;
+  return `${name} may soon delete copied records that the source keeps. To keep them, run this against the target cluster now: ${command}`;
+}
+
+/** Returns the settings, each as `name=value`, that a target topic needs to keep every record that its source keeps. */
+export function changesToKeepRecords(source: Settings, target: Settings): string[] {
+  const policies = (settings: Settings) => splitList(settings.get('cleanup.policy') ?? '');
+  const changes = policies(target).every((policy) => policies(source).includes(policy)) ? [] : ['cleanup.policy'];
+  if (policies(changes.length > 0 ? source : target).includes('delete')) {
+    const limit = (settings: Settings, name: string) => (Number(settings.get(name) ?? -1) < 0 ? Infinity : Number(settings.get(name)));
+    changes.push(...limits.filter((name) => limit(target, name) < limit(source, name)));
+  }
+  return changes.map((name) => `${name}=${source.get(name)}`);
+}
