@@ -1,5 +1,6 @@
 import { type Disk, DiskError, type Environment, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { decodeText, parseProperties } from '#text';
 import { InvalidInputError, UserError } from '#util';
 import { credentialsIn } from './client-settings.ts';
@@ -37,19 +38,32 @@ export async function createSecurityFiles(
     throw new InvalidInputError(
       '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
     );
-  const given = readAdmin(environment, platform.disk) ?? credentialsIn(shared?.find('clientSettings'));
+  const files = new SecurityFiles({ ...platform, dataDirectory: directory });
+  const given = readAdmin(environment, platform.disk) ?? credentialsIn((shared ?? files).find('clientSettings'));
+  if (given === undefined && shared === undefined) refuseDefaultAdminAfterRestore(files, platform.disk);
   const admin: NewAdmin = {
     ...(given ?? randomAdmin(platform)),
     onlyIfNoUsers: isNewPeer,
     onlyOnFirstVoter: shared !== undefined && given === undefined,
   };
-  const files = new SecurityFiles({ ...platform, dataDirectory: directory });
   // Only the first broker creates the admin. The directories of the other brokers contain the admin's name, but not the password.
   const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
   if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
   await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
   await (shared === undefined ? files.createAuthority() : files.trust(shared.authorities()));
   return files;
+}
+
+/**
+ * A backup has the users of a secure cluster, but does not say which of them was the super user. With the default name, an ordinary user
+ * called `admin` would get all rights.
+ * @throws InvalidInputError if the data directory was restored from a secure cluster
+ */
+function refuseDefaultAdminAfterRestore(files: SecurityFiles, disk: Disk): void {
+  if (disk.stat(`${files.dataDirectory}/${ownFiles.restoredSecureCluster}`) === undefined) return;
+  throw new InvalidInputError(
+    `The data in ${files.dataDirectory} is from a backup, which does not say who the admin is. Copy the admin's old client.properties to ${files.path('clientSettings')}, or set KAFKA_LITE_ADMIN=NAME:PASSWORD. If the password is lost, choose a new name.`,
+  );
 }
 
 /**
