@@ -151,6 +151,32 @@ test('an admin with a lost password gets a new one after a restart with --insecu
   expect(await run(machine, 'user', 'list', `--command-config=${settings}`)).toContain('admin');
 });
 
+test('three brokers let you replace a lost password if both variables confirm it, but not with a leftover KAFKA_LITE_INSECURE', {
+  timeout: 120_000,
+}, async () => {
+  const machine = newMachine();
+  const [port] = (await freePorts(3)) as [number];
+  const up = (environment: Record<string, string>) => start(machine, ['up', `--port=${port}`], environment);
+  const whileUp = async (environment: Record<string, string>, ...command: string[]) => {
+    const cluster = up(environment);
+    await cluster.until('3 brokers are ready', { timeoutMs: 60_000 });
+    await run(machine, ...command);
+    cluster.signal('SIGTERM');
+    await cluster.ended;
+  };
+  const settings = join(machine, 'kafka-lite-data/1/security/client.properties');
+  await whileUp({ KAFKA_LITE_SECURE: 'true' }, 'user', 'list', `--command-config=${settings}`);
+  writeFileSync(join(machine, 'password'), 'new secret');
+
+  const refused = up({ KAFKA_LITE_INSECURE: 'true' });
+  expect([await refused.ended, refused.errors]).toEqual([2, expect.stringContaining('KAFKA_SECURITY_ALLOW_PLAINTEXT=true')]);
+  const confirmed = { KAFKA_LITE_INSECURE: 'true', KAFKA_SECURITY_ALLOW_PLAINTEXT: 'true' };
+  await whileUp(confirmed, 'user', 'add', 'admin', '--password-file=password', `--bootstrap-server=localhost:${port}`);
+
+  writeFileSync(settings, readFileSync(settings, 'utf8').replace(/password="[^"]*"/, 'password="new secret"'));
+  await whileUp({}, 'user', 'list', `--command-config=${settings}`);
+});
+
 test('up --secure starts brokers that trust each other, and prints the path of the client settings', { timeout: 60_000 }, async () => {
   const machine = newMachine();
   const [port] = (await freePorts(2)) as [number];

@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { localNames, secureCluster } from '#certificates';
 import { memoryDisk, nodePlatform, type Platform, silentLogger } from '#platform';
-import { createJoinToken, createKey, SecurityFiles } from '#security';
+import { createJoinToken, createKey, formatJaasConfig, formatProperties, SecurityFiles } from '#security';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { isolatedHost } from '../host-environment.ts';
 import type { BrokerFlags } from './options.ts';
 import { loadBrokerSettings } from './secure-settings.ts';
@@ -117,4 +118,42 @@ test('a secure broker warns at each start if its own settings turn off the autho
   expect(await notesOf({ secure: true, config })).toEqual([expect.stringContaining('ignores ACLs')]);
   expect(await notesOf({ config })).toEqual([expect.stringContaining('ignores ACLs')]);
   expect(await notesOf({ secure: true })).toEqual([]);
+});
+
+async function markAsRestored(): Promise<SecurityFiles> {
+  platform.disk.makeDirectory('/data');
+  await platform.disk.replace(`/data/${ownFiles.restoredSecureCluster}`, Buffer.alloc(0));
+  return new SecurityFiles({ ...platform, dataDirectory: '/data' });
+}
+
+test('after a restore, the super user is the user in the old client.properties, and not whoever is called admin', async () => {
+  const files = await markAsRestored();
+  const login = formatJaasConfig('SCRAM-SHA-512', { username: 'root', password: 'secret' });
+  await files.write('clientSettings', formatProperties({ 'sasl.jaas.config': login }));
+
+  await start({ secure: true });
+
+  expect(files.find('settings')).toBe('super.users=User:root\n');
+});
+
+test('after a restore, a secure broker does not start until someone names its admin', async () => {
+  const files = await markAsRestored();
+
+  await expect(start({ secure: true })).rejects.toThrow('does not say who the admin is');
+  await expect(secureCluster(['/data'], true, platform, {})).rejects.toThrow('does not say who the admin is');
+  await start({ secure: true }, { KAFKA_LITE_ADMIN: 'root:secret' });
+
+  expect(files.find('settings')).toBe('super.users=User:root\n');
+});
+
+test('a leftover KAFKA_LITE_INSECURE does not open a new, a joining or an existing secure broker', async () => {
+  const leftover = { KAFKA_LITE_INSECURE: 'true' };
+  const refusal = 'KAFKA_LITE_INSECURE is set';
+  const KAFKA_LITE_JOIN = `127.0.0.1:1#${Buffer.alloc(45).toString('base64url')}`;
+
+  await expect(start({}, { ...leftover, KAFKA_LITE_SECURE: 'true' })).rejects.toThrow(refusal);
+  await expect(start({}, { ...leftover, KAFKA_LITE_JOIN })).rejects.toThrow(refusal);
+  expect(platform.disk.stat('/data/security')).toBeUndefined();
+  await start({ secure: true }, leftover);
+  await expect(start({}, leftover)).rejects.toThrow(refusal);
 });

@@ -19,7 +19,14 @@ import { refuseUnknownFormat } from './data-format.ts';
 import { acceptInvitation, chooseListeners, readInvitation } from './invitation.ts';
 import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './options.ts';
 import { reachableAddresses } from './own-address.ts';
-import { hasSecureListener, memoryError, readSecurityFlags, requireSecurityChoice, warnAboutOpenListeners } from './security-choice.ts';
+import {
+  hasSecureListener,
+  memoryError,
+  readSecurityFlags,
+  refuseLeftoverInsecure,
+  requireSecurityChoice,
+  warnAboutOpenListeners,
+} from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
 const withoutAcls =
@@ -51,6 +58,7 @@ export async function loadBrokerSettings(
   let files = found === undefined ? undefined : openSecurityFiles(found, platform);
   const hasJoined = files?.exists === true;
   const invitation = await readInvitation(flags.join, { environment: host.environment, disk: platform.disk, hasJoined });
+  if (hasJoined || invitation !== undefined || choice.secure) refuseLeftoverInsecure(flags, host.environment);
   const read = (own: SecurityFiles, saved: ConfigTexts = parseProperties(own.find('settings') ?? '')) =>
     readSecureFlags(
       { ...flags, ...choice, data: own.dataDirectory, admitsBrokers: true },

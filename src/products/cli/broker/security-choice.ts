@@ -8,6 +8,8 @@ import type { HostEnvironment } from '../host-environment.ts';
 import { requireSameSecurity, type StartSecurity, securityVariables as variables } from '../same-security.ts';
 import type { BrokerSettings } from './options.ts';
 
+const plaintextVariable = 'KAFKA_SECURITY_ALLOW_PLAINTEXT';
+
 /**
  * The flags --secure and --insecure of `broker` and `up`. With both flags, a broker uses TLS, but also accepts connections without TLS and
  * without a login. This is how a running cluster migrates to TLS.
@@ -22,6 +24,21 @@ export function readSecurityFlags(flags: SecurityFlags, environment: HostEnviron
   const isFromEnvironment = flags.secure === undefined && flags.insecure === undefined;
   const read = (name: keyof typeof variables) => flags[name] ?? (isFromEnvironment && readBoolean(variables[name], environment));
   return { secure: read('secure'), insecure: read('insecure') };
+}
+
+/**
+ * Call this for a broker that has or gets certificates. `KAFKA_LITE_INSECURE` is then usually left over from an earlier setup, and would
+ * give everyone all rights. A migration to TLS must therefore be confirmed with a flag, or with a second variable.
+ * @throws CliError
+ */
+export function refuseLeftoverInsecure(flags: SecurityFlags, environment: HostEnvironment['environment']): void {
+  const isFromVariable = flags.insecure === undefined && readSecurityFlags(flags, environment).insecure;
+  if (!isFromVariable || readBoolean(plaintextVariable, environment)) return;
+  throw new CliError(
+    `${variables.insecure} is set, so everyone could use this secure cluster without a login. Remove the variable.`,
+    exitCodes.usage,
+    { help: `To accept clients with and without a login while you change to TLS, also set ${plaintextVariable}=true.` },
+  );
 }
 
 function readBoolean(variable: string, environment: HostEnvironment['environment']): boolean {

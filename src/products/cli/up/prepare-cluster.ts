@@ -1,4 +1,4 @@
-import { secureCluster } from '#certificates';
+import { openSecurityFiles, secureCluster } from '#certificates';
 import { type Disk, DiskError, findListenError, type Platform } from '#platform';
 import { checkFormatAndLock } from '#storage';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
@@ -11,6 +11,7 @@ import {
   isSecureBroker,
   memoryError,
   readSecurityFlags,
+  refuseLeftoverInsecure,
   requireRestoredSecurity,
   requireSecurityChoice,
 } from '../broker/security-choice.ts';
@@ -61,6 +62,8 @@ export async function prepareCluster(flags: UpFlags, platform: Platform): Promis
     if (hasMore()) await (await import('./check-replicas.ts')).checkReplicas(plan, platform);
   }
   if (security.secure && flags.memory) throw memoryError('--secure');
+  if (security.secure || brokerDirectories.some((directory) => openSecurityFiles(directory, platform).exists))
+    refuseLeftoverInsecure(flags, host.environment);
   const files = await secureCluster(brokerDirectories, security.secure, platform, host.environment);
   if (files === undefined) requireSecurityChoice({ hosts: plan.hosts }, security, host.args);
   for (const note of plan.notes) printNotice(`note: ${note}`);
