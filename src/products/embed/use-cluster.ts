@@ -53,7 +53,7 @@ export function useClusterWith(hooks: TestHooks, given: UseClusterOptions): Kafk
     get(_, name) {
       if (cluster === undefined)
         throw new Error(
-          `useCluster: cannot use ${String(name)} yet, because the cluster starts right before the first test. Use it within tests and hooks.`,
+          `useCluster: cannot use ${String(name)} yet, because the cluster starts right before the first test. Use it within tests and hooks. With node:test, put useCluster and your before() hook inside describe().`,
         );
       const value: unknown = Reflect.get(cluster, name, cluster);
       return typeof value === 'function' ? value.bind(cluster) : value;
