@@ -4,7 +4,7 @@ import { changesToKeepRecords } from './compare-retention.ts';
 const topic = (changes: Record<string, string>) =>
   new Map(Object.entries({ 'cleanup.policy': 'delete', 'retention.ms': '1000', 'retention.bytes': '-1', ...changes }));
 
-test.each([
+test.each<{ source: Record<string, string>; target: Record<string, string>; needed: string[] }>([
   { source: {}, target: {}, needed: [] },
   { source: {}, target: { 'retention.ms': '-1' }, needed: [] },
   { source: { 'retention.ms': '-1' }, target: {}, needed: ['retention.ms=-1'] },
