@@ -236,6 +236,7 @@ const thirdPartyFlags: Readonly<Record<string, string>> = {
   '--allow-all': 'Deno',
   '--external': 'esbuild',
   '--no-hooks': 'Helm',
+  '--cacert': 'curl',
   '--standalone': "Kafka's kafka-storage",
   '--max-messages': "Kafka's kafka-console-consumer",
   '--from-beginning': "Kafka's kafka-console-consumer",
