@@ -55,8 +55,8 @@ export async function createSecurityFiles(
 }
 
 /**
- * A backup has the users of a secure cluster, but does not say which of them was the super user. With the default name, an ordinary user
- * called `admin` would get all rights.
+ * Backups contain the users, but not `super.users`. Falling back to the default name could make an ordinary user called `admin` a super
+ * user.
  * @throws InvalidInputError if the data directory was restored from a secure cluster
  */
 function refuseDefaultAdminAfterRestore(files: SecurityFiles, disk: Disk): void {

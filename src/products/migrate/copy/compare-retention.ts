@@ -8,8 +8,8 @@ type Settings = ReadonlyMap<string, string | null>;
 const limits = ['retention.ms', 'retention.bytes'];
 
 /**
- * Returns a warning if the target topic would delete records that its source keeps, or if the settings cannot be read. A shorter retention
- * is not refused, because it is what a copy for tests often wants.
+ * Returns a warning if the target topic would delete records that its source keeps, or if the settings cannot be read. The copy still runs,
+ * because a shorter retention may be intended, for example in a test cluster.
  */
 export async function compareRetention(source: Side, target: Side): Promise<string | undefined> {
   const read = async ({ cluster, topic: { name } }: Side) =>
