@@ -6,7 +6,7 @@ const writes: readonly Row[] = [
   ['You write with `acks=all`', 'The response waits for an fsync on all in-sync replicas.', 'It waits for their page caches.'],
   [
     'You write with `acks=1`',
-    'The record is [as safe as in Kafka](../operating/reliability.md#what-a-failure-can-cost). Consumers see it after the fsyncs, and ListOffsets waits up to 0.5 s for them.',
+    '[Some failures can lose the record](../operating/reliability.md#what-a-failure-can-cost). Consumers see it after the fsyncs, and ListOffsets waits up to 0.5 s for them.',
     'Consumers wait for no fsync.',
   ],
   [
@@ -26,7 +26,7 @@ const writes: readonly Row[] = [
 const leaders: readonly Row[] = [
   [
     'A leader moves as planned, or its broker stops',
-    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stopping broker waits up to 5 s for its followers. ElectLeaders fails if the preferred replica lags.',
+    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stopping broker waits up to 5 s for its followers. ElectLeaders fails if the preferred replica lags, and UnregisterBroker if the broker still leads a replicated partition.',
     'The last records with `acks=1` can be lost.',
   ],
   ['A broker dies or freezes', 'It is fenced at once if its port is closed, and otherwise after 3 s.', 'It is fenced after 9 s.'],
@@ -51,7 +51,11 @@ const leaders: readonly Row[] = [
 
 const disks: readonly Row[] = [
   ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
-  ['No fsync succeeds for 2.5 s, or one takes 30 s', 'The broker refuses records, and others lead, until the disk responds.', 'Nothing.'],
+  [
+    'No fsync succeeds for 2.5 s, or one takes 30 s',
+    'The broker refuses records until the disk responds. Others lead as soon as they have its records, or after 30 s.',
+    'Nothing.',
+  ],
   [
     'For 12 s, fsyncs take 100 ms, and [five times as long](../operating/lost-disks.md#a-slow-disk) as on the other brokers',
     'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',

@@ -137,7 +137,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Replicas on broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} may have lost acknowledged records
-          description: Read reason.txt in the broker's -stray directories. Check that no records are missing, and then move the directories away.
+          description: Run kafka-lite-cluster doctor -b HOST:PORT. It names the partitions and offsets, and the command that ends this alert.
 
       - alert: KafkaLiteNoSpareVoter
         expr: kafkalite:problem{kind="no-spare-voter"} unless on (kafka_cluster) kafkalite:problem{kind="broker-down"}

@@ -34,7 +34,7 @@ test('doctor verifies the data directory of a stopped broker, and lists the quar
   await brokers.waitUntilReady();
   expect((await doctor('-b', brokers.bootstrap)).problems).toEqual([
     expect.stringMatching(/^note .*orders-0\.\w+-stray \(12 B/),
-    expect.stringMatching(/^warn .*may have lost acknowledged records: see .*orders-0\.\w+-stray/),
+    expect.stringMatching(/^warn .*may have lost acknowledged records: orders-0 \(.* ends at offset \d+/),
   ]);
   const readVerdict = async () => (await fetch(brokers.url(1, '/readyz'))).json();
   expect(await readVerdict()).toMatchObject({ health: 'warn', trouble: null, problems: [{ kind: 'possible-loss' }] });

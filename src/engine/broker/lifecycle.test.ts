@@ -23,6 +23,7 @@ class LifecycleTest {
   readonly beats: ReceivedRequest[] = [];
   readonly warnings: string[] = [];
   applied = 10n;
+  hasReleased = false;
   disk = { cordonedLogDirs: [] as string[], wantsFence: false, measureSyncMs: () => -1 };
   readonly fencedAt: number[] = [];
   clusterId: string | undefined = 'cluster';
@@ -74,6 +75,15 @@ class LifecycleTest {
       log: { ...silentLogger, warn: (_fields: object, message: string) => void this.warnings.push(message) },
       appliedOffset: () => this.applied,
       disk: this.disk,
+      leaders: {
+        releaseAll: () => {
+          this.hasReleased = true;
+          return [];
+        },
+        withdrawRelease: () => {
+          this.hasReleased = false;
+        },
+      },
       onFenced: () => void this.fencedAt.push(this.world.nowMs),
       onRegister: () => {},
       onRegistered: () => {},
@@ -295,6 +305,36 @@ describe('Heartbeats of an unfenced broker', () => {
     expect([world.lifecycle.hasBrokerSession, world.lifecycle.isRunning]).toEqual([true, true]);
     await world.pass(900);
     expect([world.lifecycle.hasBrokerSession, world.lifecycle.isRunning]).toEqual([false, true]);
+  });
+
+  test('a broker with a hung disk asks to be fenced only after the controller has answered its report of that disk', async () => {
+    const world = await LifecycleTest.running();
+    const answer = world.beat;
+    world.beat = () => new NetworkError('ETIMEDOUT', 'all disks have paused');
+    world.disk.wantsFence = true;
+    await world.pass(10 * heartbeatIntervalMs);
+    expect([world.beats.some(({ wantFence }) => wantFence), world.hasReleased]).toEqual([false, false]);
+
+    world.beat = answer;
+    await world.pass(2 * heartbeatIntervalMs);
+
+    expect([world.beats.at(-1)!.wantFence, world.hasReleased]).toEqual([true, true]);
+  });
+
+  test('leaders acknowledge uncommitted records again only when a later heartbeat has withdrawn the request to be fenced (P17)', async () => {
+    const world = await LifecycleTest.running();
+    const answer = world.beat;
+    world.disk.wantsFence = true;
+    await world.pass(2 * heartbeatIntervalMs);
+
+    world.beat = () => new NetworkError('ETIMEDOUT', 'no response');
+    world.disk.wantsFence = false;
+    await world.pass(10 * heartbeatIntervalMs);
+    expect(world.hasReleased).toBe(true);
+
+    world.beat = answer;
+    await world.pass(2 * heartbeatIntervalMs);
+    expect(world.hasReleased).toBe(false);
   });
 
   test('the session of a broker ends when a heartbeat response says that the broker is fenced', async () => {

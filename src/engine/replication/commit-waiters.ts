@@ -42,6 +42,14 @@ export class CommitWaiters {
     return new Promise((resolve, reject) => this.add(offset, deadline, { resolve, reject }));
   }
 
+  /** End of the records that {@link release} would acknowledge with this offset; 0 if there are none. */
+  endOffsetBelow(offset: bigint): bigint {
+    let end = 0n;
+    for (let wait = this.#first; wait !== undefined; wait = wait.next)
+      if (wait.offset < offset && wait.offset >= end) end = wait.offset + 1n;
+    return end;
+  }
+
   release(highWatermark: bigint): void {
     this.#end(
       ({ offset }) => offset < highWatermark,

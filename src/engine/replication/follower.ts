@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { ignoreError, type Logger } from '#platform';
-import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { assertOffsetsInOrder, NoSpaceError, type ReplicaLog } from '#storage';
+import type { HandoverGate } from './handover-gate.ts';
 import { type Contact, resolveDivergence } from './log-trust.ts';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
@@ -30,6 +31,8 @@ export interface FollowerOptions extends FollowedLeader {
    */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
+  /** Knows which records this broker has acknowledged as a leader. */
+  readonly gate: HandoverGate;
   readonly logger: Logger;
   /** The value of unclean.leader.election.enable for this topic. */
   readonly allowsUncleanLeaders: () => boolean;
@@ -66,6 +69,7 @@ export class Follower {
   #hasKeptStart = false;
   readonly #uncommittedFrom: bigint | undefined;
   readonly #log: ReplicaLog;
+  readonly #gate: HandoverGate;
   readonly #logger: Logger;
   readonly #allowsUncleanLeaders: () => boolean;
   readonly #onHighWatermark: () => void;
@@ -83,6 +87,7 @@ export class Follower {
     this.#uncleanLeaderEpoch = options.uncleanLeaderEpoch ?? -1;
     this.#uncommittedFrom = options.uncommittedFrom;
     this.#log = options.log;
+    this.#gate = options.gate;
     this.#logger = options.logger;
     this.#allowsUncleanLeaders = options.allowsUncleanLeaders;
     this.#onHighWatermark = options.onHighWatermark;
@@ -163,10 +168,11 @@ export class Follower {
     this.commonEndOffset = resolution.action === 'ask again' ? offset : -1n;
     if (!('quarantines' in resolution)) return;
     const copiesAgain = resolution.action === 'copy again';
-    if (resolution.quarantines) await this.#quarantine(copiesAgain ? log.logStartOffset : offset);
+    if (resolution.quarantines) await this.#quarantine(copiesAgain ? log.logStartOffset : offset, offset);
     if (this.#hasEnded) return;
     if (copiesAgain) return this.restartLogAt(logStartOffset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });
+    this.#gate.forgetFrom(offset);
     await log.truncateTo(offset);
   }
 
@@ -201,6 +207,7 @@ export class Follower {
       from: this.#log.logEndOffset,
       to: logStartOffset,
     });
+    this.#gate.forgetFrom(0n);
     return this.#log.truncateFullyAndStartAt(logStartOffset);
   }
 
@@ -209,6 +216,7 @@ export class Follower {
     this.#assertIsFollowing();
     const message = 'the next records are only in the bucket, copying only the local log of the leader';
     this.#logTruncation(message, { from: this.#log.logEndOffset, to: offset });
+    this.#gate.forgetFrom(0n);
     return this.#log.truncateFullyAndStartAt(offset, producerSnapshot);
   }
 
@@ -230,21 +238,24 @@ export class Follower {
     const to = minOffset(leaderLogStartOffset, logEndOffset);
     if (this.#hasKeptStart || from >= leaderLogStartOffset) return;
     const reason = `the leader, broker ${this.leaderId}, lacks offsets ${from} to ${to - 1n}. Retention has deleted them there, or they were lost`;
-    if (from < to) await this.#log.quarantine({ from, to }, reason);
+    if (from < to) await this.#log.quarantine({ from, to }, reason, { isLoss: true });
     await this.#log.markGuessedStart(leaderLogStartOffset);
     this.#hasKeptStart = true;
   }
 
-  #quarantine(from: bigint): Promise<void> {
+  /**
+   * Quarantines the log from `from` on. That counts as a loss only on evidence: a record was committed, or this process has acknowledged it.
+   * @param divergesAt the first offset that the leader lacks
+   */
+  #quarantine(from: bigint, divergesAt: bigint): Promise<void> {
     const { logEndOffset: to, highWatermark } = this.#log;
-    const meaning =
-      from < highWatermark
-        ? `Those below ${highWatermark} were committed, and this may be their last copy`
-        : 'They may have been acknowledged, unless a leader had just crashed';
-    return this.#log.quarantine(
-      { from, to },
-      `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. ${meaning}`,
-    );
+    const knownEnd = maxOffset(highWatermark, this.#gate.acknowledgedOffset);
+    const isLoss = divergesAt < knownEnd;
+    const how = knownEnd === highWatermark ? 'were committed' : 'were acknowledged, the last ones with acks=1';
+    const reason = isLoss
+      ? `offsets ${divergesAt} to ${knownEnd - 1n} ${how}, but differ from the log of the leader, broker ${this.leaderId}`
+      : `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. That is normal after a crash, and nothing shows that they were acknowledged`;
+    return this.#log.quarantine({ from, to }, reason, { isLoss });
   }
 
   #assertIsFollowing(): void {

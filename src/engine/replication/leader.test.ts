@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { HandoverGate } from './handover-gate.ts';
 import { Leader, type LeaderContext, type Leadership, type LogOffsets } from './leader.ts';
 
 /** Broker id of the leader. */
@@ -216,12 +217,12 @@ describe('ISR shrinkage', () => {
     { when: 'only one has all records with acks=1', context: bothCutOff, acknowledged: 7n, expected: [3] },
     { when: 'it has the only copy of a record with acks=1 (P17)', context: bothCutOff, acknowledged: 8n, expected: [1] },
   ])('a leader with silent, lagging followers proposes the ISR $expected when $when', ({ context, acknowledged, expected }) => {
-    const leader = createLeader({ isr: [1, 2, 3] }, { ...context, minInsyncReplicas: () => 2 });
+    const leader = createLeader({ isr: [1, 2, 3] }, { ...context, minInsyncReplicas: () => 2 }, 0n, new HandoverGate(acknowledged));
     const ends = log({ logEndOffset: 10n, highWatermark: 5n });
     recordFetch(leader, 2, 5n, ends);
     recordFetch(leader, 3, 7n, ends);
 
-    expect(leader.proposeShrinkage(ends, 60_000, acknowledged)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
+    expect(leader.proposeShrinkage(ends, 60_000)?.isr.map(({ brokerId }) => brokerId)).toEqual(expected);
   });
 
   test.each([
@@ -234,7 +235,7 @@ describe('ISR shrinkage', () => {
     recordFetch(leader, 2, 9n, ends);
     recordFetch(leader, 3, 10n, ends, example.fetchedAt);
 
-    expect(leader.proposeShrinkage(ends, 60_000, 0n)?.isr.map(({ brokerId }) => brokerId)).toEqual(example.expected);
+    expect(leader.proposeShrinkage(ends, 60_000)?.isr.map(({ brokerId }) => brokerId)).toEqual(example.expected);
   });
 
   test('an in-sync follower that fetches below the high watermark leaves the ISR immediately, because it has lost committed records', () => {
@@ -274,7 +275,12 @@ describe('responses of the controller to ISR changes', () => {
   });
 });
 
-function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderContext> = {}, startOffset = 0n): Leader {
+function createLeader(
+  leadership: Partial<Leadership>,
+  context: Partial<LeaderContext> = {},
+  startOffset = 0n,
+  gate = new HandoverGate(0n),
+): Leader {
   const fullContext: LeaderContext = {
     nodeId,
     brokerEpoch: () => 100n,
@@ -291,6 +297,7 @@ function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderCo
   return new Leader(
     { partition: 0, leaderEpoch: 3, partitionEpoch: 0, replicas: replicaIds, isr: replicaIds, ...leadership },
     startOffset,
+    gate,
     fullContext,
     0,
   );

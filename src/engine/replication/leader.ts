@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { compareLogPositions, type LogPosition, type PartitionImage } from '#metadata';
-import { maxOffset } from '#protocol';
 import { type FetchProgress, FollowerProgress } from './follower-progress.ts';
 import { Handover, type Urgency } from './handover.ts';
-import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState } from './isr-state.ts';
+import type { HandoverGate, Release } from './handover-gate.ts';
+import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState, type LeadershipChange } from './isr-state.ts';
 
 /** Leader epoch, replicas and ISR of a partition that this broker leads. */
 export interface Leadership extends CommittedIsr, Partial<Pick<PartitionImage, 'successor' | 'removingReplicas' | 'damagedReplicas'>> {
@@ -44,6 +44,8 @@ export interface LeaderContext {
   isKnownToBeDead(brokerId: number): boolean;
   /** See `ReplicaManager.handOverAll`. */
   isStopping?(): boolean;
+  /** See `ReplicaManager.releaseAll`. */
+  hasReleasedAll?(): boolean;
   /** Returns whether a follower with a slow disk is needed in this ISR. Returns undefined if the follower's disk is not slow. */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
@@ -78,6 +80,7 @@ export class Leader {
   acknowledgedOffset = 0n;
   readonly #partition: number;
   readonly #context: LeaderContext;
+  readonly #gate: HandoverGate;
   readonly #isr: IsrState;
   #followers = noFollowers;
   readonly #uncleanLeaderEpoch: number;
@@ -92,11 +95,12 @@ export class Leader {
   #plan: Leadership | undefined;
   #handover: Handover | undefined;
 
-  constructor(leadership: Leadership, startOffset: bigint, context: LeaderContext, now: number) {
+  constructor(leadership: Leadership, startOffset: bigint, gate: HandoverGate, context: LeaderContext, now: number) {
     this.epoch = leadership.leaderEpoch;
     this.#partition = leadership.partition;
     this.#uncleanLeaderEpoch = leadership.uncleanLeaderEpoch ?? -1;
     this.startOffset = startOffset;
+    this.#gate = gate;
     this.#context = context;
     this.#isr = new IsrState(leadership);
     this.update(leadership, now);
@@ -138,7 +142,14 @@ export class Leader {
 
   /** Whether this leader has decided to give up the partition, so that the controller may elect another replica at any moment. */
   get isSteppingDown(): boolean {
-    return this.#replacement !== undefined || this.#handover?.state === 'proposed' || this.#proposesToLeaveIsr;
+    if (this.#followers.length === 0) return false;
+    const hasReleased = this.proposal?.upToDateFollowers !== undefined || this.#context.hasReleasedAll?.() === true;
+    return hasReleased || this.#replacement !== undefined;
+  }
+
+  /** Finds the followers that may succeed this leader, because they have every acknowledged record. */
+  release(log: LogOffsets): Release {
+    return this.#gate.release(this.#followers, log);
   }
 
   get #proposesToLeaveIsr(): boolean {
@@ -216,12 +227,14 @@ export class Leader {
    * Proposes an ISR that contains only the follower that should replace this leader. Waits until the controller can elect that follower.
    * Cancels the replacement if the follower no longer fetches.
    */
-  proposeReplacement(now: number): IsrProposal | undefined {
+  proposeReplacement(log: LogOffsets, now: number): IsrProposal | undefined {
     if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
     const { brokerId, brokerEpoch, at } = this.#replacement;
-    if (now - at > this.#context.maxSilenceMs) this.#replacement = undefined;
+    // Only the records of this epoch count. The more recent log has replaced earlier ones.
+    const upToDateFollowers = this.#gate.release(this.#followers, log, this.acknowledgedOffset);
+    if (now - at > this.#context.maxSilenceMs || !upToDateFollowers.includes(brokerId)) this.#replacement = undefined;
     else if (this.#context.mayJoinIsr(brokerId, brokerEpoch))
-      return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }], { lacksRecords: true });
+      return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }], { lacksRecords: true, upToDateFollowers });
     return undefined;
   }
 
@@ -240,7 +253,9 @@ export class Leader {
     const canPropose = isIdle && successor !== undefined;
     handover.advance({ urgency, lagMs, canPropose, isDrained: this.isDrained(log), hasWaitingProducers }, now);
     if (isIdle && handover.state === 'cancelled') return this.#propose(this.isr, { successor: -1 });
-    return canPropose && handover.state === 'proposed' ? this.#propose(this.isr, { successor }) : undefined;
+    return canPropose && handover.state === 'proposed'
+      ? this.#propose(this.isr, { successor, upToDateFollowers: this.release(log) })
+      : undefined;
   }
 
   /** Whether every replica that the controller could elect has all records of this leader, so that no write waits for replication. */
@@ -248,13 +263,9 @@ export class Leader {
     return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
   }
 
-  /**
-   * Whether only this leader has some records that were acknowledged with acks=1. True if the partition has followers, but no follower has
-   * all of these records.
-   */
-  get hasOnlyCopy(): boolean {
-    const followers = this.#followers;
-    return this.acknowledgedOffset > 0n && followers.length > 0 && followers.every((each) => each.logEndOffset < this.acknowledgedOffset);
+  /** Whether this process has acknowledged records with acks=1 that no follower has. False for a partition without followers. */
+  hasOnlyCopy(log: LogOffsets): boolean {
+    return this.#followers.length > 0 && this.#gate.release(this.#followers, log, this.#gate.acknowledgedOffset).length === 0;
   }
 
   /**
@@ -267,11 +278,18 @@ export class Leader {
     return this.#followers.some(isAwaited);
   }
 
-  /** Whether a handover may still succeed, because some follower in the ISR is neither dead nor cut off. A silent one may wait for its disk. */
-  get hasLiveSuccessor(): boolean {
+  /**
+   * Whether a stopping leader should wait, because followers can still get its last records. A silent follower may wait for its disk, so
+   * only dead and cut-off ones do not count. Below min.insync.replicas, the controller can also elect a follower outside the ISR.
+   */
+  awaitsFollowers(log: LogOffsets): boolean {
+    if (log.highWatermark === log.logEndOffset) return false;
     const context = this.#context;
-    const isLive = (id: number) => !context.isKnownToBeDead(id) && !context.cutOffFollowers().includes(id);
-    return this.maximalIsr.some((id) => this.progressOf(id) !== undefined && isLive(id));
+    const live = this.#followers
+      .map(({ brokerId }) => brokerId)
+      .filter((id) => !context.isKnownToBeDead(id) && !context.cutOffFollowers().includes(id));
+    if (!this.isDrained(log) && live.some((id) => this.maximalIsr.includes(id))) return true;
+    return !this.hasEnoughReplicas && live.length > 0 && !this.release(log).some((id) => live.includes(id));
   }
 
   #findUrgency(): Urgency | undefined {
@@ -313,18 +331,17 @@ export class Leader {
    * Proposes to remove followers from the ISR if they have not caught up for replica.lag.time.max.ms. Also removes followers that fetch
    * below the high watermark, because they have lost committed records. If the followers cannot reach this leader, and the partition needs
    * them, the leader proposes to remove itself instead. The new ISR then has only followers with all acknowledged records (P17).
-   * @param acknowledgedOffset this broker may have acknowledged the records below this offset with acks=1, also in earlier leader epochs
    */
-  proposeShrinkage(log: LogOffsets, now: number, acknowledgedOffset = this.acknowledgedOffset): IsrProposal | undefined {
+  proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     if (this.#isr.proposal !== undefined) return undefined;
     const stays = (id: number) =>
       id === this.#context.nodeId ||
       (!this.#hasLostRecords(id, log) &&
         this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
     const staying = this.isr.filter(stays);
-    const hasAllAcknowledgedRecords = (id: number) => maxOffset(this.progressOf(id)!.logEndOffset, log.highWatermark) >= acknowledgedOffset;
-    const successors = this.#findBetterLeaders(staying, log, now).filter(hasAllAcknowledgedRecords);
-    if (successors.length > 0) return this.#propose(successors);
+    const upToDateFollowers = this.release(log);
+    const successors = this.#findBetterLeaders(staying, log, now).filter((id) => upToDateFollowers.includes(id));
+    if (successors.length > 0) return this.#propose(successors, { upToDateFollowers });
     return staying.length < this.isr.length ? this.#propose(staying) : undefined;
   }
 
@@ -406,14 +423,14 @@ export class Leader {
     return now - (this.progressOf(id)?.lastContactAt ?? now) > forMs;
   }
 
-  #propose(isr: readonly number[], handover?: { successor: number }): IsrProposal {
+  #propose(isr: readonly number[], change?: LeadershipChange): IsrProposal {
     const members = isr.map(
       (brokerId): InSyncReplica => ({
         brokerId,
         brokerEpoch: brokerId === this.#context.nodeId ? this.#context.brokerEpoch() : (this.progressOf(brokerId)?.brokerEpoch ?? -1n),
       }),
     );
-    return this.#isr.propose(this.epoch, members, handover);
+    return this.#isr.propose(this.epoch, members, change);
   }
 
   #updateFollowers(replicas: readonly number[], now: number): void {

@@ -12,6 +12,7 @@ import {
   summarizeLog,
 } from '#storage';
 import { InFlight } from '#util';
+import { CommittedRecordsMissingError } from './follower.ts';
 import { replicaKey } from './local-partitions.ts';
 
 /** Name of the metadata log. Its directory is in the same data directory as those of the topic partitions. */
@@ -201,7 +202,8 @@ export class LocalLogs {
     if (this.#salvages.size > 0) await this.#waitForSalvage(topic.name, index);
     const log = logDirectory.partition(topic.name, index) ?? logDirectory.failedPartition(topic.name, index);
     if (log?.topicId !== topic.id) return;
-    await (reasonToKeep ? logDirectory.renameToStray(topic.name, index, reasonToKeep) : logDirectory.deletePartition(topic.name, index));
+    if (reasonToKeep === undefined) return logDirectory.deletePartition(topic.name, index);
+    await logDirectory.renameToStray(topic.name, index, reasonToKeep, { isLoss: reasonToKeep instanceof CommittedRecordsMissingError });
   }
 
   /** Removes the quarantined bytes of a partition of a deleted topic. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Clock, ignoreError, type Logger } from '#platform';
-import { KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
+import { KafkaError, maxOffset, RecordBatch } from '#protocol';
 import {
   type AppendInfo,
   type AppendOptions,
@@ -13,6 +13,7 @@ import {
 import { type MaybePromise, orElse, type Waiter } from '#util';
 import { type FollowedLeader, Follower } from './follower.ts';
 import type { Handover } from './handover.ts';
+import { HandoverGate } from './handover-gate.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
@@ -112,16 +113,12 @@ export class Partition implements FlushListener {
   #roleChanges = 0;
   #closed = false;
   readonly #trust: LogTrust;
-  /**
-   * This broker may have acknowledged the records below this offset with acks=1, and no other leader has confirmed them since. After a
-   * restart, that is true for the whole log.
-   */
-  #acknowledgedOffset: bigint;
+  readonly #gate: HandoverGate;
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
     this.#trust = new LogTrust(options.log.logEndOffset > options.log.logStartOffset);
-    this.#acknowledgedOffset = options.log.logEndOffset;
+    this.#gate = new HandoverGate(options.log.logEndOffset);
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -285,7 +282,7 @@ export class Partition implements FlushListener {
       this.#tier?.deleteBelowStart();
       this.#trust.startLeading({ lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset });
     }
-    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now());
+    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#gate, this.#host, this.#now());
     this.#raiseHighWatermark();
     this.advanceHandover();
     this.#host.leadershipChanged?.(this, leaderEpoch);
@@ -316,7 +313,15 @@ export class Partition implements FlushListener {
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
     const uncommittedFrom = this.#trust.startFollowing(following.leaderEpoch, following.isInSync === true, this.highWatermark);
-    this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
+    this.#following = new Follower({
+      ...following,
+      log: this.log,
+      gate: this.#gate,
+      logger,
+      allowsUncleanLeaders,
+      onHighWatermark,
+      uncommittedFrom,
+    });
   }
 
   /** Stops leading or following. Fails waiting writes with NOT_LEADER_OR_FOLLOWER. */
@@ -547,7 +552,7 @@ export class Partition implements FlushListener {
   }
 
   #stepDown(): void {
-    const replacement = this.#leader?.proposeReplacement(this.#now());
+    const replacement = this.#leader?.proposeReplacement(this.log, this.#now());
     if (replacement !== undefined) this.#propose(replacement, 'a follower has records that this leader lacks');
   }
 
@@ -725,7 +730,7 @@ export class Partition implements FlushListener {
   /** Call this when the records below `offset` are acknowledged with acks=1. From then on, no step-down may discard them. */
   #noteAcknowledgement(leader: Leader, offset: bigint): void {
     if (offset > leader.acknowledgedOffset) leader.acknowledgedOffset = offset;
-    if (offset > this.#acknowledgedOffset) this.#acknowledgedOffset = offset;
+    this.#gate.noteAcknowledgement(offset);
     if (offset > this.highWatermark) this.#trust.noteAcknowledgement();
   }
 
@@ -778,7 +783,7 @@ export class Partition implements FlushListener {
   }
 
   #shrinkIsr(): void {
-    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now(), minOffset(this.#acknowledgedOffset, this.log.logEndOffset));
+    const shrinkage = this.#leader?.proposeShrinkage(this.log, this.#now());
     if (shrinkage === undefined) return;
     const stays = shrinkage.isr.some(({ brokerId }) => brokerId === this.#host.nodeId);
     this.#propose(shrinkage, stays ? 'a follower is lagging' : 'its followers do not reach this broker');
@@ -811,7 +816,7 @@ export class Partition implements FlushListener {
     const following = this.#following;
     if (following === undefined) return;
     this.#trust.stopFollowing(following.leaderEpoch, following.contact, this.log.logEndOffset === 0n);
-    if (following.contact === 'caught up') this.#acknowledgedOffset = 0n;
+    if (following.contact === 'caught up') this.#gate.forgetFrom(0n);
     following.end();
     this.#following = undefined;
   }
@@ -824,7 +829,7 @@ export class Partition implements FlushListener {
     if (leader === undefined || held === undefined || held.size === 0) return;
     const offset = this.#mayStepDown(leader) ? this.highWatermark : this.log.logEndOffset;
     this.#failProducersIfReadOnly();
-    this.#noteAcknowledgement(leader, offset);
+    this.#noteAcknowledgement(leader, held.endOffsetBelow(offset));
     held.release(offset);
   }
 

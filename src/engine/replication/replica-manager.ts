@@ -20,6 +20,7 @@ import { listFirst } from '#text';
 import { getOrInsert, Semaphore } from '#util';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { CommittedRecordsMissingError } from './follower.ts';
+import type { Release } from './handover-gate.ts';
 import { HighWatermarkHold } from './high-watermark-hold.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs, type LocalLogsOptions } from './local-logs.ts';
@@ -90,6 +91,13 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   readonly onFatalError?: (error: unknown) => void;
 }
 
+/** A partition in which some follower lacks acknowledged records. */
+export interface PartitionRelease {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly upToDateFollowers: Release;
+}
+
 export type LeadershipListener = (partition: Partition, leaderEpoch: number | undefined) => void;
 
 /**
@@ -123,6 +131,7 @@ export class ReplicaManager {
   readonly #leadershipListeners: LeadershipListener[] = [];
   #isChecking = false;
   #isStopping = false;
+  #hasReleasedAll = false;
   #hasDeletedStrays = false;
   /** Whether the first metadata image with the registration of this broker process has arrived. */
   #hasStarted = false;
@@ -291,6 +300,24 @@ export class ReplicaManager {
   }
 
   /**
+   * Prepares a heartbeat that asks the controller to take all partitions from this broker. From now on, leaders acknowledge only committed
+   * records, until {@link withdrawRelease}. Followers can still fetch. Omits the partitions whose followers are all up to date.
+   */
+  releaseAll(): PartitionRelease[] {
+    this.#hasReleasedAll = true;
+    return this.partitions.all().flatMap(({ topicId, index: partition, leader, log }) => {
+      if (leader === undefined) return [];
+      const upToDateFollowers = leader.release(log);
+      return upToDateFollowers.length < leader.followers.length ? [{ topicId, partition, upToDateFollowers }] : [];
+    });
+  }
+
+  /** Call this when the controller has answered a later heartbeat, so that no earlier one can take effect any more. */
+  withdrawRelease(): void {
+    this.#hasReleasedAll = false;
+  }
+
+  /**
    * Immediately stops leading all partitions. Called when the controller has fenced this broker, because the metadata with the new leaders
    * may arrive much later.
    */
@@ -300,7 +327,7 @@ export class ReplicaManager {
 
   /**
    * Starts to hand over the partitions that this broker leads, before a shutdown. Waits until a controlled shutdown would lose no records,
-   * but at most `timeoutMs`. Does not wait for a partition whose in-sync followers are all dead or cut off. Afterwards, partitions that
+   * but at most `timeoutMs`. Does not wait for a partition whose followers are all dead or cut off. Afterwards, partitions that
    * have other replicas reject writes.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
@@ -309,9 +336,9 @@ export class ReplicaManager {
     this.#isStopping = true;
     const partitions = this.partitions.all();
     for (const partition of partitions) partition.advanceHandover();
-    const isDraining = ({ leader, log }: Partition) => leader?.isDrained(log) === false && leader.hasLiveSuccessor;
+    const isDraining = ({ leader, log }: Partition) => leader?.awaitsFollowers(log);
     for (const partition of partitions) while (isDraining(partition) && clock.monotonic() < deadline) await sleep(clock, drainPollMs);
-    const names = partitions.filter(({ leader }) => leader?.hasOnlyCopy).map(({ name }) => name);
+    const names = partitions.filter(({ leader, log }) => leader?.hasOnlyCopy(log)).map(({ name }) => name);
     const advice = 'start this broker before the others. If another broker leads first, they are set aside';
     if (names.length > 0) logger.warn({}, `no follower has the last records with acks=1 of ${listFirst(names, 3)}: ${advice}`);
   }
@@ -473,6 +500,7 @@ export class ReplicaManager {
       traffic,
       highWatermarks: this.highWatermarks,
       isStopping: () => this.#isStopping,
+      hasReleasedAll: () => this.#hasReleasedAll,
       tiering: this.#options.tiering,
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
@@ -627,7 +655,9 @@ export class ReplicaManager {
   #takeReplicaOffline(partition: Partition, failure: KafkaError): void {
     // A partition closes itself if its log cannot be flushed. It must still be removed here and reported to the controller.
     if (this.partitions.replica(partition.topic, partition.index) !== partition) return;
-    this.#options.logger.error({ partition: partition.name, error: failure.message }, 'a replica has failed and is offline');
+    // A leader that cannot read its log does not wait for its followers, because they cannot copy from it.
+    const loss = partition.leader?.hasOnlyCopy(partition.log) ? ', and no follower has its last records with acks=1' : '';
+    this.#options.logger.error({ partition: partition.name, error: failure.message }, `a replica has failed and is offline${loss}`);
     this.#drop(partition, failure);
     const { topicId, index } = partition;
     this.partitions.offline.set(replicaKey(topicId, index), { topicId, index, failure });

@@ -79,6 +79,13 @@ export const brokerHeartbeatRequestExtensions = {
   damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
   /** Ids of the leaders from which this broker tries to fetch, and whose last fetch has failed. */
   unreachableLeaders: array(int32(), { versions: '0+', tag: 10_004 }),
+  /**
+   * Sent with `wantFence` and `wantShutDown`. Lists each partition of this leader in which some follower lacks acknowledged records, with
+   * the followers that have all of them.
+   */
+  releases: array({ topicId: uuid(), partition: int32(), upToDateFollowers: array(int32()) }, { versions: '0+', tag: 10_005 }),
+  /** Counts the heartbeats of this process. The controller rejects a heartbeat that a later one has overtaken. */
+  sequence: int64({ versions: '0+', tag: 10_006, default: 0n }),
 };
 
 /** Fields of a BrokerHeartbeat response. */
@@ -96,6 +103,11 @@ export const alterPartitionRequestExtensions = {
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
   /** True if the leader is stepping down for a replica that has more records. The in-sync followers lack those records too. */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
+  /**
+   * The followers that have every record which the leader has acknowledged. Required if the leader hands over or steps down. All other
+   * followers then leave the ISR and the ELR.
+   */
+  upToDateFollowers: array(int32(), { versions: '2+', nullable: '2+', tag: 10_002, default: null }),
 };
 
 /** Fields of a Fetch request. */

@@ -256,7 +256,7 @@ const logConfigs = [
     'log.set.aside.bytes',
     'long',
     1024 * 1024 * 1024,
-    'Maximum size of the bytes that recovery cannot use and keeps in `-stray` directories, such as corrupt partitions. Above it, the oldest directories are removed. A directory that is larger than the limit stays until the newer ones exceed it.',
+    'Maximum size of the bytes that recovery cannot use and keeps in `-stray` directories, such as corrupt partitions. Above it, the oldest directories are removed. A directory that is larger than the limit stays until the newer ones exceed it. The same limit applies separately to the last records of crashed leaders.',
     { rule: atLeast(0) },
   ),
   defineConfig(

@@ -5,14 +5,8 @@ import type { Steps } from '#util';
 import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waitsForStoppingBrokers } from './cluster-restart.ts';
 import { defineControllerApi } from './controller-api.ts';
-import {
-  cordonRecords,
-  directoryFailureRecords,
-  fencingRecords,
-  leadershipTransferRecords,
-  slowDiskRecords,
-  unfencingRecords,
-} from './fencing.ts';
+import { depart } from './departure.ts';
+import { cordonRecords, directoryFailureRecords, fencingRecords, slowDiskRecords, unfencingRecords } from './fencing.ts';
 import { changePartition } from './partition-change.ts';
 import type { ControllerState, Decision } from './state.ts';
 import { uncleanRecoveryRecords } from './unclean-recovery.ts';
@@ -33,12 +27,14 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const broker = state.image.brokers.get(request.brokerId);
   if (broker === undefined) return { records: [], response: rejectedHeartbeat('BROKER_ID_NOT_REGISTERED') };
   if (broker.epoch !== request.brokerEpoch) return { records: [], response: rejectedHeartbeat('STALE_BROKER_EPOCH') };
+  // The broker has withdrawn what an overtaken heartbeat asks for, and may have acknowledged further records since (P17).
+  if (state.sessions.isOvertaken(request)) return { records: [], response: rejectedHeartbeat('REQUEST_TIMED_OUT') };
   const cordoned = request.cordonedLogDirs && broker.directories.filter((id) => request.cordonedLogDirs!.includes(id));
   const isCaughtUp = request.currentMetadataOffset >= broker.epoch;
   const wantFence = request.wantFence || haveAllDirectoriesFailed(broker, request.offlineLogDirs);
   const joining = broker.fenced && isCaughtUp && !wantFence && !request.wantShutDown;
-  const intent = { joining: joining ? { cordoned } : undefined, stopping: request.wantShutDown, mayVote: request.mayVote };
-  state.sessions.renew(broker.id, broker.epoch, request.currentMetadataOffset, intent, now);
+  const { wantShutDown: stopping, mayVote } = request;
+  state.sessions.renew(request, { joining: joining ? { cordoned } : undefined, stopping, wantsFence: wantFence, mayVote }, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
   state.sessions.reportUnreachableLeaders(broker.id, request.unreachableLeaders);
   const mark = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
@@ -50,11 +46,11 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     shouldShutDown,
     cutOffFollowers: state.sessions.followersCutOffFrom(broker.id, now),
   });
-  if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
-  if (wantFence) {
-    const records = yield* broker.fenced ? slowDiskRecords(state, mark.broker, mark.hasSlowDisk) : fencingRecords(state, [broker]);
-    return { records, response: respond({ isFenced: true }) };
-  }
+  if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, request, respond, now);
+  if (wantFence && broker.fenced)
+    return { records: yield* slowDiskRecords(state, mark.broker, mark.hasSlowDisk), response: respond({ isFenced: true }) };
+  const departure = wantFence ? yield* depart(state, broker, request, now) : undefined;
+  if (departure !== undefined) return { ...departure.decision, response: respond({ isFenced: true }) };
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
     if (waitsForStartingBrokers(state, now)) return { records: [], response: respond({ isFenced: true }) };
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };
@@ -79,6 +75,7 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
 function* continueControlledShutdown(
   state: ControllerState,
   broker: BrokerImage,
+  request: BrokerHeartbeatRequest,
   respond: Respond,
   now: number,
 ): Steps<Decision<HeartbeatResponse>> {
@@ -90,12 +87,8 @@ function* continueControlledShutdown(
       response: respond({ isFenced: true, shouldShutDown: true }),
     };
   if (waitsForStoppingBrokers(state, broker, now)) return { records: [], response: respond({ isFenced: false }) };
-  const handedOver = yield* leadershipTransferRecords(state, broker);
-  if (handedOver.length > 0) return { records: handedOver, response: respond({ isFenced: false }) };
-  return {
-    records: yield* fencingRecords(state, [broker], { inControlledShutdown: 1 }),
-    response: respond({ isFenced: true, shouldShutDown: true }),
-  };
+  const { decision, isFenced } = (yield* depart(state, broker, request, now))!;
+  return { ...decision, response: respond({ isFenced, shouldShutDown: isFenced }) };
 }
 
 /**

@@ -27,7 +27,7 @@ export function findStoppingBrokers({ image, sessions }: ControllerState, now: n
 
 /** Whether to delay a broker's controlled shutdown, because the other brokers may be about to shut down too. */
 export function waitsForStoppingBrokers(state: ControllerState, { id }: BrokerImage, now: number): boolean {
-  return now - state.sessions.stoppingSince(id)! < maxStopWaitMs && hasManyPartitions(state);
+  return now - state.sessions.leavingSince(id)! < maxStopWaitMs && hasManyPartitions(state);
 }
 
 /** Finds all brokers that can be unfenced. */

@@ -11,7 +11,6 @@ import {
   removeBrokersFromIsrs,
   removeCordonedBrokerFromIsrs,
   removeFailedReplicasFromIsrs,
-  transferLeaderships,
 } from './partition-records.ts';
 import type { ControllerState } from './state.ts';
 
@@ -46,7 +45,7 @@ export function applyToView(view: MetadataView, records: readonly MetadataRecord
 
 /**
  * Fences brokers, so that clients stop using them. Elects other in-sync replicas as leaders of their partitions. A partition without
- * another in-sync replica has no leader until an eligible replica returns.
+ * another in-sync replica has no leader until an eligible replica returns. For a running broker with partitions, use `depart` instead.
  */
 export function* fencingRecords(
   view: MetadataView,
@@ -74,16 +73,6 @@ export function* unfencingRecords(view: MetadataView, joining: readonly JoiningB
   ]);
   const ids = joining.map(({ broker }) => broker.id);
   return [...unfence, ...(yield* electLeadersOfUnfencedBrokers(applyToView(view, unfence), ids))];
-}
-
-/**
- * Starts a controlled shutdown: elects other in-sync replicas as leaders of the broker's partitions. From then on, the broker cannot be
- * elected as leader.
- */
-export function* leadershipTransferRecords(view: MetadataView, broker: BrokerImage): Steps<MetadataRecord[]> {
-  const notice = broker.inControlledShutdown ? [] : [brokerRegistrationChange(broker, { inControlledShutdown: 1 })];
-  const handedOver = yield* transferLeaderships(applyToView(view, notice), broker.id);
-  return handedOver.length === 0 ? [] : [...notice, ...handedOver];
 }
 
 /** Removes replicas in failed directories from their ISRs. Replicas of the broker in other directories are not affected. */

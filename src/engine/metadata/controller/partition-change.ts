@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { isSameList } from '#text';
@@ -42,6 +43,11 @@ export interface PartitionTarget {
    * -1 if the leader has cancelled the handover.
    */
   readonly handedOverTo?: number;
+  /**
+   * The followers that have every record which the leader has acknowledged, according to that leader. Required to replace a working leader.
+   * All other followers leave the ISR and the ELR, so that they cannot be elected after the next leader either.
+   */
+  readonly upToDateFollowers?: readonly number[] | undefined;
   /** New data directories of replicas, by broker id. */
   readonly directories?: ReadonlyMap<number, string>;
   /** Replicas that may have lost acknowledged records. The partition change removes these replicas from the ISR and the ELR. */
@@ -126,14 +132,15 @@ export function changePartition(
   target: PartitionTarget = {},
 ): MetadataRecord | undefined {
   const { image, configs } = view;
-  const { handedOverTo, replicas = partition.replicas } = target;
+  const { handedOverTo, upToDateFollowers, replicas = partition.replicas } = target;
+  const lagging = upToDateFollowers ? replicas.filter((id) => id !== partition.leader && !upToDateFollowers.includes(id)) : [];
   const requested: MutablePartition = {
     ...partition,
     replicas,
     directories: directoriesOf(image, partition, replicas, target.directories),
     addingReplicas: target.addingReplicas ?? partition.addingReplicas,
     removingReplicas: target.removingReplicas ?? partition.removingReplicas,
-    isr: target.isr ?? partition.isr,
+    isr: (target.isr ?? partition.isr).filter((id) => !lagging.includes(id)),
     leaderRecoveryState: target.leaderRecoveryState ?? partition.leaderRecoveryState,
     successor: -1,
   };
@@ -156,7 +163,7 @@ export function changePartition(
   draft.damagedReplicas = damaged.filter((id) => draft.replicas.includes(id));
   const needed = minInsyncReplicas(replicationFactorOf(draft));
   const withElr = isElrEnabled(image);
-  const lost = [...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
+  const lost = [...lagging, ...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
   draft.elr = withElr ? findEligibleLeaders(partition, draft, lost) : [];
   if (target.designatedLeader !== undefined) electUncleanly(draft, target.designatedLeader, { isLossAccepted: true });
   if (target.recoveredLeader !== undefined) electUncleanly(draft, target.recoveredLeader, { isLossAccepted: false });
@@ -164,6 +171,8 @@ export function changePartition(
     const best = findBestLeader(reassigned, rules) ?? -1;
     if (best !== draft.leader) draft.successor = best;
   } else electLeader(draft, withElr, rules);
+  const deposes = draft.leader !== partition.leader && [partition, requested].every((each) => canLead(image, each, partition.leader));
+  assert(!deposes || upToDateFollowers !== undefined, 'a working leader may be replaced only after it has released the partition (P17)');
   if (draft.isr.length >= needed) draft.elr = [];
   if (draft.isr.length === draft.replicas.length) draft.uncleanLeaderEpoch = -1;
   if (!withElr && draft.isr.length === 0) draft.isr = partition.isr;

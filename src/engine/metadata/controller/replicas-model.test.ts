@@ -191,7 +191,7 @@ class DataCluster extends TestCluster {
     const end = this.logOf(key!, leader);
     const isr = [leader, ...wanted.filter((id) => id !== leader && replicas.includes(id) && canLead(this.image, partition!, id))];
     for (const id of isr) if (!view.isr.includes(id)) this.setLog(key!, id, end);
-    const partitions = this.alterPartitionRequest(topic!.name, isr).topics[0]!.partitions.map((requested) => ({
+    const partitions = this.alterPartitionRequest(topic!.name, isr, { brokerId: leader }).topics[0]!.partitions.map((requested) => ({
       ...requested,
       partitionIndex: partition!.partition,
       leaderEpoch: view.leaderEpoch,

@@ -3,12 +3,16 @@ import type { BrokerHeartbeatRequest } from '#protocol/apis/broker-heartbeat.ts'
 /** The position of a replica's log, as its broker reports it in heartbeats while the partition needs an unclean recovery. */
 export type ReportedLog = BrokerHeartbeatRequest['logPositions'][number];
 
+type Heartbeat = Pick<BrokerHeartbeatRequest, 'brokerId' | 'brokerEpoch' | 'currentMetadataOffset' | 'sequence'>;
+
 /** State change that a broker has requested with its last heartbeat. */
 export interface BrokerIntent {
   /** Set if the broker is about to be unfenced. Topic changes then wait until this broker has applied them. */
   readonly joining?: { readonly cordoned: readonly string[] | null } | undefined;
   /** Whether the broker has requested a controlled shutdown. */
   readonly stopping?: boolean;
+  /** Whether the broker has asked to be fenced. */
+  readonly wantsFence?: boolean;
   /** Whether the broker has the role controller, so that it may become a voter. */
   readonly mayVote?: boolean;
 }
@@ -19,8 +23,10 @@ interface Session {
   expiresAt: number;
   metadataOffset: bigint;
   intent: BrokerIntent;
-  /** Monotonic time of the first heartbeat that requested a controlled shutdown. */
-  stoppingSince: number | undefined;
+  /** Monotonic time since which all heartbeats have requested a controlled shutdown, or fencing. */
+  leavingSince: number | undefined;
+  /** The number of the last heartbeat. */
+  sequence: bigint;
   /** The log positions that the last heartbeat has reported, by topic id and partition. */
   logs?: ReadonlyMap<string, ReportedLog>;
   /** The leaders that the broker could not reach at its last heartbeat. */
@@ -43,7 +49,7 @@ export class BrokerSessions {
   /** Starts the session of a broker that has just registered. The broker's metadata offset is unknown until its first heartbeat. */
   startSession(brokerId: number, brokerEpoch: bigint, now: number): void {
     const expiresAt = now + this.#timeoutMs;
-    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, stoppingSince: undefined });
+    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, leavingSince: undefined, sequence: 0n });
   }
 
   /** A counter that increases whenever a heartbeat has a different {@link BrokerIntent} than the same broker's previous heartbeat. */
@@ -51,12 +57,18 @@ export class BrokerSessions {
     return this.#intentChanges;
   }
 
+  /** Whether a later heartbeat of the same broker has arrived before this one. */
+  isOvertaken({ brokerId, brokerEpoch, sequence }: Heartbeat): boolean {
+    const session = this.#byBroker.get(brokerId);
+    return session?.brokerEpoch === brokerEpoch && sequence < session.sequence;
+  }
+
   /** Renews a session after a heartbeat. */
-  renew(brokerId: number, brokerEpoch: bigint, metadataOffset: bigint, intent: BrokerIntent, now: number): void {
+  renew({ brokerId, brokerEpoch, currentMetadataOffset: metadataOffset, sequence }: Heartbeat, intent: BrokerIntent, now: number): void {
     const previous = this.#byBroker.get(brokerId);
-    const stoppingSince = intent.stopping ? (previous?.stoppingSince ?? now) : undefined;
+    const leavingSince = intent.stopping || intent.wantsFence ? (previous?.leavingSince ?? now) : undefined;
     if (JSON.stringify(previous?.intent) !== JSON.stringify(intent)) this.#intentChanges++;
-    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, stoppingSince });
+    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, leavingSince, sequence });
   }
 
   /** Stores the log positions that a heartbeat has reported. Call this after the heartbeat has renewed the session. */
@@ -107,9 +119,9 @@ export class BrokerSessions {
     return this.isLive(brokerId, brokerEpoch, now) ? this.#byBroker.get(brokerId)!.intent : {};
   }
 
-  /** Monotonic time when the broker requested a controlled shutdown; undefined if it has not. */
-  stoppingSince(brokerId: number): number | undefined {
-    return this.#byBroker.get(brokerId)?.stoppingSince;
+  /** Monotonic time when the broker requested a controlled shutdown, or fencing; undefined if it has not. */
+  leavingSince(brokerId: number): number | undefined {
+    return this.#byBroker.get(brokerId)?.leavingSince;
   }
 
   /** The last metadata offset that this incarnation of the broker has applied; -1 if unknown. */

@@ -97,6 +97,8 @@ export class TestService {
       damageChanges: [],
       typicalSyncMs: -1,
       unreachableLeaders: [],
+      releases: [],
+      sequence: 0n,
       ...changes,
     };
     return responseOrError(this.service.handle(brokerHeartbeatApi, request, 2));

@@ -427,9 +427,10 @@ export class LogDirectory {
    * Renames the directory of a corrupt partition to `-stray`, so that {@link createPartition} can create an empty log in its place. See
    * {@link Quarantine}. The rename is durable when the promise resolves.
    * @param found the error that describes the corruption. Omit it if {@link failedPartitions} or the log's `failure` already has this error
+   * @param evidence whether the log has committed records that its leader lacks
    * @returns the new path
    */
-  async renameToStray(topic: string, partition: number, found?: KafkaError): Promise<string> {
+  async renameToStray(topic: string, partition: number, found?: KafkaError, evidence = { isLoss: false }): Promise<string> {
     this.#health.assertOnline();
     const name = partitionDirectoryName(topic, partition);
     const failure = this.#partitions.get(name)?.failure ?? this.#failed.get(name)?.failure ?? found;
@@ -440,8 +441,10 @@ export class LogDirectory {
     if (readMarker(this.#host.disk, `${this.path}/${name}`))
       await this.#health.runDiskOperation(() => unmarkSalvage(this.#host.disk, `${this.path}/${name}`));
     await this.#closeAndRename(topic, partition, stray);
-    const isIntact = !(failure instanceof CorruptLogError) || failure instanceof LaterEpochError;
-    if (isIntact && topic !== '__cluster_metadata') this.quarantine.keep(`${this.path}/${stray}`, topicId ?? '');
+    // Records of a leader epoch that the metadata lacks show that the cluster has lost a part of its history.
+    const hasLaterEpoch = failure instanceof LaterEpochError;
+    if ((hasLaterEpoch || !(failure instanceof CorruptLogError)) && topic !== '__cluster_metadata')
+      this.quarantine.mark(`${this.path}/${stray}`, { keptFor: topicId ?? '', isLoss: evidence.isLoss || hasLaterEpoch });
     return this.quarantine.added(`${this.path}/${stray}`, failure.message).path;
   }
 

@@ -31,8 +31,10 @@ export const ownFiles = {
   quarantineReason: 'reason.txt',
   /** Marks a `-stray` directory that may have the last copy of acknowledged records. The file contains the topic id of these records. */
   quarantineKeep: 'keep',
-  /** Marks a `-stray` directory of a recovery that may have lost acknowledged records. Its content is ignored. */
+  /** Marks a `-stray` directory with evidence that acknowledged records are lost. An operator removes it to end the warning. */
   quarantineLoss: 'loss',
+  /** Marks a `-stray` directory with records that were probably never acknowledged. Its content is ignored. */
+  quarantinePrecaution: 'precaution',
 
   // raft/
   electionCopy: 'metadata-election.json',

@@ -145,8 +145,9 @@ export interface ReplicaLog extends Log {
   /**
    * Copies the records of an offset range, and possibly more, into a `-stray` directory. `to` is exclusive. The copy is durable when the
    * promise resolves.
+   * @param evidence whether some of the records are known to be committed or acknowledged. If not, the copy is only a precaution
    */
-  quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void>;
+  quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string, evidence: { isLoss: boolean }): Promise<void>;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }

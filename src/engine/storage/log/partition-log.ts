@@ -366,7 +366,7 @@ export class PartitionLog implements ReplicaLog {
     const { lastEpoch = -1 } = this;
     if (lastEpoch <= leaderEpoch) return;
     const path = this.segments.active.location;
-    const fault = `its last records have leader epoch ${lastEpoch}, but the current leader epoch is ${leaderEpoch}`;
+    const fault = `its last records, up to offset ${this.logEndOffset - 1n}, have leader epoch ${lastEpoch}, but the current leader epoch is ${leaderEpoch}`;
     const error = new LaterEpochError(path, `${path} is corrupt, or the metadata is stale: ${fault}`);
     this.markCorrupt(error);
     throw error;
@@ -388,7 +388,7 @@ export class PartitionLog implements ReplicaLog {
     throw error;
   }
 
-  async quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string): Promise<void> {
+  async quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string, { isLoss }: { isLoss: boolean }): Promise<void> {
     const { segments } = this.#usableParts();
     const { health, quarantine } = this.#host;
     const from = maxOffset(range.from, segments.localLogStartOffset);
@@ -400,7 +400,8 @@ export class PartitionLog implements ReplicaLog {
       const ranges = view.segments
         .filter(({ baseOffset }) => baseOffset < range.to)
         .map(({ location: path, size: to }, index) => ({ path, from: index === 0 ? position : 0, to }));
-      return quarantine.add(this, reason, { ranges: ranges.filter((bytes) => bytes.from < bytes.to), keptFor: this.topicId ?? '' });
+      const content = { ranges: ranges.filter((bytes) => bytes.from < bytes.to), keptFor: this.topicId ?? '' };
+      return quarantine.add(this, reason, { ...content, isLoss, isPrecaution: !isLoss });
     };
     const item = await segments.read(from, copy).catch((error: unknown) => {
       if (error instanceof CorruptLogError) this.markCorrupt(error);

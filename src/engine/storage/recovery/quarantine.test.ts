@@ -82,18 +82,39 @@ test('if the disk fills up during a copy into the quarantine, the incomplete cop
   expect(world.disk.list('/data').filter((name) => name.endsWith('-stray'))).toEqual([]);
 });
 
-test('only a recovery that may have lost acknowledged records, or intact records, count as a loss, also after a restart', async () => {
+test('only a directory with evidence counts as a loss, also after a restart, until an operator removes its mark', async () => {
   const world = startWorld();
   const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
   const { quarantine } = await openDirectory(world);
   await quarantine.add(owner, 'torn', { ranges });
   await quarantine.add(owner, 'shortened', { isLoss: true });
-  await quarantine.add(owner, 'kept', { ranges, keptFor: 'id' });
+  await quarantine.add(owner, 'unknown topic', { ranges, keptFor: 'id' });
+  await quarantine.add(owner, 'tail of a crashed leader', { ranges, keptFor: 'id', isPrecaution: true });
+  await quarantine.add(owner, 'committed', { ranges, keptFor: 'id', isLoss: true });
 
   world.disk = world.disk.restart();
 
-  expect((await openDirectory(world)).quarantine.losses).toMatchObject([
+  const reopened = (await openDirectory(world)).quarantine;
+  expect(reopened.losses).toMatchObject([
     { reason: 'shortened', bytes: 0 },
-    { reason: 'kept', bytes: 7 },
+    { reason: 'committed', bytes: 7 },
   ]);
+  for (const { path } of reopened.losses) world.disk.remove(`${path}/loss`);
+  expect([reopened.losses, reopened.items.length]).toEqual([[], 5]);
+});
+
+test.each([
+  { limit: 'size', quarantineBytes: 21, added: 5, left: 3 },
+  { limit: 'number', quarantineBytes: 1 << 30, added: 1002, left: 1000 },
+])('precautions are limited in $limit, and displace neither a corrupt log nor lost records', async ({ quarantineBytes, added, left }) => {
+  const world = startWorld();
+  const ranges = [{ path: await createFile(world, 'records'), from: 0, to: 7 }];
+  const { quarantine } = await openDirectory(world, { quarantineBytes });
+  await quarantine.add(owner, 'corrupt', { ranges });
+  await quarantine.add(owner, 'committed', { ranges, keptFor: 'id', isLoss: true });
+  const reasons = Array.from({ length: added }, (_, index) => `crash ${index}`);
+
+  for (const reason of reasons) await quarantine.add(owner, reason, { ranges, keptFor: 'id', isPrecaution: true });
+
+  expect(quarantine.items.map(({ reason }) => reason)).toEqual(['corrupt', 'committed', ...reasons.slice(-left)]);
 });

@@ -1,4 +1,5 @@
 import { type Clock, type Disk, DiskError, type Logger, type Random } from '#platform';
+import { quoteForShell } from '#util';
 import { fsync } from '../format/errors.ts';
 import { parseStrayDirectoryName, strayPartitionDirectoryName } from '../format/file-names.ts';
 import { ownFiles } from '../format/own-files.ts';
@@ -10,6 +11,8 @@ export const defaultQuarantineBytes = 1024 * 1024 * 1024;
  */
 export const journalOwner = { topic: '__journal', partition: 0 };
 
+/** The number of directories that are kept as a precaution. One crash leaves at most one for each partition that its broker has led. */
+const maxPrecautions = 1000;
 const copiedAtOnce = 1024 * 1024;
 /** Number of hexadecimal digits in the timestamp (in milliseconds) at the start of a quarantine directory's id. */
 const timeDigits = 12;
@@ -29,8 +32,10 @@ export interface QuarantineItem {
    * them or the topic is deleted.
    */
   readonly keptFor?: string;
-  /** Whether the log may have lost acknowledged records in this incident. False for a torn write, or for damage that a copy has replaced. */
+  /** Whether there is evidence that records which were committed or acknowledged are gone from the log. */
   readonly isLoss: boolean;
+  /** Set if a follower has kept the records only for lack of proof that they were never acknowledged. The limits apply despite `keptFor`. */
+  readonly isPrecaution?: boolean;
 }
 
 /** A part of a file to copy into the quarantine. The file itself does not change. */
@@ -46,8 +51,10 @@ export interface Owner {
   readonly partition: number;
 }
 
+type Marks = Partial<Pick<QuarantineItem, 'keptFor' | 'isLoss' | 'isPrecaution'>>;
+
 /** The bytes to quarantine. */
-interface Content extends Partial<Pick<QuarantineItem, 'keptFor' | 'isLoss'>> {
+interface Content extends Marks {
   /** The files to move, in order. They are moved after the byte ranges were copied. */
   readonly files?: readonly string[];
   readonly ranges?: readonly ByteRange[];
@@ -69,8 +76,8 @@ export interface QuarantineOptions {
 /**
  * Keeps bytes that the broker cannot use, so that an operator can inspect them. Examples are invalid bytes at the end of a log, segments
  * after lost records, corrupt partitions, and journal frames. Each incident gets a directory such as `orders-3.<id>-stray` in the data
- * directory. Apache Kafka tolerates such directories. Above the size limit, the oldest directories are removed, except for those passed to
- * `keep`. A directory that alone exceeds the limit may be the only copy of a large log. So it stays until the newer directories also exceed
+ * directory. Apache Kafka tolerates such directories. Above the size limit, the oldest directories are removed, except for those with
+ * `keptFor`. A directory that alone exceeds the limit may be the only copy of a large log. So it stays until the newer directories also exceed
  * the limit.
  */
 export class Quarantine {
@@ -89,9 +96,9 @@ export class Quarantine {
     return this.#items;
   }
 
-  /** The {@link items} whose logs may have lost acknowledged records. Does not access the disk if there are none. */
+  /** The {@link items} with evidence of a loss, until an operator removes their mark. Does not access the disk if there are none. */
   get losses(): readonly QuarantineItem[] {
-    return this.#items.filter(({ isLoss, path }) => isLoss && exists(this.#options.disk, path));
+    return this.#items.filter(({ isLoss, path }) => isLoss && exists(this.#options.disk, `${path}/${ownFiles.quarantineLoss}`));
   }
 
   /** Finds the directories of earlier runs. Call this before anything is quarantined. */
@@ -106,14 +113,13 @@ export class Quarantine {
    * @returns undefined if the disk is full. Some of the files may have been moved
    * @throws DiskError, FailedWriteError
    */
-  async add(owner: Owner, reason: string, { files = [], ranges = [], keptFor, isLoss }: Content): Promise<QuarantineItem | undefined> {
+  async add(owner: Owner, reason: string, { files = [], ranges = [], ...marks }: Content): Promise<QuarantineItem | undefined> {
     const { disk } = this.#options;
     const path = `${this.#options.path}/${this.nameFor(owner)}`;
     let moved = 0;
     try {
       disk.makeDirectory(path);
-      if (keptFor !== undefined) this.keep(path, keptFor);
-      if (isLoss) writeNote(disk, `${path}/${ownFiles.quarantineLoss}`, '');
+      this.mark(path, marks);
       for (const range of ranges) await copyRange(disk, range, `${path}/${baseName(range.path)}.from-byte-${range.from}`);
       // The directory must be on disk before files are moved into it.
       await this.#sync(this.#options.path);
@@ -129,9 +135,12 @@ export class Quarantine {
     return this.added(path, reason);
   }
 
-  /** Exempts a directory from the size limit. Call this before {@link added}. */
-  keep(path: string, topicId: string): void {
-    writeNote(this.#options.disk, `${path}/${ownFiles.quarantineKeep}`, topicId);
+  /** Stores what is known about the records in a directory. Call this before {@link added}. */
+  mark(path: string, { keptFor, isLoss, isPrecaution }: Marks): void {
+    const { disk } = this.#options;
+    if (keptFor !== undefined) writeNote(disk, `${path}/${ownFiles.quarantineKeep}`, keptFor);
+    if (isLoss) writeNote(disk, `${path}/${ownFiles.quarantineLoss}`, '');
+    if (isPrecaution) writeNote(disk, `${path}/${ownFiles.quarantinePrecaution}`, '');
   }
 
   /** Returns an unused name for a directory. To quarantine a whole partition, durably rename its directory, then call {@link added}. */
@@ -149,7 +158,8 @@ export class Quarantine {
     writeNote(disk, `${path}/${ownFiles.quarantineReason}`, reason);
     this.#items.push(item);
     this.addedBytes += item.bytes;
-    logger.warn({ partition: item.partition, directory: path, bytes: item.bytes }, `set aside bytes that cannot be used: ${reason}`);
+    const fields = { partition: item.partition, directory: path, bytes: item.bytes };
+    logger[item.isPrecaution ? 'info' : 'warn'](fields, `set aside bytes that cannot be used: ${reason}`);
     this.#applyLimit();
     return item;
   }
@@ -162,15 +172,34 @@ export class Quarantine {
     this.#items = this.#items.filter((item) => !isRemoved(item));
   }
 
+  /** Precautions have their own limits, so that the leftovers of crashes never displace a corrupt log. */
   #applyLimit(): void {
+    // Avoid the disk accesses of `items` if possible, because one crash can add hundreds of directories.
+    if (this.#items.length <= maxPrecautions && sumBytes(this.#items) <= this.#options.maxBytes) return;
+    const { items } = this;
+    this.#removeOldest(
+      items.filter(({ keptFor }) => keptFor === undefined),
+      Number.POSITIVE_INFINITY,
+    );
+    this.#removeOldest(
+      items.filter(({ isPrecaution }) => isPrecaution),
+      maxPrecautions,
+    );
+  }
+
+  #removeOldest(items: readonly QuarantineItem[], maxCount: number): void {
     const { logger, maxBytes, remove } = this.#options;
-    const removable = this.items.filter(({ keptFor }) => keptFor === undefined);
-    let bytes = removable.reduce((sum, item) => sum + item.bytes, 0);
-    for (const oldest of removable) {
-      if (bytes <= maxBytes || (oldest.bytes > maxBytes && bytes - oldest.bytes <= maxBytes)) return;
+    let bytes = sumBytes(items);
+    for (const [index, oldest] of items.entries()) {
+      const fits = bytes <= maxBytes || (oldest.bytes > maxBytes && bytes - oldest.bytes <= maxBytes);
+      if (fits && items.length - index <= maxCount) return;
       this.#items.splice(this.#items.indexOf(oldest), 1);
       bytes -= oldest.bytes;
-      logger.warn({ directory: oldest.path, bytes: oldest.bytes }, 'removing the oldest bytes that were set aside: log.set.aside.bytes');
+      const limit = fits ? `more than ${maxCount} directories` : 'log.set.aside.bytes';
+      logger[oldest.isPrecaution ? 'info' : 'warn'](
+        { directory: oldest.path, bytes: oldest.bytes },
+        `removing the oldest bytes that were set aside: ${limit}`,
+      );
       remove(oldest.path);
     }
   }
@@ -178,6 +207,12 @@ export class Quarantine {
   #sync(directory: string): Promise<void> {
     return fsync(directory, () => this.#options.disk.syncDirectory(directory));
   }
+}
+
+/** Tells an operator how to end the warning about {@link Quarantine.losses}. The step keeps the records. */
+export function adviseOnLoss(dataDirectory: string): string {
+  const command = `rm ${quoteForShell(dataDirectory)}/*-stray/${ownFiles.quarantineLoss}`;
+  return `The -stray directories have what is left of the records. To end this warning, run this in the broker's working directory: \`${command}\``;
 }
 
 /** Lists what this program has quarantined in a data directory, oldest first. Ignores the `-stray` directories of Apache Kafka. */
@@ -191,19 +226,24 @@ function readItem(disk: Disk, path: string): QuarantineItem | undefined {
   const stat = name && disk.stat(path);
   if (!name || stat?.kind !== 'directory') return undefined;
   const timeMs = name.uniqueId.length > timeDigits ? Number.parseInt(name.uniqueId.slice(0, timeDigits), 16) : Math.trunc(stat.modifiedMs);
-  const content: { bytes: number; reason: string; keptFor?: string; isLoss: boolean } = { bytes: 0, reason: '', isLoss: false };
+  const content: { bytes: number; reason: string; keptFor?: string; isLoss: boolean; isPrecaution?: boolean } = {
+    bytes: 0,
+    reason: '',
+    isLoss: false,
+  };
   try {
     for (const file of disk.list(path)) {
       if (file === ownFiles.quarantineReason) content.reason = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else if (file === ownFiles.quarantineKeep) content.keptFor = disk.readFile(`${path}/${file}`).toString('utf8').trim();
       else if (file === ownFiles.quarantineLoss) content.isLoss = true;
+      else if (file === ownFiles.quarantinePrecaution) content.isPrecaution = true;
       else content.bytes += disk.stat(`${path}/${file}`)?.size ?? 0;
     }
   } catch (error) {
     // Ignore a disk error, because an unreadable directory may be the reason why the partition was quarantined.
     if (!(error instanceof DiskError)) throw error;
   }
-  return { path, partition: name.partition, timeMs, ...content, isLoss: content.isLoss || content.keptFor !== undefined };
+  return { path, partition: name.partition, timeMs, ...content };
 }
 
 /** Writes a text file into a quarantine directory. Ignores errors, because the broker also logs the reason for the quarantine. */
@@ -238,6 +278,10 @@ function exists(disk: Disk, path: string): boolean {
     if (error instanceof DiskError) return true;
     throw error;
   }
+}
+
+function sumBytes(items: readonly QuarantineItem[]): number {
+  return items.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 function baseName(path: string): string {

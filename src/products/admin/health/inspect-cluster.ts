@@ -54,7 +54,7 @@ export interface DirectoryStatus {
   /** Free space on the volume; undefined if the broker does not report it. */
   readonly freeBytes: number | undefined;
   readonly totalBytes: number | undefined;
-  readonly setAside?: readonly Omit<QuarantineItem, 'partition' | 'isLoss'>[];
+  readonly setAside?: readonly Omit<QuarantineItem, 'partition' | 'isLoss' | 'isPrecaution'>[];
 }
 
 export type OpenGoals = Pick<GoalProgress, 'retiring' | 'balance' | 'replicationFactors' | 'remainingMoves' | 'obstacles'>;

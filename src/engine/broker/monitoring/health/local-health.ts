@@ -17,7 +17,7 @@ import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { ReplicaManager } from '#replication';
 import { certificateAdvice, describeExpiry } from '#security';
-import type { LogDirectory } from '#storage';
+import { adviseOnLoss, type LogDirectory } from '#storage';
 import { listFirst, pluralize } from '#text';
 import type { KafkaServer } from '#transport';
 import type { BrokerStatus } from '../../services/membership/broker-status.ts';
@@ -113,11 +113,11 @@ export class LocalHealth {
     );
     add('missing-records', replicaManager.describeRecordsMissingOnLeaders());
     add('damaged-records', replicaManager.repairs.describe());
-    const losses = logDirectory.quarantine.losses.map(({ path }) => path);
+    const losses = logDirectory.quarantine.losses.map(({ partition, reason }) => `${partition} (${reason})`);
     add(
       'possible-loss',
-      losses.length > 0 && `replicas may have lost acknowledged records: see ${listFirst(losses, 3)}`,
-      'Each directory has a reason.txt. If no records are missing, or you accept the loss, move the directories away to end this warning.',
+      losses.length > 0 && `replicas may have lost acknowledged records: ${listFirst(losses, 3)}`,
+      adviseOnLoss(logDirectory.path),
     );
     add('clock-jump', logDirectory.retentionClock.problem);
     add('bucket-unusable', status.backup?.trouble);

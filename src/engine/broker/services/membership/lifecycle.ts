@@ -3,6 +3,7 @@ import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError,
 import { type ErrorName, KafkaError } from '#protocol';
 import { type BrokerHeartbeatRequest, brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
+import type { ReplicaManager } from '#replication';
 import { commandLine } from '#util';
 import type { Endpoint } from '../../config/broker-config.ts';
 import type { ControllerChannel } from '../../requests/controller-channel.ts';
@@ -48,6 +49,7 @@ export interface LifecycleOptions {
   /** Offset of the last metadata record that this broker has applied. */
   readonly appliedOffset: () => bigint;
   readonly disk: Pick<DiskReport, 'cordonedLogDirs' | 'wantsFence' | 'measureSyncMs'>;
+  readonly leaders: Pick<ReplicaManager, 'releaseAll' | 'withdrawRelease'>;
   /**
    * Called when a heartbeat response says that the controller has fenced this broker. This broker must stop leading partitions immediately,
    * even before it reads the new leaders from the metadata log.
@@ -80,6 +82,9 @@ export class BrokerLifecycle {
   /** Whether the controller delays unfencing this broker until other brokers have started. */
   #waitsForOthers = false;
   #cutOffFollowers: readonly number[] = [];
+  #heartbeats = 0n;
+  /** Whether the disk already accepted no writes at the last heartbeat that the controller has answered. */
+  #hasReportedDisk = false;
   #inFlight = false;
   #reportAgain = false;
   #failures = 0;
@@ -266,17 +271,24 @@ export class BrokerLifecycle {
 
   async #sendHeartbeat(): Promise<void> {
     const sentAt = this.#options.clock.monotonic();
-    const { wantsFence, cordonedLogDirs } = this.#options.disk;
+    const { disk, leaders } = this.#options;
+    const { wantsFence, cordonedLogDirs } = disk;
+    // Report the disk first, and ask to be fenced only after the response. If a shared disk pauses, that response comes when it is over.
+    const wantFence = wantsFence && (this.#hasReportedDisk || !this.isRunning);
+    const wantShutDown = this.#state === 'stopping';
+    const isLeaving = wantFence || wantShutDown;
     const response = await this.#options.channel.send(
       brokerHeartbeat,
       {
         brokerId: this.#options.nodeId,
         brokerEpoch: this.#brokerEpoch,
         currentMetadataOffset: this.#options.appliedOffset(),
-        wantFence: wantsFence,
-        wantShutDown: this.#state === 'stopping',
+        sequence: ++this.#heartbeats,
+        wantFence,
+        wantShutDown,
+        releases: isLeaving ? leaders.releaseAll() : [],
         cordonedLogDirs,
-        typicalSyncMs: this.#options.disk.measureSyncMs(),
+        typicalSyncMs: disk.measureSyncMs(),
         mayVote: this.#options.mayVote,
         logPositions: this.#options.logPositions(),
         damageChanges: this.#options.damageChanges(),
@@ -295,6 +307,9 @@ export class BrokerLifecycle {
     }
     if (response.errorCode !== 'NONE') throw new KafkaError(response.errorCode);
     this.#cutOffFollowers = response.cutOffFollowers;
+    this.#hasReportedDisk = wantsFence;
+    if (wantsFence && !wantFence) this.#reportAgain = true;
+    if (!isLeaving && !response.isFenced) leaders.withdrawRelease();
     this.#waitsForOthers = response.isFenced && response.isCaughtUp && !wantsFence;
     if (!response.isFenced) this.#sessionEndMs = sentAt + this.#options.sessionTimeoutMs * safeSessionFraction;
     if (response.shouldShutDown) this.#mayStop.resolve();

@@ -101,6 +101,7 @@ export class Membership {
       log,
       appliedOffset: () => replicaManager.appliedOffset,
       disk: this.#disk,
+      leaders: replicaManager,
       onFenced: () => {
         replicaManager.resign();
         this.#resignController();
