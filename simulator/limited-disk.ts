@@ -2,6 +2,7 @@ import { type PlatformFile, type SimulatedNode, sleep, ThreadPool } from '#platf
 import { Semaphore } from '#util';
 
 const threads = 4;
+const pausePollMs = 50;
 
 /**
  * Gives the disk of one process the limits of a healthy cloud volume behind Node's thread pool. Reads and fsyncs share one queue for four
@@ -13,6 +14,8 @@ export class LimitedDisk {
   bytesPerMs = Number.POSITIVE_INFINITY;
   /** Returns the time that other load on the volume adds to an fsync. */
   extraSyncMs = () => 0;
+  /** While this returns true, no fsync ends. */
+  isPaused = () => false;
   reads = 0;
   longestSyncMs = 0;
   readonly #node: SimulatedNode;
@@ -27,7 +30,12 @@ export class LimitedDisk {
     const open = disk.open.bind(disk);
     disk.open = (path, mode) => this.#limit(open(path, mode));
     const syncDirectory = disk.syncDirectory.bind(disk);
-    disk.syncDirectory = async (path) => void (await Promise.all([syncDirectory(path), this.#occupyThread(() => this.extraSyncMs())]));
+    disk.syncDirectory = async (path) => void (await Promise.all([syncDirectory(path), this.#sync(() => this.extraSyncMs())]));
+    const replace = disk.replace.bind(disk);
+    disk.replace = async (...args) => {
+      if (this.isPaused()) await this.#sync(() => 0);
+      return replace(...args);
+    };
   }
 
   /** The original operation starts at once, so that the file may be closed during the wait. */
@@ -44,7 +52,7 @@ export class LimitedDisk {
     file.writeInBackground = (buffers, position, options) => writeInBackground(this.#count(buffers), position, options);
     file.sync = async () => {
       const [startedAt, writtenAt] = [this.#now, this.#writtenAt];
-      await Promise.all([sync(), this.#occupyThread(() => Math.max(0, writtenAt - this.#now) + this.extraSyncMs())]);
+      await Promise.all([sync(), this.#sync(() => Math.max(0, writtenAt - this.#now) + this.extraSyncMs())]);
       this.longestSyncMs = Math.max(this.longestSyncMs, this.#now - startedAt);
     };
     return file;
@@ -58,6 +66,14 @@ export class LimitedDisk {
     const bytes = buffers.reduce((sum, { length }) => sum + length, 0);
     this.#writtenAt = Math.max(this.#writtenAt, this.#now) + bytes / this.bytesPerMs;
     return buffers;
+  }
+
+  #sync(durationMs: () => number): Promise<void> {
+    const { clock } = this.#node.platform;
+    return this.#threads.run(async () => {
+      await sleep(clock, durationMs());
+      while (this.isPaused()) await sleep(clock, pausePollMs);
+    });
   }
 
   #occupyThread(durationMs: () => number): Promise<void> {

@@ -45,6 +45,7 @@ export interface ClusterObserver {
    */
   afterEvent?(cluster: SimulatedCluster, member: SimulatedHost | undefined): void;
   errorLogged?(name: string, message: string): void;
+  warningLogged?(fields: object, message: string): void;
   /** Called when a host's disk is replaced or restored from a backup, so that its broker forgets what it has promised. */
   diskReplaced?(name: string): void;
   /** Called at a backup of all brokers. Returns a function that forgets all later events, for when the cluster is restored. */
@@ -247,6 +248,9 @@ export class SimulatedCluster {
       (violation) => this.#brokerFailed(member, incarnation, violation),
       (message) => {
         for (const observer of this.#options.observers ?? []) observer.errorLogged?.(name, message);
+      },
+      (fields, message) => {
+        for (const observer of this.#options.observers ?? []) observer.warningLogged?.(fields, message);
       },
     );
     const { memoryBytes } = this.#options;

@@ -1,9 +1,14 @@
 import { LimitedDisk } from './limited-disk.ts';
-import type { SmallServer } from './plan/plan.ts';
+import type { DiskPause, SmallServer } from './plan/plan.ts';
 import type { ClusterObserver, SimulatedCluster } from './simulated-cluster.ts';
 
 /** The longest time for which a process runs between two pauses. */
 const maxRunMs = 100;
+/**
+ * A stopping leader waits only 5 s for its followers, and then gives up its records with acks=1 (P17). So their disks work during this part
+ * of a stop. `scenarios/handovers.test.ts` has the stop that gives up.
+ */
+const breakDuringStop = { fromMs: 2000, toMs: 6000 };
 
 /**
  * Gives every host a slow disk and little CPU. Code takes no simulated time, so short pauses stand for the lack of CPU. A container that
@@ -12,6 +17,8 @@ const maxRunMs = 100;
 export class SmallServers implements ClusterObserver {
   readonly #cluster: SimulatedCluster;
   readonly #limits: SmallServer;
+  readonly #pauses: { readonly names: readonly string[]; readonly endsAtMs: number }[] = [];
+  #lastStop: { readonly name: string; readonly atMs: number } | undefined;
   #areLimitsOver = false;
 
   constructor(cluster: SimulatedCluster, limits: SmallServer) {
@@ -24,12 +31,35 @@ export class SmallServers implements ClusterObserver {
     const node = this.#cluster.world.node(name);
     const random = node.platform.random.fork('limited disk');
     const { syncMs } = this.#limits;
-    new LimitedDisk(node).extraSyncMs = () => (this.#areLimitsOver ? 0 : syncMs / 2 + random.below(syncMs + 1));
+    const disk = new LimitedDisk(node);
+    disk.extraSyncMs = () => (this.#areLimitsOver ? 0 : syncMs / 2 + random.below(syncMs + 1));
+    disk.isPaused = () => this.#isPaused(name);
+  }
+
+  /** Lets no fsync of some disks end, as during a snapshot of their storage. @returns the names of their hosts */
+  pauseDisks({ disks, first, forMs }: DiskPause): readonly string[] {
+    const { switchedOn, world } = this.#cluster;
+    const count = disks === 'all' ? switchedOn.length : disks;
+    const names = Array.from({ length: count }, (_, index) => switchedOn[(first + index) % switchedOn.length]!);
+    this.#pauses.push({ names, endsAtMs: world.nowMs + forMs });
+    return names;
+  }
+
+  /** Call this before a clean stop. */
+  expectStop(name: string): void {
+    this.#lastStop = { name, atMs: this.#cluster.world.nowMs };
   }
 
   /** Makes the hosts fast, so that the final checks take little simulated time. */
   endLimits(): void {
     this.#areLimitsOver = true;
+  }
+
+  #isPaused(name: string): boolean {
+    const { nowMs } = this.#cluster.world;
+    const stopMs = this.#lastStop === undefined || this.#lastStop.name === name ? -1 : nowMs - this.#lastStop.atMs;
+    if (stopMs >= breakDuringStop.fromMs && stopMs < breakDuringStop.toMs) return false;
+    return this.#pauses.some(({ names, endsAtMs }) => nowMs < endsAtMs && names.includes(name));
   }
 
   #pauseRepeatedly(name: string): void {

@@ -4,9 +4,18 @@ import type { Logger } from '#platform';
 const violationPattern = /reloading its log|contradicts the metadata|unexpected error in a request handler/;
 
 /** Creates a logger that also reports violated invariants. They fail the simulation even if the broker keeps running. */
-export function reportSurvivedViolations(log: Logger, report: (violation: Error) => void, onError?: (message: string) => void): Logger {
+export function reportSurvivedViolations(
+  log: Logger,
+  report: (violation: Error) => void,
+  onError?: (message: string) => void,
+  onWarning?: Logger['warn'],
+): Logger {
   return {
     ...log,
+    warn: (fields, message) => {
+      log.warn(fields, message);
+      onWarning?.(fields, message);
+    },
     error: (fields, message) => {
       log.error(fields, message);
       onError?.(message);
@@ -14,6 +23,6 @@ export function reportSurvivedViolations(log: Logger, report: (violation: Error)
       const stack = 'stack' in fields ? fields.stack : undefined;
       if (violationPattern.test(text)) report(Object.assign(new Error(text), stack && { stack }));
     },
-    child: (fields) => reportSurvivedViolations(log.child(fields), report, onError),
+    child: (fields) => reportSurvivedViolations(log.child(fields), report, onError, onWarning),
   };
 }

@@ -23,7 +23,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
   readonly #stopped = new Map<Broker, bigint>();
   #image: MetadataImage | undefined;
   #controller: { readonly broker: Broker; readonly epoch: number } | undefined;
-  #isActive = false;
+  #state: 'forming' | 'healthy' | 'troubled' = 'forming';
   /** Undefined while no client writes to the quiet topic. */
   #servedAtMs: number | undefined;
   #polledAtMs = 0;
@@ -44,7 +44,12 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
   recordQuietWrite(): void {
     this.#checkQuietWait();
     this.#servedAtMs = this.#cluster.world.nowMs;
-    this.#isActive = true;
+    if (this.#state === 'forming') this.#state = 'healthy';
+  }
+
+  /** Call this when a disk pauses. Leaders may move from now on, and only the check for warnings of a loss remains. */
+  expectTrouble(): void {
+    this.#state = 'troubled';
   }
 
   endQuietWrites(): void {
@@ -53,7 +58,10 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
 
   /** Checks the data directories at the end of the run. */
   checkFinal(): void {
-    for (const { name } of this.#cluster.running) {
+    for (const { name, broker } of this.#cluster.running) {
+      const loss = broker.health.ofBroker().find(({ kind }) => kind === 'possible-loss');
+      if (loss !== undefined) throw new Violation('L9', loss.text);
+      if (this.#state === 'troubled') continue;
       const entries = this.#cluster.world.node(name).disk.list(dataDirectory);
       const stray = entries.find((entry) => entry.endsWith('-stray'));
       if (stray !== undefined) throw new Violation('L9', `${name} has quarantined ${stray}`);
@@ -70,7 +78,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
 
   afterEvent(): void {
     const { nowMs } = this.#cluster.world;
-    if (!this.#isActive) return;
+    if (this.#state !== 'healthy') return;
     if (this.#truncation !== undefined) throw new Violation('L9', this.#truncation);
     if (nowMs - this.#polledAtMs < pollMs) return;
     this.#polledAtMs = nowMs;
@@ -85,7 +93,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
   check(image: MetadataImage, changed: readonly ChangedPartition[]): void {
     const previous = this.#image;
     this.#image = image;
-    if (!this.#isActive) return;
+    if (this.#state !== 'healthy') return;
     const stoppedEpochs = new Set(this.#stopped.values());
     const isRunning = (id: number) => !stoppedEpochs.has(previous!.brokers.get(id)?.epoch ?? -1n);
     for (const broker of image.brokers.all()) {
@@ -122,6 +130,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
   }
 
   #checkQuietWait(): void {
+    if (this.#state === 'troubled') return;
     const waitMs = Math.round(this.#cluster.world.nowMs - (this.#servedAtMs ?? Number.POSITIVE_INFINITY));
     this.longestQuietWaitMs = Math.max(this.longestQuietWaitMs, waitMs);
     if (waitMs > maxQuietWaitMs) throw new Violation('L9', `the quiet topic has not been served for ${waitMs} ms`);

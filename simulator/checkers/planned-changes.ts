@@ -1,5 +1,5 @@
 import type { Broker } from '#broker';
-import { areAllDirectoriesCordoned, lostDirectory, type MetadataImage } from '#metadata';
+import { lostDirectory, type MetadataImage } from '#metadata';
 import { maxOffset, minOffset } from '#protocol';
 import type { Partition } from '#replication';
 import type { ClusterObserver, SimulatedCluster } from '../simulated-cluster.ts';
@@ -12,19 +12,23 @@ interface LeaderEpoch {
   readonly leader: NonNullable<Partition['leader']>;
   /** The end of the records that this replica has acknowledged in the epochs right before this one. */
   readonly acknowledgedBefore: bigint;
-  /** The next leader had the records below this offset at its election. Not set if this leader has failed or stopped. */
+  /** Whether the controller has logged that this leader is dead or silent, or that it has given up its wait. */
+  mayLose?: boolean;
+  /** The next leader had the records below this offset at its election. */
   handedOverAt?: bigint;
 }
 
 /**
  * Checks that the next leader has every record that a working leader has acknowledged with acks=1, before or after the election (P17).
- * This includes a leader that steps down because its followers cannot reach it, or because one of them has a longer log.
- * A stop cannot wait for followers that a fault has cut off, so `scenarios/handovers.test.ts` checks stops.
+ * The reason for the change does not matter. Records may be lost only if the leader is dead or silent, cannot read its log, or has waited
+ * in vain and the controller has logged that.
  */
 export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
   readonly #cluster: () => SimulatedCluster;
   /** The last leader epochs of each partition. */
   readonly #epochs = new Map<string, LeaderEpoch>();
+  /** The current leader epochs of each broker, by its id. */
+  readonly #led = new Map<number, Map<Partition, LeaderEpoch>>();
 
   constructor(cluster: () => SimulatedCluster) {
     this.#cluster = cluster;
@@ -32,10 +36,10 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
 
   brokerOpened(_name: string, broker: Broker): void {
     const led = new Map<Partition, LeaderEpoch>();
+    this.#led.set(broker.raft.nodeId, led);
     broker.replicaManager.onLeadershipChange((replica, leaderEpoch) => {
       const previous = led.get(replica);
       checkRecords(previous);
-      led.delete(replica);
       if (leaderEpoch === undefined) return;
       const brokerEpoch = broker.cluster.metadata.brokers.get(broker.raft.nodeId)!.epoch;
       const acknowledgedBefore = previous?.leader.epoch === leaderEpoch - 1 ? acknowledgedOffsetOf(previous) : 0n;
@@ -45,6 +49,11 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
     });
   }
 
+  warningLogged(fields: { brokers?: number[]; brokerId?: number }, message: string): void {
+    const ids = message === 'fencing brokers' ? fields.brokers! : /gives up .* they may be lost/.test(message) ? [fields.brokerId!] : [];
+    for (const id of ids) for (const epoch of this.#led.get(id)?.values() ?? []) epoch.mayLose = true;
+  }
+
   /** A restored cluster repeats leader epochs. */
   backUp(): () => void {
     return () => this.#epochs.clear();
@@ -52,13 +61,13 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
 
   check(image: MetadataImage, changed: readonly ChangedPartition[]): void {
     for (const { topic, partition, before } of changed) {
-      if (before === undefined || partition.leader === before.leader || partition.leaderEpoch !== before.leaderEpoch + 1) continue;
+      if (before === undefined || [before.leader, -1].includes(partition.leader) || partition.leaderEpoch !== before.leaderEpoch + 1)
+        continue;
       const epoch = this.#epochs.get(`${topic.id} ${partition.partition} ${before.leaderEpoch}`);
       const broker = image.brokers.get(before.leader);
       if (epoch === undefined || broker?.epoch !== epoch.brokerEpoch) continue;
       const isLogLost = partition.directories[partition.replicas.indexOf(broker.id)] === lostDirectory;
-      const hasDiskFailed = isLogLost || epoch.replica.log.failure !== undefined || areAllDirectoriesCordoned(broker);
-      if (broker.fenced || hasDiskFailed || broker.inControlledShutdown) continue;
+      if (epoch.mayLose || isLogLost || epoch.replica.log.failure !== undefined) continue;
       const cluster = this.#cluster();
       const next = cluster.broker(cluster.hostNameOf(partition.leader) ?? '')?.partitions.replica(topic.name, partition.partition);
       if (next?.topicId === topic.id) epoch.handedOverAt = findEndOfCopy(next, epoch);

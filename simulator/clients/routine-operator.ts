@@ -1,6 +1,5 @@
 import { sleep } from '#platform';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
-import type { HealthyClusterChecker } from '../checkers/healthy-cluster.ts';
 import type { Chore } from '../plan/plan.ts';
 import { brokerPort, type SimulatedCluster } from '../simulated-cluster.ts';
 import type { GoalOperator } from './goal-operator.ts';
@@ -13,7 +12,8 @@ export interface RoutineOperatorOptions {
   readonly client: SimulatedClient;
   readonly cluster: SimulatedCluster;
   readonly goals: GoalOperator;
-  readonly checker: HealthyClusterChecker;
+  /** Called before a clean stop. */
+  expectStop(name: string): void;
   startReplay(topic: string): void;
 }
 
@@ -28,7 +28,7 @@ export class RoutineOperator {
     this.#options = options;
   }
 
-  async perform(chore: Chore): Promise<void> {
+  async perform(chore: Exclude<Chore, { kind: 'pause-disks' }>): Promise<void> {
     const { client, cluster, goals } = this.#options;
     if (chore.kind !== 'create-topic' && 'topic' in chore && !this.partitionCounts.has(chore.topic)) return;
     switch (chore.kind) {
@@ -70,9 +70,9 @@ export class RoutineOperator {
 
   /** Follows docs/operating/upgrade.md. */
   async #restart(name: string): Promise<void> {
-    const { client, cluster, checker } = this.#options;
+    const { client, cluster, expectStop } = this.#options;
     await this.#waitForProbe(name, 'safe-to-stop?wait=5s&ignorePermanent=true');
-    checker.expectStop(name);
+    expectStop(name);
     const stopsAtMs = cluster.world.nowMs;
     await cluster.stop(name);
     this.longestStopMs = Math.max(this.longestStopMs, Math.round(cluster.world.nowMs - stopsAtMs));

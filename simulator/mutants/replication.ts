@@ -4,6 +4,7 @@ import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
 import type { Waiter } from '#util';
 import { CachedPartition, CachedPartitions } from '../../src/engine/broker/apis/fetch/cached-partitions.ts';
+import { ControllerChannel } from '../../src/engine/broker/requests/controller-channel.ts';
 import { FetchSession } from '../../src/engine/replication/fetch-session.ts';
 import { Follower } from '../../src/engine/replication/follower.ts';
 import { Handover, type HandoverFacts } from '../../src/engine/replication/handover.ts';
@@ -83,10 +84,25 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
     plant() {
       replaceMethod(
         Leader.prototype,
-        'proposeShrinkage',
-        (proposeShrinkage) =>
-          function (this: Leader, log: LogOffsets, now: number) {
-            return proposeShrinkage.call(this, log, now, 0n);
+        'release',
+        () =>
+          function (this: Leader) {
+            return this.followers.map(({ brokerId }) => brokerId);
+          },
+      );
+    },
+  },
+  'fencing-bypasses-gate': {
+    breaks:
+      'a broker with a hung disk is fenced as soon as it asks, although its followers lack records that it has acknowledged with acks=1',
+    plant() {
+      replaceMethod(ReplicaManager.prototype, 'releaseAll', () => () => []);
+      replaceMethod(
+        ControllerChannel.prototype,
+        'send',
+        (send) =>
+          function (this: ControllerChannel, api: object, request: { cordonedLogDirs?: string[] }, options: object) {
+            return send.call(this, api, request.cordonedLogDirs?.length ? { ...request, wantFence: true } : request, options);
           },
       );
     },

@@ -6,7 +6,7 @@ import type { Chore, ClientKind, Plan } from './plan.ts';
 const partitionCounts = [20, 20, 40, 40, 40, 60, 60, 100, 100, 100, 200, 200, 300, 400, 1000];
 const initialBrokers = 3;
 
-/** Generates a random plan for the small-servers workload: ordinary work on slow hosts, with default settings and without faults. */
+/** Generates a random plan for the small-servers workload: ordinary work on slow hosts, with default settings. Only disks pause. */
 export function drawSmallServersPlan(seed: number): Plan {
   const generatorFor = (name: string) => new FaultGenerator(new SeededRandom(seed).fork(`plan of small servers ${name}`), []);
   const hosts = generatorFor('hosts');
@@ -33,12 +33,24 @@ export function drawSmallServersPlan(seed: number): Plan {
       topics: [{ name: 'quiet', partitions: 1, replicationFactor: 3, configs: {} }],
       clients: kinds.map((kind, index) => ({ name: `${kind}-${index}`, kind })),
       acts: [],
-      chores: drawChores(generatorFor('chores'), spareHosts),
+      chores: addDiskPauses(generatorFor('disk pauses'), drawChores(generatorFor('chores'), spareHosts)),
     },
     faultMs: 0,
     faults: [],
     mayLose: false,
   };
+}
+
+/** A quarter of the plans has no pause, because the checks of a healthy cluster (L9) end with the first one. */
+function addDiskPauses(generator: FaultGenerator, chores: readonly Chore[]): Chore[] {
+  const { random } = generator;
+  const result = [...chores];
+  for (let count = random.below(4); count > 0; count--) {
+    const pause = { disks: generator.chooseOne([1, 2, 'all'] as const), first: random.below(5), forMs: 1000 + random.below(19_001) };
+    const afterMs = random.below(generator.chooseOne([300, 3000, 15_000]));
+    result.splice(random.below(result.length + 1), 0, { kind: 'pause-disks', afterMs, ...pause });
+  }
+  return result;
 }
 
 function drawChores(generator: FaultGenerator, spareHosts: number): Chore[] {

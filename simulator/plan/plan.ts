@@ -54,6 +54,14 @@ export interface Configuration {
   };
 }
 
+/** A hiccup of real servers: for some time, no fsync of some disks ends. */
+export interface DiskPause {
+  readonly disks: 1 | 2 | 'all';
+  /** Index of the first of these hosts. */
+  readonly first: number;
+  readonly forMs: number;
+}
+
 /** The limits of a healthy, but cheap host. */
 export interface SmallServer {
   /** The average time for which an fsync occupies one of four threads. */
@@ -69,7 +77,7 @@ export interface SmallServer {
  * `operations`: like `records`, but with an operator who adds, retires and balances brokers. `schemas`: clients use the schema registry.
  * `backup`: clients write, copy and delete records, while the cluster uploads them to a bucket. `careless`: clients write, while an
  * operator grows, restores and damages the cluster without looking. `redeploy`: that operator with a bucket.
- * `small-servers`: an operator does ordinary work on many partitions and slow hosts, without any fault.
+ * `small-servers`: an operator does ordinary work on many partitions and slow hosts, whose disks sometimes pause.
  */
 export const workloadKinds = [
   'records',
@@ -138,6 +146,8 @@ export type Operation = {
 
 /** Ordinary work of an operator. A step is skipped if its topic does not exist. */
 export type Chore =
+  /** Not the operator's work: it starts in the background, and overlaps the next steps. */
+  | ({ readonly kind: 'pause-disks'; readonly afterMs: number } & DiskPause)
   | { readonly kind: 'create-topic'; readonly topic: TopicPlan }
   | { readonly kind: 'add-partitions'; readonly topic: string; readonly total: number }
   | { readonly kind: 'set-replicas'; readonly topic: string; readonly replicationFactor: number }

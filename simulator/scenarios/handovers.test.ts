@@ -143,6 +143,153 @@ for (const [name, cause] of Object.entries(diskFaults)) {
   });
 }
 
+/** Lets no fsync of these hosts end for `ms`, and lets that time pass. */
+async function pauseDisks(cluster: ScenarioCluster, names: readonly string[], ms: number): Promise<void> {
+  const disks = names.map((name) => cluster.world.node(name).disk);
+  const endsAtMs = cluster.world.nowMs + ms;
+  while (cluster.world.nowMs < endsAtMs) {
+    for (const disk of disks) disk.stallNext('sync', endsAtMs - cluster.world.nowMs, { times: Number.POSITIVE_INFINITY });
+    await cluster.runForMs(100);
+    for (const disk of disks) disk.clearFailures();
+  }
+}
+
+const hang = (cluster: ScenarioCluster, name: string) =>
+  cluster.world.node(name).disk.stallNext('sync', 45_000, { times: Number.POSITIVE_INFINITY });
+const findLosses = (cluster: ScenarioCluster) =>
+  cluster.cluster.running.flatMap(({ broker }) => broker.health.ofBroker().filter(({ kind }) => kind === 'possible-loss'));
+
+for (const ms of [4000, 40_000])
+  scenario(`P17: a pause of all disks for ${ms / 1000} s loses no record with acks=1`, { ...manual, seeds: 2 }, async (cluster) => {
+    await setUp(cluster);
+    const writer = new Writer(cluster, { intervalMs: 100 });
+    await cluster.runForMs(500);
+
+    await pauseDisks(cluster, cluster.names, ms);
+    await cluster.runForMs(3000);
+
+    await writer.expectNoLoss();
+  });
+
+scenario('P17: a leader with a hung disk is replaced within 4 s, by the follower that has its records', manual, async (cluster) => {
+  const [leader, preferred, third] = await setUp(cluster);
+  const end = delay(cluster, preferred, 5000);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1000);
+
+  hang(cluster, leader);
+  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 4000);
+
+  expect(cluster.leaderOf('orders')).toBe(third);
+  end();
+  await cluster.runForMs(45_000);
+  cluster.world.node(leader).disk.clearFailures();
+  await writer.expectNoLoss();
+});
+
+scenario(
+  'P17: a leader with a hung disk acknowledges nothing more, and stays until a follower has its records',
+  manual,
+  async (cluster) => {
+    const [leader, ...followers] = await setUp(cluster);
+    const ends = followers.map((follower) => delay(cluster, follower, 20_000));
+    const writer = new Writer(cluster, { intervalMs: 100 });
+    await cluster.runForMs(500);
+    for (const end of ends) end();
+
+    hang(cluster, leader);
+    await cluster.runForMs(3000);
+    const acknowledged = writer.acknowledged.length;
+    await cluster.runForMs(15_000);
+
+    expect([cluster.leaderOf('orders'), writer.acknowledged.length]).toEqual([leader, acknowledged]);
+    await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 3000);
+    cluster.world.node(leader).disk.clearFailures();
+    await writer.expectNoLoss();
+  },
+);
+
+scenario('a leader whose disk recovers while it waits for its followers stays, and acknowledges again', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const ends = followers.map((follower) => delay(cluster, follower, 20_000));
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(500);
+  for (const end of ends) end();
+
+  await pauseDisks(cluster, [leader], 5000);
+  await cluster.runForMs(2000);
+  const acknowledged = writer.acknowledged.length;
+  await cluster.runForMs(1000);
+
+  expect(cluster.leaderOf('orders')).toBe(leader);
+  expect(writer.acknowledged.length).toBeGreaterThan(acknowledged + 5);
+  await writer.expectNoLoss();
+});
+
+scenario('a leader with a hung disk gives up after 30 s, and later names the records that are lost', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const ends = followers.map((follower) => delay(cluster, follower, 40_000));
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(500);
+  for (const end of ends) end();
+
+  hang(cluster, leader);
+  await cluster.runForMs(32_000);
+  expect(cluster.leaderOf('orders')).toBe(leader);
+  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 2000);
+  writer.stop();
+  cluster.world.node(leader).disk.clearFailures();
+
+  expect(cluster.timeline.lines.join()).toMatch(/gives up orders-0, although no usable follower has its last records/);
+  await cluster.waitUntil(() => findLosses(cluster).length > 0);
+  expect(findLosses(cluster)).toMatchObject([{ text: expect.stringMatching(/orders-0 \(offsets 1 to \d+ were acknowledged/) }]);
+});
+
+scenario('a stop gives up after 5 s if no follower catches up, and logs the loss', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  for (const follower of followers) delay(cluster, follower, 20_000);
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(500);
+  writer.stop();
+  const start = cluster.world.nowMs;
+
+  await cluster.waitFor(cluster.cluster.stop(leader));
+
+  expect(cluster.world.nowMs - start).toBeGreaterThan(5000);
+  expect(cluster.world.nowMs - start).toBeLessThan(8000);
+  expect(cluster.timeline.lines.join()).toContain('gives up orders-0');
+});
+
+scenario('P17: a stopping leader waits for a follower that has left the ISR, but can still be elected', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const ends = followers.map((follower) => delay(cluster, follower, 14_000));
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
+  for (const end of ends) end();
+
+  await cluster.waitFor(cluster.cluster.stop(leader));
+
+  await writer.expectNoLoss();
+});
+
+scenario('a crash under acks=all leaves records that nobody has acknowledged, and no warning of a loss', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const ends = followers.map((follower) => delay(cluster, follower, 1000));
+  const writer = new Writer(cluster, { acks: -1, intervalMs: 20 });
+  await cluster.runForMs(800);
+  await cluster.waitFor(cluster.cluster.broker(leader)!.partitions.replica('orders', 0)!.log.flush());
+  for (const end of ends) end();
+
+  cluster.crash(leader);
+  await cluster.runForMs(2000);
+  cluster.start(leader);
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 3);
+
+  writer.stop();
+  expect(cluster.cluster.broker(leader)!.telemetry.services.logDirectory.quarantine.items).toMatchObject([{ isPrecaution: true }]);
+  expect(findLosses(cluster)).toEqual([]);
+});
+
 scenario('an election whose successor lags is cancelled without a pause', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);
   delay(cluster, successor, 1500);

@@ -13,7 +13,7 @@ import { RoutineOperator } from '../clients/routine-operator.ts';
 import type { SimulatedClient } from '../clients/simulated-client.ts';
 import { createTopicWithRetries } from '../clients/topic-requests.ts';
 import { defaultRequestTimeoutMs, WideProducer } from '../clients/wide-producer.ts';
-import type { ClientPlan } from '../plan/plan.ts';
+import type { ClientPlan, DiskPause } from '../plan/plan.ts';
 import { SmallServers } from '../small-server.ts';
 import type { RunningWorkload, WorkloadContext } from './running-workload.ts';
 
@@ -21,8 +21,13 @@ const quietIntervalMs = 100;
 /** Ends a hang. A rolling restart needs about ten fsyncs per partition and broker, which takes minutes with 1,000 partitions. */
 const choreTimeoutMs = 1_800_000;
 const pauseAfterChoreMs = 1000;
+/** Clients keep writing for this long after the last pause of a disk, while its leaders move. */
+const recoveryMs = 5000;
 
-/** The small-servers workload: an operator does ordinary work on slow hosts, while clients write. Nothing fails (L9). */
+/**
+ * The small-servers workload: an operator does ordinary work on slow hosts, while clients write. Nothing fails (L9), but disks may pause. No
+ * acknowledged record is lost, with any acks (P17).
+ */
 export class SmallServersWorkload implements RunningWorkload {
   readonly counts: Record<string, number> = {};
   readonly #context: WorkloadContext;
@@ -34,6 +39,7 @@ export class SmallServersWorkload implements RunningWorkload {
   readonly #verifier: SimulatedClient;
   readonly #replays: Promise<void>[] = [];
   #isQuietTopicServed = false;
+  #pausesEndAtMs = 0;
 
   constructor(context: WorkloadContext, checkers: RunningCheckers) {
     this.#context = context;
@@ -49,7 +55,11 @@ export class SmallServersWorkload implements RunningWorkload {
     const note = (what: string) => timeline.note(`> ${what}`);
     const goals = new GoalOperator({ client, cluster, replicationFactors, retirements, image: () => checkers.images.latest, note });
     const startReplay = (topic: string) => this.#startReplay(topic);
-    this.#operator = new RoutineOperator({ client, cluster, goals, checker: this.#checker, startReplay });
+    const expectStop = (name: string) => {
+      this.#checker.expectStop(name);
+      this.#servers.expectStop(name);
+    };
+    this.#operator = new RoutineOperator({ client, cluster, goals, expectStop, startReplay });
     this.#producers = plan.workload.clients.map((each) => this.#createProducer(each));
     this.#verifier = context.client('verifier', { staysToTheEnd: true });
   }
@@ -77,15 +87,20 @@ export class SmallServersWorkload implements RunningWorkload {
 
   /** Runs the operator's steps. They are not part of the phase with faults, because that has a fixed length. */
   async waitUntilStable(): Promise<void> {
-    const { plan, timeline, waitForCondition, waitForPromise, runForMs } = this.#context;
+    const { cluster, plan, timeline, waitForCondition, waitForPromise, runForMs } = this.#context;
     await waitForCondition('L2', 'the quiet topic is not served', () => this.#isQuietTopicServed);
     for (const chore of plan.workload.chores ?? []) {
+      if (chore.kind === 'pause-disks') {
+        this.#schedulePause(chore.afterMs, chore);
+        continue;
+      }
       timeline.note(`> the operator starts ${JSON.stringify(chore)}`);
       this.#count(`steps of kind ${chore.kind}`);
       const work = this.#operator.perform(chore).then(() => this.#waitForFirstWrites());
       await waitForPromise(work, 'L2', `the step ${chore.kind}, or the first writes after it, did not finish`, choreTimeoutMs);
       await runForMs(pauseAfterChoreMs);
     }
+    if (this.#pausesEndAtMs > 0) await runForMs(Math.max(0, this.#pausesEndAtMs - cluster.world.nowMs) + recoveryMs);
     await waitForPromise(Promise.all(this.#replays), 'L2', 'a replay did not finish', choreTimeoutMs);
     this.#servers.endLimits();
   }
@@ -95,6 +110,16 @@ export class SmallServersWorkload implements RunningWorkload {
     const topics = this.#context.cluster.latestImage!.topics.all();
     for (const { name } of topics)
       await this.#context.waitForPromise(this.#readTopic(this.#verifier, name, 'final'), 'L2', `${name} cannot be read`, choreTimeoutMs);
+  }
+
+  #schedulePause(afterMs: number, pause: DiskPause): void {
+    const { cluster, timeline } = this.#context;
+    this.#pausesEndAtMs = Math.max(this.#pausesEndAtMs, cluster.world.nowMs + afterMs + pause.forMs);
+    cluster.world.after(afterMs, () => {
+      timeline.note(`> the disks of ${this.#servers.pauseDisks(pause).join(', ')} pause for ${pause.forMs} ms`);
+      this.#count(`pauses of ${pause.disks === 1 ? 'one disk' : `${pause.disks} disks`}`);
+      this.#checker.expectTrouble();
+    });
   }
 
   #createProducer({ name, kind }: ClientPlan): WideProducer {
