@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ignoreError } from '#platform';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { faultsOf, flipBit } from '../handovers/moves.ts';
+import { loseRecords } from './lose-records.ts';
 import type { Setup, Stage } from './stage.ts';
 
 export interface Story extends Setup {
@@ -197,6 +198,16 @@ export const stories: Readonly<Record<string, Story>> = {
       using client = new KafkaClient(stage.brokers.bootstrap);
       await client.fetch('single', 0, 0n).catch(ignoreError);
       await stage.untilProblem('damaged-records');
+      await stage.scrapes(5);
+    },
+  },
+  'lost-records': {
+    alerts: ['PossibleLoss 3'],
+    async play(stage) {
+      await stage.createTopic({ topic: 'clicks', replicaAssignment: assign(1, [3, 1, 2]) });
+      await loseRecords(stage.brokers, 'clicks');
+      await stage.untilProblem('possible-loss');
+      await stage.untilInSync();
       await stage.scrapes(5);
     },
   },
