@@ -243,9 +243,17 @@ class RandomRun implements Recording {
     if (this.expectations.expectation(name) === undefined)
       return this.#create('temporary', `${10 + this.#temporary++}${topicIds[0]!.slice(2)}`);
     // If the partition is still being created or deleted, do nothing.
-    if (this.#directory.partition('temporary', 0) === undefined) return;
+    const log = this.#directory.partition('temporary', 0);
+    if (log === undefined) return;
     this.#append('temporary');
-    if (this.#random.chance(0.5)) await this.#flush(this.#log('temporary'));
+    // Another step may delete the partition during the flush. The flush may then fail.
+    const isDeleted = () => this.#directory.partition('temporary', 0) !== log;
+    try {
+      if (this.#random.chance(0.5)) await this.#flush(log);
+    } catch (error) {
+      if (!(error instanceof KafkaError && isDeleted())) throw error;
+    }
+    if (isDeleted()) return;
     this.expectations.deleting(name);
     await this.#directory.deletePartition('temporary', 0);
     this.expectations.deleted(name);
