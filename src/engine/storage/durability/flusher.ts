@@ -1,6 +1,7 @@
 import { backoffMs, backoffs, type Clock } from '#platform';
 import { KafkaError, minOffset } from '#protocol';
 import { awaitLater, type DurationHistogram, Semaphore, type Waiter } from '#util';
+import type { EpochEntry } from '../format/checkpoint-files.ts';
 import { NoSpaceError } from '../format/errors.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { JournaledLog } from '../journal/journal-file.ts';
@@ -107,8 +108,9 @@ export interface LogFlusherOptions {
   readonly syncedOffset: bigint;
   /** Whether each flush fsyncs the log's own files and saves the recovery point; see LogDirectoryOptions.isStrict. */
   readonly isStrict: boolean;
-  /** Makes the leader epochs durable, if they have changed. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
-  readonly saveEpochs: () => Promise<void>;
+  readonly epochs: { readonly entries: readonly EpochEntry[] };
+  /** Makes these leader epochs durable, unless they are already. @throws KafkaError KAFKA_STORAGE_ERROR, NoSpaceError */
+  readonly saveEpochs: (entries: readonly EpochEntry[]) => Promise<void>;
 }
 
 type Pending = PromiseWithResolvers<void>;
@@ -123,7 +125,8 @@ export class LogFlusher implements JournaledLog {
   readonly #name: string;
   readonly #segments: Segments;
   readonly #isStrict: boolean;
-  readonly #saveEpochs: () => Promise<void>;
+  readonly #epochs: LogFlusherOptions['epochs'];
+  readonly #saveEpochs: LogFlusherOptions['saveEpochs'];
   /** The records below this offset are fsynced in the log's own files, and their leader epochs are saved. */
   #savedOffset: bigint;
   /** Callers of {@link flush}, in ascending order of the offset for which they wait. */
@@ -137,7 +140,8 @@ export class LogFlusher implements JournaledLog {
   #isClosed = false;
   #isListed = false;
 
-  constructor(flusher: Flusher, { name, topic, topicId, partition, segments, syncedOffset, isStrict, saveEpochs }: LogFlusherOptions) {
+  constructor(flusher: Flusher, options: LogFlusherOptions) {
+    const { name, topic, topicId, partition, segments, syncedOffset, isStrict, epochs, saveEpochs } = options;
     const { journal, maxJournalAppendBytes } = flusher.options;
     this.topic = topic;
     this.topicId = topicId;
@@ -146,6 +150,7 @@ export class LogFlusher implements JournaledLog {
     this.#name = name;
     this.#segments = segments;
     this.#isStrict = isStrict;
+    this.#epochs = epochs;
     this.#saveEpochs = saveEpochs;
     this.#savedOffset = syncedOffset;
     this.durability = new Durability({
@@ -287,11 +292,17 @@ export class LogFlusher implements JournaledLog {
     this.#report();
   }
 
+  /**
+   * Until a truncation is durable, a power failure may leave the old batches or the new ones. Recovery takes a batch that contradicts the
+   * saved leader epochs for damage. So save only the epochs that both logs share, and only after the recovery point was lowered.
+   */
   readonly #saveTruncation = async (): Promise<void> => {
     const { journal, saveCheckpoints } = this.#flusher.options;
     await journal?.commit();
-    await this.#saveEpochs();
+    // Choose them now, because the recovery point that is saved next may be too high for a truncation that starts meanwhile.
+    const shared = this.#epochs.entries.filter(({ startOffset }) => startOffset < this.#savedOffset);
     await saveCheckpoints();
+    await this.#saveEpochs(shared);
   };
 
   /**
@@ -302,7 +313,8 @@ export class LogFlusher implements JournaledLog {
     // Do not let flushes wait for the leader epochs. Recovery rebuilds them above the recovery point.
     if (!this.#isStrict) this.#report();
     try {
-      await this.#saveEpochs();
+      // If a truncation has started during the sync, leave the leader epochs to its own sync.
+      if (!this.#segments.isTruncating) await this.#saveEpochs(this.#epochs.entries);
       if (!this.#segments.isTruncating && !this.#isClosed) this.#savedOffset = this.durability.syncedOffset;
       if (this.#isStrict) await this.#flusher.options.saveRecoveryPoints();
     } catch (error) {

@@ -24,11 +24,16 @@ export class EpochCache {
 
   /** Whether the entries differ from the checkpoint file. Compares their content, because recovery often rebuilds identical entries. */
   get hasUnsavedChanges(): boolean {
-    if (!this.#hasChanged) return false;
+    return !this.isSaved(this.#entries);
+  }
+
+  /** Whether the checkpoint file has exactly these entries. */
+  isSaved(entries: readonly EpochEntry[]): boolean {
+    if (entries === this.#entries && !this.#hasChanged) return true;
     const saved = this.#saved;
     return (
-      saved?.length !== this.#entries.length ||
-      this.#entries.some(({ epoch, startOffset }, index) => epoch !== saved[index]!.epoch || startOffset !== saved[index]!.startOffset)
+      saved?.length === entries.length &&
+      entries.every(({ epoch, startOffset }, index) => epoch === saved[index]!.epoch && startOffset === saved[index]!.startOffset)
     );
   }
 
@@ -94,10 +99,10 @@ export class EpochCache {
     if (this.#entries.length > 0) this.#change([]);
   }
 
-  /** Writes and fsyncs the leader epoch checkpoint. */
-  async save(disk: Disk, path: string): Promise<void> {
-    this.#saved = [...this.#entries];
-    this.#hasChanged = false;
+  /** Writes and fsyncs the leader epoch checkpoint. @param entries all of {@link entries}, or only some during a truncation */
+  async save(disk: Disk, path: string, entries: readonly EpochEntry[]): Promise<void> {
+    this.#saved = [...entries];
+    this.#hasChanged = entries !== this.#entries;
     try {
       await writeEpochCheckpoint(disk, path, this.#saved);
     } catch (error) {

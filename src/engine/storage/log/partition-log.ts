@@ -3,7 +3,7 @@ import { background } from '#platform';
 import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
-import { epochCheckpointFile } from '../format/checkpoint-files.ts';
+import { type EpochEntry, epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { writeEpochStamp } from '../format/epoch-stamp.ts';
 import { CorruptLogError, LaterEpochError, NoSpaceError } from '../format/errors.ts';
@@ -509,13 +509,13 @@ export class PartitionLog implements ReplicaLog {
     return isIdle && !this.strict && this.#state === 'open' && !this.#failure && !this.segments.isTruncating && this.#saveAll();
   }
 
-  /** Writes and fsyncs the leader epoch checkpoint, if the leader epochs have changed. */
-  async #saveEpochs(): Promise<void> {
-    if (this.#isClosed || !this.epochs.hasUnsavedChanges) return;
+  /** Writes and fsyncs the leader epoch checkpoint, unless it has these entries already. */
+  async #saveEpochs(entries: readonly EpochEntry[]): Promise<void> {
+    if (this.#isClosed || this.epochs.isSaved(entries)) return;
     const { disk, health, monitor } = this.#host;
     try {
-      if (!this.strict) writeEpochStamp({ disk, directory: this.directory, topicId: this.topicId }, this.epochs.entries);
-      await monitor.trackSync(() => this.epochs.save(disk, `${this.directory}/${epochCheckpointFile}`), 'checkpoint');
+      if (!this.strict) writeEpochStamp({ disk, directory: this.directory, topicId: this.topicId }, entries);
+      await monitor.trackSync(() => this.epochs.save(disk, `${this.directory}/${epochCheckpointFile}`, entries), 'checkpoint');
     } catch (error) {
       // Ignore errors of a closed log, because its directory may have been renamed.
       if (!this.#isClosed) throw health.handleDiskError(error, this.directory);
@@ -528,7 +528,7 @@ export class PartitionLog implements ReplicaLog {
     this.#state = 'closing';
     if (!this.#failure) {
       await this.#saveAll();
-      await this.#saveEpochs();
+      await this.#saveEpochs(this.epochs.entries);
     }
     this.halt();
   }
@@ -555,7 +555,7 @@ export class PartitionLog implements ReplicaLog {
   #createParts(recovered?: RecoveredLog & SavedCompaction): LogParts {
     const host = this.#host;
     const { name, directory, topic, topicId, partition, config } = this;
-    const saveEpochs = () => this.#saveEpochs();
+    const saveEpochs = (entries: readonly EpochEntry[]) => this.#saveEpochs(entries);
     const segments = new Segments({ host, name, directory, topicId, config }, recovered);
     const { epochs = new EpochCache(), producers = new ProducerStates(), syncedOffset = 0n, purgedTombstonesBefore = 0n } = recovered ?? {};
     const tail = host.cache.tail();
@@ -575,7 +575,17 @@ export class PartitionLog implements ReplicaLog {
         damageScan: this.strict ? undefined : this.damageScan,
         corrupted: (error) => this.markCorrupt(error),
       }),
-      flusher: new LogFlusher(host.flusher, { name, topic, topicId, partition, segments, syncedOffset, isStrict: this.strict, saveEpochs }),
+      flusher: new LogFlusher(host.flusher, {
+        name,
+        topic,
+        topicId,
+        partition,
+        segments,
+        syncedOffset,
+        isStrict: this.strict,
+        epochs,
+        saveEpochs,
+      }),
       compaction: new LogCompaction(segments, host.checkpoints, { cleanedOffset, purgedTombstonesBefore }),
     };
   }

@@ -338,8 +338,11 @@ class Inspection {
       gaps: !isStrict,
       lastOffset: segment.baseOffset + maxRelativeOffset,
       checkGap,
-      check: (batch: RecordBatch, position: number) =>
-        this.#describeRaisedEpoch(batch, index, position) ?? this.#describeLoweredEpoch(batch, index, position),
+      check: (batch: RecordBatch, position: number) => {
+        // An interrupted truncation may have left this batch. Its leader epoch then has nothing to do with those of the next segment.
+        if (next !== undefined && batch.baseOffset >= next) return undefined;
+        return this.#describeRaisedEpoch(batch, index, position) ?? this.#describeLoweredEpoch(batch, index, position);
+      },
     };
     let end = previousEnd;
     return scanBatches(file, options, (batch: RecordBatch) => {
