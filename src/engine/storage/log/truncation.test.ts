@@ -12,6 +12,7 @@ import {
   readBatches,
   segmentOffsetsOf,
   startWorld,
+  sweepDiskSteps,
   textsOf,
   topicId,
   type World,
@@ -96,6 +97,28 @@ describe('truncation of a follower (P9)', () => {
     // The crash may have restored some truncated records. The follower truncates them again after its next fetch.
     expect(restarted.logEndOffset).toBeGreaterThanOrEqual(4n);
     expect(await contentOf(restarted)).toEqual(before.slice(0, Number(restarted.logEndOffset)));
+  });
+
+  test('a power failure during the recovery from a kill that interrupted a truncation of all segments leaves no gap', async () => {
+    await sweepDiskSteps(10, async (runPartly, seed) => {
+      const world = startWorld(seed);
+      const { log } = await createLog(world);
+      for (const text of ['first', 'second', 'third']) {
+        log.append(batchOf([text]), producerAppend);
+        log.roll();
+      }
+      await log.syncFiles();
+      await waitForDisk();
+      void log.truncateTo(0n).catch(() => {});
+      world.disk = world.disk.restart();
+
+      await runPartly(world.disk, openDirectory({ ...world }));
+
+      const recovered = await reopenAfterCrash(world, 'hostile');
+      expect(recovered.segments.damagedRanges).toEqual([]);
+      expect(world.disk.stat('/data/.lost-partitions')).toBeUndefined();
+      expect(await contentOf(recovered)).toEqual(['0:first', '1:second', '2:third'].slice(0, Number(recovered.logEndOffset)));
+    });
   });
 
   test('a truncation below the high watermark lowers the high watermark durably', async () => {

@@ -44,6 +44,9 @@ export async function recoverLog(evidence: LogEvidence, options: RecoveryOptions
   const { logStartOffset, logEndOffset } = log;
   const segments = [...log.segments];
   if (segments.length === 0) {
+    // After a kill, the renaming of the old segments may not be durable. A power failure could then keep the new segment and undo the
+    // renaming, so that the empty file would replace the first old segment.
+    if (evidence.names.some((name) => name.includes('.log'))) await fsync(directory, () => disk.syncDirectory(directory));
     const segment = new Segment({ ...evidence, baseOffset: logStartOffset, createdMs: now });
     segment.create();
     segment.release();
