@@ -35,6 +35,26 @@ test("a partition may move to another member after its owner has revoked it, or 
   expect(() => history.recordAssignment(bob, 3, partitionKeysOf(0, 1))).not.toThrow();
 });
 
+test('the responses of an overruled coordinator do not keep a session alive, but those of other coordinators do (G5)', () => {
+  let coordinator = { isOverruled: false };
+  const watchCoordinator = () => {
+    const watched = coordinator;
+    return () => watched.isOverruled;
+  };
+  history = new GroupHistory({ clock, nowMs: () => nowMs, note: () => {}, watchCoordinator });
+  const eve = startMember('eve');
+  coordinator = { isOverruled: false };
+  nowMs = sessionTimeoutMs - 1;
+  history.recordResponse(eve, nowMs, clock.tick(), undefined);
+
+  coordinator.isOverruled = true;
+  expect(() => history.checkUnknownMember(eve)).toThrow('G5:');
+  nowMs = sessionTimeoutMs;
+  expect(() => history.checkUnknownMember(eve)).not.toThrow();
+  coordinator.isOverruled = false;
+  expect(() => history.checkUnknownMember(eve)).toThrow('G5:');
+});
+
 test('a static member that joins through a former coordinator does not fence the current member with the same instance id', () => {
   history = new GroupHistory({ clock, nowMs: () => nowMs, note: () => {}, isCoordinator: (_group, host) => host === 'broker-2' });
   const former = startMember('eve', 'static');

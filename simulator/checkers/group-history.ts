@@ -32,6 +32,9 @@ export class GroupHistory {
   readonly #note: (what: string) => void;
   readonly #mayExpire: boolean;
   readonly #isCoordinator: (group: string, host: string) => boolean;
+  readonly #watchCoordinator: (group: string) => () => boolean;
+  /** The successful responses that may still keep each member's session alive. */
+  readonly #responses = new WeakMap<MemberIncarnation, readonly { readonly sentMs: number; readonly isOverruled: () => boolean }[]>();
   /** The assignment of each member, by group and generation. */
   readonly #generations = new Map<string, Map<MemberIncarnation, ReadonlySet<string>>>();
   /**
@@ -51,6 +54,7 @@ export class GroupHistory {
   /**
    * @param options.mayExpire true if empty groups may expire
    * @param options.isCoordinator returns true if the host is currently the group's coordinator, according to the newest metadata
+   * @param options.watchCoordinator returns a function that tells whether the group's present coordinator was overruled since
    */
   constructor(options: {
     clock: HistoryClock;
@@ -58,9 +62,11 @@ export class GroupHistory {
     note: (what: string) => void;
     mayExpire?: boolean;
     isCoordinator?: (group: string, host: string) => boolean;
+    watchCoordinator?: (group: string) => () => boolean;
   }) {
     this.#mayExpire = options.mayExpire ?? false;
     this.#isCoordinator = options.isCoordinator ?? (() => true);
+    this.#watchCoordinator = options.watchCoordinator ?? (() => () => false);
     this.#clock = options.clock;
     this.#nowMs = options.nowMs;
     this.#note = options.note;
@@ -98,6 +104,20 @@ export class GroupHistory {
         `static member ${member.name} (${member.instanceId}) of ${member.group} gets a successful response, although another member has replaced it`,
       );
     if (sentMs > member.lastResponseMs) member.lastResponseMs = sentMs;
+    const responses = [...(this.#responses.get(member) ?? []), { sentMs, isOverruled: this.#watchCoordinator(member.group) }];
+    this.#responses.set(
+      member,
+      responses.filter((response) => this.#nowMs() - response.sentMs < member.sessionTimeoutMs),
+    );
+  }
+
+  /**
+   * True if no coordinator may have ended the member's session. The responses of an overruled coordinator do not count: they left no record,
+   * and an earlier coordinator may have removed the member before.
+   */
+  #hasSession(member: MemberIncarnation): boolean {
+    const responses = this.#responses.get(member) ?? [];
+    return responses.some(({ sentMs, isOverruled }) => this.#nowMs() - sentMs < member.sessionTimeoutMs && !isOverruled());
   }
 
   /**
@@ -202,13 +222,13 @@ export class GroupHistory {
    * group's committed offset for the partition must not expire (G7).
    */
   isActiveOwner(member: MemberIncarnation, partitionKey: string, since: number): boolean {
-    return member.owned.get(partitionKey) === since && this.#nowMs() - member.lastResponseMs < member.sessionTimeoutMs;
+    return member.owned.get(partitionKey) === since && this.#hasSession(member);
   }
 
   /** Checks an UNKNOWN_MEMBER_ID response: only members that left, were replaced or expired may receive it (G5). */
   checkUnknownMember(member: MemberIncarnation): void {
     this.#note(`${member.name} of ${member.group} is unknown to the coordinator`);
-    if (member.replacedAt === undefined && !member.hasLeft && this.#nowMs() - member.lastResponseMs < member.sessionTimeoutMs)
+    if (member.replacedAt === undefined && !member.hasLeft && this.#hasSession(member))
       throw new Violation(
         'G5',
         `${member.name} is unknown in ${member.group} ${Math.round(this.#nowMs() - member.lastResponseMs)} ms after its last successful request`,
@@ -279,7 +299,7 @@ export class GroupHistory {
     const nowMs = this.#nowMs();
     for (const other of owners) {
       const isStatic = other.instanceId !== null && other.instanceId === member.instanceId;
-      if (other !== member && !isStatic && nowMs - other.lastResponseMs < other.sessionTimeoutMs)
+      if (other !== member && !isStatic && this.#hasSession(other))
         throw new Violation(
           'G1',
           `${member.name} is assigned ${partitionKey} in ${member.group}, but ${other.name} owns it and was active ${Math.round(nowMs - other.lastResponseMs)} ms ago`,

@@ -1,6 +1,6 @@
 import { GroupHistory } from '../checkers/group-history.ts';
 import { HistoryClock } from '../checkers/history-clock.ts';
-import { isCoordinator } from '../checkers/is-coordinator.ts';
+import { isCoordinator, watchCoordinator } from '../checkers/is-coordinator.ts';
 import { OffsetHistory } from '../checkers/offset-history.ts';
 import { RecordHistory } from '../checkers/record-history.ts';
 import { partitionKeyOf } from '../checkers/transaction-history.ts';
@@ -46,6 +46,7 @@ export class GroupsWorkload implements RunningWorkload {
       nowMs: () => context.cluster.world.nowMs,
       note: (what) => context.timeline.note(what),
       isCoordinator: (group, host) => isCoordinator(context.cluster, group, host),
+      watchCoordinator: (group) => watchCoordinator(context.cluster, group),
       mayExpire,
     });
     this.#verifier = context.client('verifier', { staysToTheEnd: true });

@@ -1,6 +1,6 @@
 import { checkExactlyOnceCopies } from '../checkers/exactly-once-copies.ts';
 import { GroupHistory } from '../checkers/group-history.ts';
-import { isCoordinator } from '../checkers/is-coordinator.ts';
+import { isCoordinator, watchCoordinator } from '../checkers/is-coordinator.ts';
 import { findOpenTransaction } from '../checkers/open-transactions.ts';
 import type { OffsetAndValue } from '../checkers/record-history.ts';
 import { TransactionHistory } from '../checkers/transaction-history.ts';
@@ -48,6 +48,7 @@ export class TransactionsWorkload implements RunningWorkload {
       nowMs: () => context.cluster.world.nowMs,
       note: (what) => context.timeline.note(what),
       isCoordinator: (group, host) => isCoordinator(context.cluster, group, host),
+      watchCoordinator: (group) => watchCoordinator(context.cluster, group),
     });
     this.#verifier = context.client('verifier', { staysToTheEnd: true });
   }
