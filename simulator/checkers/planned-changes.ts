@@ -12,7 +12,7 @@ interface LeaderEpoch {
   readonly leader: NonNullable<Partition['leader']>;
   /** The end of the records that this replica has acknowledged in the epochs right before this one. */
   readonly acknowledgedBefore: bigint;
-  /** Whether the controller has logged that this leader is dead or silent, or that it has given up its wait. */
+  /** Whether this leader's broker has restarted, or the controller has logged that it is dead or silent, or has given up its wait. */
   mayLose?: boolean;
   /** The next leader had the records below this offset at its election. */
   handedOverAt?: bigint;
@@ -35,6 +35,7 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
   }
 
   brokerOpened(_name: string, broker: Broker): void {
+    this.#allowLoss(broker.raft.nodeId);
     const led = new Map<Partition, LeaderEpoch>();
     this.#led.set(broker.raft.nodeId, led);
     broker.replicaManager.onLeadershipChange((replica, leaderEpoch) => {
@@ -51,7 +52,11 @@ export class PlannedChangeChecker implements ImageChecker, ClusterObserver {
 
   warningLogged(fields: { brokers?: number[]; brokerId?: number }, message: string): void {
     const ids = message === 'fencing brokers' ? fields.brokers! : /gives up .* they may be lost/.test(message) ? [fields.brokerId!] : [];
-    for (const id of ids) for (const epoch of this.#led.get(id)?.values() ?? []) epoch.mayLose = true;
+    for (const id of ids) this.#allowLoss(id);
+  }
+
+  #allowLoss(brokerId: number): void {
+    for (const epoch of this.#led.get(brokerId)?.values() ?? []) epoch.mayLose = true;
   }
 
   /** A restored cluster repeats leader epochs. */
