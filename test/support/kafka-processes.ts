@@ -31,8 +31,8 @@ export interface KafkaProcessOptions {
   readonly startMs?: number;
   /** Additional lines for each broker's server.properties. */
   readonly properties?: Readonly<Record<string, string | number>>;
-  /** Additional environment variables for each broker. */
-  readonly env?: Readonly<Record<string, string>>;
+  /** Returns additional environment variables for a broker id. */
+  readonly env?: (id: number) => Readonly<Record<string, string>>;
   /** Additional arguments for `kafka-storage format`. */
   readonly formatArgs?: readonly string[];
   /**
@@ -147,7 +147,8 @@ export class KafkaProcesses {
     const heap = this.#options.heap ?? '1g';
     const jvm = [`-Xms${heap}`, `-Xmx${heap}`, '-Dorg.slf4j.simpleLogger.defaultLogLevel=info', `-Djdk.net.hosts.file=${this.#hosts(id)}`];
     const command = [...(this.#options.machine?.(id).wrapper ?? []), 'java', ...jvm, '-cp', classpath, 'kafka.Kafka', this.#file(id)];
-    node.child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'ignore', log], env: { ...process.env, ...this.#options.env } });
+    const env = { ...process.env, ...this.#options.env?.(id) };
+    node.child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'ignore', log], env });
     closeSync(log);
   }
 

@@ -6,8 +6,9 @@ import { parseArgs } from 'node:util';
 import { goProgram, javaProgram, type Program } from '../../compatibility/clients/programs.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
 import { KafkaProcesses } from '../../support/kafka-processes.ts';
+import { SlowDisks } from '../../support/slow-disks.ts';
+import { startBusyProcess } from './busy-process.ts';
 import { runCampaign } from './campaign.ts';
-import { buildSlowDisk, startBusyProcess } from './machine.ts';
 import { type Brokers, waitTimeoutMs } from './operator.ts';
 
 const usage = `usage: npm run campaign small-servers -- [--kafka] [--partitions 1000] [--sync-ms 40] [--busy N]
@@ -39,8 +40,9 @@ if (java === undefined || sarama === undefined) {
 }
 
 async function prepareBrokers(directory: string): Promise<Brokers> {
-  const env = await buildSlowDisk(directory, syncMs);
-  if (!values.kafka) return BrokerProcesses.prepare(3, { directory, logsToFiles: true, launch: () => ({ nodeArgs: [], env }) });
+  const disks = await SlowDisks.build(directory, syncMs);
+  const env = (id: number) => disks.attach(id);
+  if (!values.kafka) return BrokerProcesses.prepare(3, { directory, logsToFiles: true, launch: (id) => ({ nodeArgs: [], env: env(id) }) });
   const kafka = await KafkaProcesses.prepare(3, { directory, env });
   await kafka.format();
   return kafka;

@@ -1,17 +1,39 @@
-// Loaded with LD_PRELOAD. Delays each call that makes data durable by SYNC_MS milliseconds, a macro that the compiler gets.
+// Loaded with LD_PRELOAD. Delays each call that makes data durable. The file $SYNC_DELAY_FILE contains the delay in milliseconds.
 // Calls of different threads wait at the same time, as on a network disk.
 #define _GNU_SOURCE
 #include <dlfcn.h>
-#include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
+static const long long poll_us = 20000;
+
+static long long now_us(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000000LL + now.tv_nsec / 1000;
+}
+
+// Abort without a delay, because a test would otherwise pass on a fast disk.
+static long long read_delay_us(void) {
+  long long delay_ms;
+  FILE *file = fopen(getenv("SYNC_DELAY_FILE"), "re");
+  if (file == NULL || fscanf(file, "%lld", &delay_ms) != 1) {
+    perror("cannot read $SYNC_DELAY_FILE");
+    abort();
+  }
+  fclose(file);
+  return delay_ms * 1000;
+}
+
+// Read the delay again and again, so that a change also applies to the calls that are already waiting.
 static void wait_for_disk(void) {
-  struct timespec remaining = {SYNC_MS / 1000, SYNC_MS % 1000 * 1000000L};
-  while (nanosleep(&remaining, &remaining) != 0 && errno == EINTR) {}
+  long long start_us = now_us(), remaining_us;
+  while ((remaining_us = start_us + read_delay_us() - now_us()) > 0) usleep(remaining_us < poll_us ? remaining_us : poll_us);
 }
 
 // O_SYNC includes the bit of O_DSYNC.
