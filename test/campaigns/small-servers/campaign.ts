@@ -1,25 +1,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import type { Program } from '../../compatibility/clients/programs.ts';
 import { History, runCheckers } from '../../support/history/index.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import { readLogs } from '../../support/load/final-reading.ts';
+import { SteadyWriter } from '../../support/load/steady-writer.ts';
+import { type Brokers, describePartitions, Operator } from '../../support/operator.ts';
+import type { CampaignContext } from '../../support/slow-disk-campaign.ts';
 import { formatTable } from '../chaos/table.ts';
-import { type Brokers, describePartitions, Operator } from './operator.ts';
-import { Writer } from './writer.ts';
 
 /** The start of the warning that Partition logs. */
 const stepDownWarning = 'stepping down as the leader';
 
-interface CampaignOptions {
-  readonly brokers: Brokers;
+interface CampaignOptions extends CampaignContext {
   readonly partitions: number;
-  readonly java: Program;
-  readonly sarama: Program;
   /** True to give up a long wait if the cluster is harmed. The verdict is then known, and the cluster may never recover. */
   readonly stopsAtHarm: boolean;
-  readonly signal: AbortSignal;
-  /** Takes the clients, so that the caller can stop them at any time. */
-  readonly cleanup: AsyncDisposableStack;
 }
 
 /** Runs the phases on started brokers, and prints the measurements. @returns the problems @throws if `signal` aborts */
@@ -34,17 +28,10 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
   }
   const wide = { topic: 'wide', partitions, intervalMs: 1000, history: new History() };
   const quiet = { topic: 'quiet', partitions: 1, intervalMs: 100, history: new History() };
-  const quietWriter = cleanup.use(new Writer({ ...quiet, bootstrap, program: java, isIdempotent: true }));
-  const javaWriter = cleanup.use(new Writer({ ...wide, bootstrap, program: java, isIdempotent: true }));
-  const saramaWriter = cleanup.use(new Writer({ ...wide, bootstrap, program: sarama, isIdempotent: false }));
+  const quietWriter = cleanup.use(new SteadyWriter({ ...quiet, bootstrap, program: java, isIdempotent: true }));
+  const javaWriter = cleanup.use(new SteadyWriter({ ...wide, bootstrap, program: java, isIdempotent: true }));
+  const saramaWriter = cleanup.use(new SteadyWriter({ ...wide, bootstrap, program: sarama, isIdempotent: false }));
   const writers = [quietWriter, javaWriter, saramaWriter];
-
-  /** Waits until each partition has acknowledged a new record of each running writer. */
-  const waitForWrites = (since = performance.now()) =>
-    operator.waitFor(() => {
-      const late = writers.find((writer) => writer.isWriting && writer.countPartitionsWithoutWriteSince(since) > 0);
-      return late && `${late.name} has no new acknowledgement from ${late.countPartitionsWithoutWriteSince(since)} partitions`;
-    });
 
   const phases: Record<string, () => Promise<void>> = {
     'create the topic': () => operator.createTopic(wide.topic, partitions),
@@ -66,13 +53,13 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
   try {
     await operator.createTopic(quiet.topic, quiet.partitions);
     quietWriter.start();
-    await waitForWrites();
+    await operator.waitForWrites(writers);
     for (const [name, work] of Object.entries(phases)) {
       stage = name;
       const start = performance.now();
       try {
         await work();
-        await waitForWrites();
+        await operator.waitForWrites(writers);
         await operator.waitUntilInSync();
       } finally {
         const end = performance.now();
@@ -83,12 +70,7 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
     }
 
     stage = 'final reading';
-    // Stop sarama first. Java's last records, with acks=all, then move the high watermarks past all records with acks=1.
-    for (const writer of [saramaWriter, javaWriter, quietWriter]) {
-      await waitForWrites();
-      writer.stop();
-      await operator.waitFor(() => (writer.pendingCount > 0 ? `${writer.name} has ${writer.pendingCount} pending records` : undefined));
-    }
+    await operator.stopWriters([saramaWriter, javaWriter, quietWriter]);
     for (const topic of [wide, quiet]) problems.push(...(await checkRecords(client, topic)));
   } catch (error) {
     signal.throwIfAborted();

@@ -1,11 +1,13 @@
 import type { Program } from '../../compatibility/clients/programs.ts';
-import type { History } from '../../support/history/index.ts';
-import { PipedProducer } from '../../support/load/piped-producer.ts';
+import type { History } from '../history/index.ts';
+import { PipedProducer } from './piped-producer.ts';
 
 const tickMs = 100;
 
-interface WriterOptions {
+interface SteadyWriterOptions {
   readonly program: Program;
+  /** Producer settings as `NAME=VALUE`. Default: none. */
+  readonly settings?: readonly string[];
   readonly bootstrap: string;
   readonly topic: string;
   readonly partitions: number;
@@ -16,11 +18,11 @@ interface WriterOptions {
 }
 
 /** A third-party producer that writes to all partitions of a topic in turn. Its process starts at once, and its records at {@link start}. */
-export class Writer implements Disposable {
+export class SteadyWriter implements Disposable {
   readonly name: string;
   /** The number of failed sends for each error message. */
   readonly failures = new Map<string, number>();
-  readonly #options: WriterOptions;
+  readonly #options: SteadyWriterOptions;
   readonly #producer: PipedProducer;
   /** Each record's send time, and the time of its acknowledgement or error. */
   readonly #records: { readonly sentAt: number; endedAt?: number }[] = [];
@@ -28,11 +30,11 @@ export class Writer implements Disposable {
   readonly #newestAcknowledged: number[];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: WriterOptions) {
-    const { program, bootstrap, topic, partitions } = options;
+  constructor(options: SteadyWriterOptions) {
+    const { program, bootstrap, topic, partitions, settings = [] } = options;
     this.name = `${program.client} on ${topic}`;
     this.#options = options;
-    this.#producer = new PipedProducer(program.command, [...program.before, bootstrap, topic]);
+    this.#producer = new PipedProducer(program.command, [...program.before, bootstrap, topic, ...settings]);
     this.#newestAcknowledged = Array.from({ length: partitions }, () => -1);
   }
 

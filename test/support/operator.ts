@@ -3,11 +3,12 @@ import { KafkaError } from '#protocol';
 import { alterPartitionReassignments } from '#protocol/apis/alter-partition-reassignments.ts';
 import { createTopics } from '#protocol/apis/create-topics.ts';
 import { electLeaders } from '#protocol/apis/elect-leaders.ts';
-import type { BrokerProcesses } from '../../support/broker-processes.ts';
-import type { KafkaClient, PartitionState } from '../../support/kafka-client.ts';
-import type { KafkaProcesses } from '../../support/kafka-processes.ts';
-import { rethrowUnexpected, untilRead } from '../../support/load/retry.ts';
-import { until } from '../../support/until.ts';
+import type { BrokerProcesses } from './broker-processes.ts';
+import type { KafkaClient, PartitionState } from './kafka-client.ts';
+import type { KafkaProcesses } from './kafka-processes.ts';
+import { rethrowUnexpected, untilRead } from './load/retry.ts';
+import type { SteadyWriter } from './load/steady-writer.ts';
+import { until } from './until.ts';
 
 export type Brokers = BrokerProcesses | KafkaProcesses;
 
@@ -118,6 +119,27 @@ export class Operator {
       return obstacle === undefined;
     };
     await until(isDone, { forMs: waitTimeoutMs, details: () => obstacle! });
+  }
+
+  /** Waits until each partition has acknowledged a new record of each running writer. */
+  waitForWrites(writers: readonly SteadyWriter[]): Promise<void> {
+    const since = performance.now();
+    return this.waitFor(() => {
+      const late = writers.find((writer) => writer.isWriting && writer.countPartitionsWithoutWriteSince(since) > 0);
+      return late && `${late.name} has no new acknowledgement from ${late.countPartitionsWithoutWriteSince(since)} partitions`;
+    });
+  }
+
+  /**
+   * Stops the writers in order, and waits for their outcomes. Put a writer with acks=all last. Its last records then move the high
+   * watermarks past all records with acks=1.
+   */
+  async stopWriters(writers: readonly SteadyWriter[]): Promise<void> {
+    for (const writer of writers) {
+      await this.waitForWrites(writers);
+      writer.stop();
+      await this.waitFor(() => (writer.pendingCount > 0 ? `${writer.name} has ${writer.pendingCount} pending records` : undefined));
+    }
   }
 
   #watchLeaders(): void {
