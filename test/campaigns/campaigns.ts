@@ -19,6 +19,10 @@ export const campaigns: NamedPrograms = {
     summary: 'write to 1,000 partitions, move them and restart the brokers, with slow disks and little CPU (needs Linux)',
     command: ['test/campaigns/small-servers/main.ts'],
   },
+  'paused-disks': {
+    summary: 'pause the disks of one, two and all brokers under acks=1, and check every record (needs Linux)',
+    command: ['test/campaigns/paused-disks/main.ts'],
+  },
   crash: {
     summary: 'kill all brokers at once under load, and check every acknowledged record',
     command: ['test/campaigns/crash/kill-all.ts'],
