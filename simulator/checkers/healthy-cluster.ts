@@ -28,6 +28,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
   #servedAtMs: number | undefined;
   #polledAtMs = 0;
   #truncation: string | undefined;
+  #timeout: string | undefined;
 
   constructor(cluster: SimulatedCluster, count: (what: string) => void) {
     this.#cluster = cluster;
@@ -47,7 +48,7 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
     if (this.#state === 'forming') this.#state = 'healthy';
   }
 
-  /** Call this when a disk pauses. Leaders may move from now on, and only the check for warnings of a loss remains. */
+  /** Call this when a disk pauses. Leaders may move from now on, but no running broker may be fenced as silent, or warn of a loss. */
   expectTrouble(): void {
     this.#state = 'troubled';
   }
@@ -76,8 +77,16 @@ export class HealthyClusterChecker implements ImageChecker, ClusterObserver {
     };
   }
 
+  /** Only notes the fence, because the broker would handle an error that is thrown here. */
+  warningLogged({ brokers = [] }: { brokers?: number[] }, message: string): void {
+    if (message !== 'fencing brokers') return;
+    const isRunning = (id: number) => this.#cluster.broker(this.#cluster.hostNameOf(id)!)?.status.state === 'running';
+    for (const id of brokers.filter(isRunning)) this.#timeout ??= `broker ${id} is fenced as silent, although it runs`;
+  }
+
   afterEvent(): void {
     const { nowMs } = this.#cluster.world;
+    if (this.#timeout !== undefined) throw new Violation('L9', this.#timeout);
     if (this.#state !== 'healthy') return;
     if (this.#truncation !== undefined) throw new Violation('L9', this.#truncation);
     if (nowMs - this.#polledAtMs < pollMs) return;

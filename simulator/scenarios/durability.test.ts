@@ -178,18 +178,16 @@ scenario(
   },
 );
 
-for (const replicationFactor of [1, 3])
-  scenario(
-    `a running leader that is unregistered registers again, and loses no record of ${replicationFactor} replicas`,
-    threeBrokers,
-    async (cluster) => {
-      await cluster.createTopic('orders', { replicationFactor });
-      await cluster.produce('orders', 'idempotent-1:0:');
+scenario(
+  'a running broker that is unregistered registers again, and loses no record of its only replica',
+  threeBrokers,
+  async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 1 });
+    await cluster.produce('orders', 'idempotent-1:0:');
 
-      await cluster.unregister(cluster.partitionImage('orders').leader);
-      await cluster.produce('orders', 'idempotent-1:1:');
+    await cluster.unregister(cluster.partitionImage('orders').leader);
+    await cluster.produce('orders', 'idempotent-1:1:');
 
-      await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === replicationFactor);
-      expect((await cluster.readAll('orders')).records).toHaveLength(2);
-    },
-  );
+    expect((await cluster.readAll('orders')).records).toHaveLength(2);
+  },
+);

@@ -209,6 +209,59 @@ scenario(
   },
 );
 
+scenario('P17: followers copy from a leader with a hung disk, although it cannot read of its new epoch', manual, async (cluster) => {
+  await cluster.createTopic('orders');
+  const kept = cluster.partitionImage('orders').replicas.slice(0, 2);
+  const leader = cluster.leaderOf('orders');
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(500);
+  hang(cluster, leader);
+  await cluster.runForMs(300);
+
+  await cluster.startReassignment('orders', kept);
+  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 4000);
+
+  cluster.world.node(leader).disk.clearFailures();
+  await writer.expectNoLoss();
+});
+
+scenario('P17: a leader whose disk is completely full finds the next controller, and is not fenced as silent', manual, async (cluster) => {
+  await cluster.createTopic('orders');
+  const leader = cluster.cluster.controller!;
+  const followers = cluster.names.filter((name) => name !== leader);
+  await cluster.startReassignment(
+    'orders',
+    [leader, ...followers].map((name) => idOf(cluster, name)),
+  );
+  await elect(cluster);
+  const ends = followers.map((follower) => delay(cluster, follower, 8000));
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(1000);
+  for (const end of ends) end();
+
+  cluster.world.node(leader).disk.setFreeBytes(0);
+  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader);
+
+  expect(cluster.timeline.lines.join()).not.toContain('session timeout');
+  cluster.world.node(leader).disk.setFreeBytes(undefined);
+  await writer.expectNoLoss();
+});
+
+scenario('a partition without an up-to-date follower does not delay the other partitions of a hung broker', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  await cluster.createTopic('other', { partitions: 3 });
+  const partition = [0, 1, 2].find((each) => cluster.leaderOf('other', each) === leader)!;
+  const ends = followers.map((follower) => delay(cluster, follower, 9000));
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(500);
+  for (const end of ends) end();
+
+  await pauseDisks(cluster, [leader], 4000);
+
+  expect([cluster.leaderOf('orders'), cluster.leaderOf('other', partition)]).toEqual([leader, expect.toBeOneOf(followers)]);
+  await writer.expectNoLoss();
+});
+
 scenario('a leader whose disk recovers while it waits for its followers stays, and acknowledges again', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
   const ends = followers.map((follower) => delay(cluster, follower, 20_000));
@@ -245,20 +298,26 @@ scenario('a leader with a hung disk gives up after 30 s, and later names the rec
   expect(findLosses(cluster)).toMatchObject([{ text: expect.stringMatching(/orders-0 \(offsets 1 to \d+ were acknowledged/) }]);
 });
 
-scenario('a stop gives up after 5 s if no follower catches up, and logs the loss', manual, async (cluster) => {
-  const [leader, ...followers] = await setUp(cluster);
-  for (const follower of followers) delay(cluster, follower, 20_000);
-  const writer = new Writer(cluster, { intervalMs: 100 });
-  await cluster.runForMs(500);
-  writer.stop();
-  const start = cluster.world.nowMs;
+scenario(
+  'a stop gives up after 5 s if no follower catches up, and the broker reports the loss when it is back',
+  manual,
+  async (cluster) => {
+    const [leader, ...followers] = await setUp(cluster);
+    for (const follower of followers) delay(cluster, follower, 20_000);
+    const writer = new Writer(cluster, { intervalMs: 100 });
+    await cluster.runForMs(500);
+    writer.stop();
+    const start = cluster.world.nowMs;
 
-  await cluster.waitFor(cluster.cluster.stop(leader));
+    await cluster.waitFor(cluster.cluster.stop(leader));
 
-  expect(cluster.world.nowMs - start).toBeGreaterThan(5000);
-  expect(cluster.world.nowMs - start).toBeLessThan(8000);
-  expect(cluster.timeline.lines.join()).toContain('gives up orders-0');
-});
+    expect(cluster.world.nowMs - start).toBeGreaterThan(5000);
+    expect(cluster.world.nowMs - start).toBeLessThan(8000);
+    expect(cluster.timeline.lines.join()).toContain('gives up orders-0');
+    cluster.start(leader);
+    await cluster.waitUntil(() => findLosses(cluster).length > 0);
+  },
+);
 
 scenario('P17: a stopping leader waits for a follower that has left the ISR, but can still be elected', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);

@@ -60,9 +60,10 @@ test('twenty kills under acks=all leave no warning of a loss', { timeout: 600_00
 test('a real loss is reported with its partition and offsets, until the operator runs the command in the advice', async () => {
   await using brokers = await BrokerProcesses.start(3);
   using client = new KafkaClient(brokers.bootstrap);
-  await client.createTopic('orders', 1);
+  // The pattern of a shell would miss the directories of this topic.
+  await client.createTopic('.orders', 1);
 
-  const id = await loseRecords(brokers, 'orders');
+  const id = await loseRecords(brokers, '.orders');
 
   const poll = () => expect.poll(() => findWarnings(brokers, id), { timeout: hangTimeoutMs });
   const text = expect.stringMatching(/orders-0 \(offsets \d+ to 20 were acknowledged/);

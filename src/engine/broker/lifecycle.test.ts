@@ -33,6 +33,7 @@ class LifecycleTest {
     isCaughtUp: true,
     isFenced: beat.currentMetadataOffset < 10n,
     shouldShutDown: beat.wantShutDown,
+    metadataOffset: 10n,
   });
   readonly lifecycle: BrokerLifecycle;
 
@@ -321,7 +322,7 @@ describe('Heartbeats of an unfenced broker', () => {
     expect([world.beats.at(-1)!.wantFence, world.hasReleased]).toEqual([true, true]);
   });
 
-  test('leaders acknowledge uncommitted records again only when a later heartbeat has withdrawn the request to be fenced (P17)', async () => {
+  test('leaders acknowledge uncommitted records again only when the request to be fenced is withdrawn, and its effects are applied (P17)', async () => {
     const world = await LifecycleTest.running();
     const answer = world.beat;
     world.disk.wantsFence = true;
@@ -332,7 +333,11 @@ describe('Heartbeats of an unfenced broker', () => {
     await world.pass(10 * heartbeatIntervalMs);
     expect(world.hasReleased).toBe(true);
 
-    world.beat = answer;
+    world.beat = (beat) => ({ ...answer(beat), metadataOffset: 12n });
+    await world.pass(2 * heartbeatIntervalMs);
+    expect(world.hasReleased).toBe(true);
+
+    world.applied = 12n;
     await world.pass(2 * heartbeatIntervalMs);
     expect(world.hasReleased).toBe(false);
   });

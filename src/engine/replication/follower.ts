@@ -244,12 +244,12 @@ export class Follower {
   }
 
   /**
-   * Quarantines the log from `from` on. That counts as a loss only on evidence: a record was committed, or this process has acknowledged it.
+   * Quarantines the log from `from` on. That counts as a loss only on evidence: a record was committed, or this broker knows that it has acknowledged it.
    * @param divergesAt the first offset that the leader lacks
    */
   #quarantine(from: bigint, divergesAt: bigint): Promise<void> {
     const { logEndOffset: to, highWatermark } = this.#log;
-    const knownEnd = maxOffset(highWatermark, this.#gate.acknowledgedOffset);
+    const knownEnd = maxOffset(highWatermark, minOffset(this.#gate.acknowledgedOffset, to));
     const isLoss = divergesAt < knownEnd;
     const how = knownEnd === highWatermark ? 'were committed' : 'were acknowledged, the last ones with acks=1';
     const reason = isLoss

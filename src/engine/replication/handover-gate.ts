@@ -25,7 +25,7 @@ export class HandoverGate {
     this.#inheritedOffset = logEndOffset;
   }
 
-  /** End of the records that this process has acknowledged with acks=1, and that no other leader has confirmed since. */
+  /** End of the records that this broker has acknowledged with acks=1, and that no other leader has confirmed since. A crash resets it. */
   get acknowledgedOffset(): bigint {
     return this.#acknowledgedOffset;
   }

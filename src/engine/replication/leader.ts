@@ -263,7 +263,7 @@ export class Leader {
     return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
   }
 
-  /** Whether this process has acknowledged records with acks=1 that no follower has. False for a partition without followers. */
+  /** Whether this broker has acknowledged records with acks=1 that no follower has. False for a partition without followers. */
   hasOnlyCopy(log: LogOffsets): boolean {
     return this.#followers.length > 0 && this.#gate.release(this.#followers, log, this.#gate.acknowledgedOffset).length === 0;
   }

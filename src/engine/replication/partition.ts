@@ -73,7 +73,9 @@ export interface PartitionDependencies extends LeaderContext {
   readonly tiering?: TieringDependencies | undefined;
   /** Returns the reason why this broker rejects writes to a partition that it leads. Returns undefined if the broker accepts writes. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
-  /** Whether `brokerEpoch` is the epoch of the current broker registration in the metadata. */
+  /** Whether the disk accepts no writes at all, so that this broker cannot read new metadata. */
+  hasStaleMetadata?(): boolean;
+  /** Whether `brokerEpoch` is the epoch of the current broker registration, or may be that of one which this broker cannot read. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
   proposeIsr(partition: Partition, proposal: IsrProposal): void;
@@ -119,6 +121,7 @@ export class Partition implements FlushListener {
     this.topic = options.topic;
     this.#trust = new LogTrust(options.log.logEndOffset > options.log.logStartOffset);
     this.#gate = new HandoverGate(options.log.logEndOffset);
+    this.#gate.noteAcknowledgement(options.log.takeAcknowledgedOffset());
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -165,7 +168,13 @@ export class Partition implements FlushListener {
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
-    return leader !== undefined && leader.followers.length > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
+    if (leader === undefined || leader.followers.length === 0) return false;
+    return this.#isLeavingBlindly || (!this.#host.hasBrokerSession() && !leader.canCommit(this.#now()));
+  }
+
+  /** Whether this broker has asked the controller to move its partitions, and cannot read which of them have moved. */
+  get #isLeavingBlindly(): boolean {
+    return this.#host.hasReleasedAll?.() === true && this.#host.hasStaleMetadata?.() === true;
   }
 
   /**
@@ -173,6 +182,7 @@ export class Partition implements FlushListener {
    * rejects all writes. If the other replicas are dead, writes with acks=1 continue, as in Apache Kafka.
    */
   get mayBeReplaced(): boolean {
+    if (this.#isLeavingBlindly) return this.hasLostLease;
     if (this.#leader === undefined || this.#host.hasBrokerSession()) return false;
     // Check all followers, and before the lease is lost, because each check runs in the background.
     const running = this.#leader.followers.filter(({ brokerId }) => !this.#host.isKnownToBeDead(brokerId));
@@ -351,6 +361,15 @@ export class Partition implements FlushListener {
   }
 
   /**
+   * Returns the leader epoch with which to check a follower's fetch. A leader with stale metadata also serves a later epoch, so that
+   * followers can still copy its records (P17). The follower has read that this broker leads that epoch too, and has no newer records.
+   */
+  epochOfFollower({ currentLeaderEpoch, lastFetchedEpoch }: Pick<FollowerFetch, 'currentLeaderEpoch' | 'lastFetchedEpoch'>): number {
+    const epoch = this.#leader?.epoch ?? currentLeaderEpoch;
+    return currentLeaderEpoch > epoch && lastFetchedEpoch <= epoch && this.#host.hasStaleMetadata?.() ? epoch : currentLeaderEpoch;
+  }
+
+  /**
    * Checks that this broker is the leader or a follower, in the leader epoch that the client expects. Consumers can also read from
    * followers (KIP-392).
    * @throws KafkaError NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH
@@ -507,7 +526,7 @@ export class Partition implements FlushListener {
    * if its broker epoch is not the one in the metadata
    */
   handleFollowerFetch(fetch: FollowerFetch): void {
-    this.checkLeader(fetch.currentLeaderEpoch);
+    this.checkLeader(this.epochOfFollower(fetch));
     const leader = this.#leader!;
     this.#assertHasReplica(fetch.replicaId);
     if (fetch.brokerEpoch !== -1n && !this.#host.isRegisteredEpoch(fetch.replicaId, fetch.brokerEpoch))
@@ -652,6 +671,12 @@ export class Partition implements FlushListener {
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
     this.#shrinkIsr();
     this.advanceHandover();
+  }
+
+  /** Call this at a clean stop, so that the next run can still report the loss of records that this one has acknowledged. */
+  saveAcknowledgements(): void {
+    const { acknowledgedOffset } = this.#gate;
+    if (acknowledgedOffset > this.highWatermark) this.log.saveAcknowledgedOffset(acknowledgedOffset);
   }
 
   /**

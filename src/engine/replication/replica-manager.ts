@@ -312,7 +312,7 @@ export class ReplicaManager {
     });
   }
 
-  /** Call this when the controller has answered a later heartbeat, so that no earlier one can take effect any more. */
+  /** Call this when no earlier heartbeat can take effect any more, and this broker has applied the effects that they had. */
   withdrawRelease(): void {
     this.#hasReleasedAll = false;
   }
@@ -355,7 +355,10 @@ export class ReplicaManager {
     this.#assignments.close();
     await this.#changes.idle();
     const shuttingDown = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'this broker is shutting down');
-    await this.#forEach(this.partitions.all(), (partition) => partition.close(shuttingDown));
+    await this.#forEach(this.partitions.all(), (partition) => {
+      partition.close(shuttingDown);
+      partition.saveAcknowledgements();
+    });
   }
 
   /** Runs `work` after all earlier changes to the logs. */
@@ -487,6 +490,7 @@ export class ReplicaManager {
     const traffic = new TopicTraffic();
     this.partitions.traffic.set(topic, traffic);
     const { nodeId, brokerEpoch, replicaLagTimeMaxMs, maxSilenceMs, hasBrokerSession, clock, logger, allowsUncleanLeaders } = this.#options;
+    const hasStaleMetadata = () => this.#options.logDirectory.monitor.rejectsAllWrites;
     return {
       nodeId,
       brokerEpoch,
@@ -505,7 +509,11 @@ export class ReplicaManager {
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
       slowReplicaRole: (brokerId, partition, isr) => this.#slowReplicaRole(brokerId, topic, partition, isr.length),
-      isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
+      hasStaleMetadata,
+      isRegisteredEpoch: (brokerId, epoch) => {
+        const registered = this.#image?.brokers.get(brokerId)?.epoch;
+        return registered !== undefined && (epoch === registered || (epoch > registered && hasStaleMetadata()));
+      },
       minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),
       allowsUncleanLeaders: () => this.#image !== undefined && allowsUncleanLeaders(topic, this.#image),
       proposeIsr: (partition, proposal) => this.#isrChanges.propose(partition, proposal),

@@ -92,6 +92,8 @@ export const brokerHeartbeatRequestExtensions = {
 export const brokerHeartbeatResponseExtensions = {
   /** Ids of the brokers that have listed the receiver in `unreachableLeaders`. A leader needs this evidence to step down. */
   cutOffFollowers: array(int32(), { versions: '0+', tag: 10_000 }),
+  /** Offset of the last metadata record before this heartbeat. It covers all effects of the broker's earlier heartbeats. */
+  metadataOffset: int64({ versions: '0+', tag: 10_001, default: -1n }),
 };
 
 /** Fields of a partition in an AlterPartition request. */

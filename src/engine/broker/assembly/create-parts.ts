@@ -171,7 +171,7 @@ export function createReplicas(options: BrokerOptions, opened: OpenedParts, meta
     isCurrentIncarnation: (applied) => later.membership().isRegisteredIn(applied),
     onFatalError: onFatal,
   });
-  const dependencies = { channel, controller, replicaManager, image };
+  const dependencies = { controller, replicaManager, image };
   return { replicaManager, membership: new Membership({ platform, config, parts: opened, isStartReported, onFatal, ...dependencies }) };
 }
 

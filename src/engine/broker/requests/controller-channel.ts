@@ -6,6 +6,8 @@ import type { Peer, PeerClient } from '#transport';
 export interface ControllerFinder {
   /** Undefined if the controller is unknown. */
   controller(): Peer | undefined;
+  /** Called when an attempt has not reached the active controller. */
+  missed?(): void;
 }
 
 /**
@@ -56,9 +58,13 @@ export class ControllerChannel {
           });
           if (options.refusal?.(response) !== 'NOT_CONTROLLER') return response;
         } catch (error) {
-          if (!(error instanceof NetworkError) || error.code !== 'ECONNREFUSED') throw error; // the request may have taken effect
+          if (!(error instanceof NetworkError) || error.code !== 'ECONNREFUSED') {
+            this.#finder.missed?.();
+            throw error; // the request may have taken effect
+          }
         }
       }
+      this.#finder.missed?.();
       const delayMs = backoff.nextDelayMs();
       if (this.#clock.monotonic() + delayMs >= findDeadline) {
         throw new KafkaError('NOT_CONTROLLER', 'no active controller is reachable: a majority of the brokers must be up and connected');

@@ -44,13 +44,14 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     isCaughtUp,
     isFenced,
     shouldShutDown,
+    metadataOffset: state.image.offset,
     cutOffFollowers: state.sessions.followersCutOffFrom(broker.id, now),
   });
   if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, request, respond, now);
   if (wantFence && broker.fenced)
     return { records: yield* slowDiskRecords(state, mark.broker, mark.hasSlowDisk), response: respond({ isFenced: true }) };
   const departure = wantFence ? yield* depart(state, broker, request, now) : undefined;
-  if (departure !== undefined) return { ...departure.decision, response: respond({ isFenced: true }) };
+  if (departure !== undefined) return { ...departure.decision, response: respond(departure) };
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
     if (waitsForStartingBrokers(state, now)) return { records: [], response: respond({ isFenced: true }) };
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };

@@ -10,11 +10,11 @@ import type { Steps } from '#util';
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../image/image.ts';
 import { applyToView, brokerRegistrationChange, fencingRecords } from './fencing.ts';
 import { canLead, changePartition, type MetadataView } from './partition-change.ts';
-import { transferLeaderships } from './partition-records.ts';
+import { changePartitions, transferLeaderships } from './partition-records.ts';
 import { type ControllerState, canWriteTo, type Decision } from './state.ts';
 
 /**
- * How long a broker whose disk accepts no writes keeps its partitions while one of them has no up-to-date successor. Apache Kafka tolerates
+ * How long a broker whose disk accepts no writes keeps a partition that has no up-to-date successor. Apache Kafka tolerates
  * a stalled follower for the same time (replica.lag.time.max.ms). A stopping broker has already waited before it asks.
  */
 export const maxDepartureWaitMs = 30_000;
@@ -33,7 +33,8 @@ interface Departure {
 /**
  * Moves the partitions of an unfenced broker to up-to-date followers, and fences the broker. A controlled shutdown takes two heartbeats:
  * the first moves the partitions, and the second fences the broker.
- * @returns undefined while the broker must keep its partitions, so that followers can copy from it
+ * A broker that asks to be fenced keeps the partitions without an up-to-date successor, so that followers can copy from it.
+ * @returns undefined while only such partitions are left
  */
 export function* depart(
   state: ControllerState,
@@ -44,13 +45,16 @@ export function* depart(
   const { safe = [], unsafe = [] } = Object.groupBy(findEndangeredPartitions(state.image, request), (each) =>
     hasSuccessor(state.image, each) ? 'safe' : 'unsafe',
   );
-  if (unsafe.length > 0 && !request.wantShutDown && now - state.sessions.leavingSince(broker.id)! < maxDepartureWaitMs) return undefined;
   const exclusions: MetadataRecord[] = [];
   for (const { topic, partition, upToDateFollowers } of safe) {
     exclusions.push(changePartition(state, topic, partition, { upToDateFollowers })!);
     yield;
   }
   const view = exclusions.length === 0 ? state : applyToView(state, exclusions);
+  if (unsafe.length > 0 && !request.wantShutDown && now - state.sessions.leavingSince(broker.id)! < maxDepartureWaitMs) {
+    const records = [...exclusions, ...(yield* leaveOtherPartitions(view, broker.id, unsafe))];
+    return records.length === 0 ? undefined : { decision: { records }, isFenced: false };
+  }
   const transfers = request.wantShutDown ? yield* leadershipTransferRecords(view, broker) : [];
   const isFenced = transfers.length === 0;
   const changes = isFenced ? yield* fencingRecords(view, [broker], request.wantShutDown ? { inControlledShutdown: 1 } : {}) : transfers;
@@ -58,6 +62,18 @@ export function* depart(
   const message = `broker ${broker.id} gives up ${listFirst(names, 3)}, although no usable follower has its last records with acks=1: they may be lost`;
   const warnings = names.length === 0 ? [] : [{ fields: { brokerId: broker.id, partitions: names.length }, message }];
   return { decision: { records: [...exclusions, ...changes], warnings }, isFenced };
+}
+
+/** Removes the broker from each ISR in which another member accepts records, except in the partitions that it keeps. */
+function leaveOtherPartitions(view: MetadataView, brokerId: number, kept: readonly ReleasedPartition[]): Steps<MetadataRecord[]> {
+  const keptKeys = new Set(kept.map(({ topic, partition }) => `${topic.id}/${partition.partition}`));
+  return changePartitions(view, ({ partition, leader, isr, replicas }, topic) => {
+    const others = isr.filter((id) => id !== brokerId);
+    if (others.length === isr.length || keptKeys.has(`${topic.id}/${partition}`)) return undefined;
+    if (!others.some((id) => canWriteTo(topic.name, view.image.brokers.get(id)))) return undefined;
+    // The lagging followers have left the ISR and the ELR already.
+    return { isr: others, upToDateFollowers: leader === brokerId ? replicas : undefined };
+  });
 }
 
 /** The replicas, other than the leader, that an election can choose without an operator's consent. */

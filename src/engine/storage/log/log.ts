@@ -148,6 +148,10 @@ export interface ReplicaLog extends Log {
    * @param evidence whether some of the records are known to be committed or acknowledged. If not, the copy is only a precaution
    */
   quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string, evidence: { isLoss: boolean }): Promise<void>;
+  /** Leaves a note for the next run: the records below `offset` were acknowledged. Ignores disk errors, because the note is only a hint. */
+  saveAcknowledgedOffset(offset: bigint): void;
+  /** Reads and removes the note of {@link saveAcknowledgedOffset}. Returns 0 if there is none. */
+  takeAcknowledgedOffset(): bigint;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }

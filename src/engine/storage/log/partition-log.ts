@@ -3,6 +3,7 @@ import { background } from '#platform';
 import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
+import { takeAcknowledgedOffset, writeAcknowledgedOffset } from '../format/acknowledged-offset.ts';
 import { type EpochEntry, epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { writeEpochStamp } from '../format/epoch-stamp.ts';
@@ -408,6 +409,15 @@ export class PartitionLog implements ReplicaLog {
       throw error instanceof KafkaError ? error : health.handleDiskError(error, this.directory);
     });
     if (item === undefined) throw new NoSpaceError(this.directory);
+  }
+
+  saveAcknowledgedOffset(offset: bigint): void {
+    writeAcknowledgedOffset(this.#host.disk, this.directory, offset);
+  }
+
+  takeAcknowledgedOffset(): bigint {
+    // Spare most logs the disk access. A log without uncommitted records has no note, or one that no longer matters.
+    return this.logEndOffset > this.highWatermark ? takeAcknowledgedOffset(this.#host.disk, this.directory) : 0n;
   }
 
   onRecordsRemoved(callback: () => void): void {

@@ -211,7 +211,7 @@ export class Quarantine {
 
 /** Tells an operator how to end the warning about {@link Quarantine.losses}. The step keeps the records. */
 export function adviseOnLoss(dataDirectory: string): string {
-  const command = `rm ${quoteForShell(dataDirectory)}/*-stray/${ownFiles.quarantineLoss}`;
+  const command = `find ${quoteForShell(dataDirectory)} -path '*-stray/${ownFiles.quarantineLoss}' -delete`;
   return `The -stray directories have what is left of the records. To end this warning, run this in the broker's working directory: \`${command}\``;
 }
 

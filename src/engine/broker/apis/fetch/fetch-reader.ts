@@ -59,7 +59,12 @@ export abstract class FetchReader {
   }
 
   /** @throws KafkaError if the caller may not read the topic, or if this broker has no such replica in the requested leader epoch */
-  protected findPartition({ topic, topicId, partition, currentLeaderEpoch }: RequestedPartition, which: 'leader' | 'readable'): Partition {
+  protected findPartition(
+    requested: RequestedPartition,
+    which: 'leader' | 'readable',
+    currentLeaderEpoch = requested.currentLeaderEpoch,
+  ): Partition {
+    const { topic, topicId, partition } = requested;
     const { apiVersion, caller } = this.context;
     const { name, id } = resolveTopic('read', { name: topic, topicId, byId: apiVersion >= 13 }, caller, this.dependencies.image());
     return this.dependencies.partitions[which](name, partition, currentLeaderEpoch, id);

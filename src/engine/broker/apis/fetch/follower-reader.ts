@@ -44,7 +44,7 @@ export class FollowerReader extends FetchReader {
       // While this loop was paused, the follower's next fetch may have removed the partition from the fetch session.
       if (!targets.has(target)) continue;
       try {
-        this.findPartition(target.requested, 'leader').handleFollowerFetch(this.#fetchOf(target.requested));
+        this.#findLeader(target.requested).handleFollowerFetch(this.#fetchOf(target.requested));
       } catch (error) {
         asKafkaError(error);
       }
@@ -57,7 +57,7 @@ export class FollowerReader extends FetchReader {
     const { requested } = target;
     let partition: Partition | undefined;
     return orElse(
-      () => this.#read(target, (partition = this.findPartition(requested, 'leader')), limits),
+      () => this.#read(target, (partition = this.#findLeader(requested)), limits),
       (error) => this.#resultOf(requested, partition, this.errorResponse(requested, error, partition)),
     );
   }
@@ -72,6 +72,13 @@ export class FollowerReader extends FetchReader {
       traffic.replicationBytesOut += bytes;
       replicationThrottle.count({ topic, index: requested.partition }, bytes);
     }
+  }
+
+  /** @throws KafkaError as {@link findPartition} */
+  #findLeader(requested: RequestedPartition): Partition {
+    const partition = this.findPartition(requested, 'leader', -1);
+    partition.checkLeader(partition.epochOfFollower(requested));
+    return partition;
   }
 
   #fetchOf(requested: RequestedPartition): FollowerFetch {
@@ -119,7 +126,7 @@ export class FollowerReader extends FetchReader {
 
     return andThen(partition.read(this.readOptionsOf(requested.fetchOffset, 'all', limits)), (read) => {
       // The leader may have changed while the read waited for the disk.
-      partition.checkLeader(requested.currentLeaderEpoch);
+      partition.checkLeader(partition.epochOfFollower(requested));
       const found = responseWithRecords(requested, read);
       if (read.download !== undefined) return this.#resultOf(requested, partition, found);
       const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);

@@ -85,6 +85,8 @@ export class BrokerLifecycle {
   #heartbeats = 0n;
   /** Whether the disk already accepted no writes at the last heartbeat that the controller has answered. */
   #hasReportedDisk = false;
+  /** The controller's metadata offset when it answered the first heartbeat that no longer asked to leave. */
+  #withdrawnAt: bigint | undefined;
   #inFlight = false;
   #reportAgain = false;
   #failures = 0;
@@ -277,6 +279,7 @@ export class BrokerLifecycle {
     const wantFence = wantsFence && (this.#hasReportedDisk || !this.isRunning);
     const wantShutDown = this.#state === 'stopping';
     const isLeaving = wantFence || wantShutDown;
+    if (isLeaving) this.#withdrawnAt = undefined;
     const response = await this.#options.channel.send(
       brokerHeartbeat,
       {
@@ -309,7 +312,9 @@ export class BrokerLifecycle {
     this.#cutOffFollowers = response.cutOffFollowers;
     this.#hasReportedDisk = wantsFence;
     if (wantsFence && !wantFence) this.#reportAgain = true;
-    if (!isLeaving && !response.isFenced) leaders.withdrawRelease();
+    // Some partitions may have moved although this broker is not fenced. So it must first read the metadata up to its withdrawal.
+    if (!isLeaving) this.#withdrawnAt ??= response.metadataOffset;
+    if (this.#withdrawnAt !== undefined && this.#options.appliedOffset() >= this.#withdrawnAt) leaders.withdrawRelease();
     this.#waitsForOthers = response.isFenced && response.isCaughtUp && !wantsFence;
     if (!response.isFenced) this.#sessionEndMs = sentAt + this.#options.sessionTimeoutMs * safeSessionFraction;
     if (response.shouldShutDown) this.#mayStop.resolve();

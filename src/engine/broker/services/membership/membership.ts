@@ -3,11 +3,12 @@ import type { Platform } from '#platform';
 import type { ReplicaManager } from '#replication';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
-import type { ControllerChannel } from '../../requests/controller-channel.ts';
+import { ControllerChannel } from '../../requests/controller-channel.ts';
 import { securityProtocolCode } from '../listeners/listener-protocol.ts';
 import { interBrokerAddress } from '../replicas/replication-peers.ts';
 import { BrokerStatus } from './broker-status.ts';
 import { CatchUp } from './catch-up.ts';
+import { ControllerSearch } from './controller-search.ts';
 import { DeadBrokerDetector } from './dead-broker-detector.ts';
 import { DiskReport } from './disk-report.ts';
 import { BrokerLifecycle } from './lifecycle.ts';
@@ -30,7 +31,6 @@ export interface MembershipOptions {
   readonly onFatal?: ((error: unknown) => void) | undefined;
   readonly isStartReported?: (() => boolean) | undefined;
   readonly parts: MembershipParts;
-  readonly channel: ControllerChannel;
   readonly controller: ControllerService;
   readonly replicaManager: ReplicaManager;
   readonly image: () => MetadataImage;
@@ -53,7 +53,7 @@ export class Membership {
 
   constructor(options: MembershipOptions) {
     this.#options = options;
-    const { platform, config, parts, channel, controller, replicaManager, image } = options;
+    const { platform, config, parts, controller, replicaManager, image } = options;
     const { log, configs, settings, logDirectory, raft } = parts;
     const { clock } = platform;
     const { nodeId } = config;
@@ -70,6 +70,8 @@ export class Membership {
       if (logDirectory.monitor.state === 'full') this.#resignController();
       this.lifecycle.sendHeartbeatNow();
     });
+    const isDiskStuck = () => logDirectory.monitor.rejectsAllWrites || logDirectory.monitor.state === 'slow';
+    const channel = new ControllerChannel({ client: parts.client, clock, finder: new ControllerSearch({ nodeId, raft, isDiskStuck }) });
     this.lifecycle = new BrokerLifecycle({
       nodeId,
       incarnationId: parts.incarnationId,
