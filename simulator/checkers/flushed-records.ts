@@ -1,4 +1,5 @@
 import type { Broker } from '#broker';
+import type { PartitionLog } from '#storage';
 import type { ClusterObserver, SimulatedCluster, SimulatedHost } from '../simulated-cluster.ts';
 import { Violation } from '../violation.ts';
 
@@ -20,7 +21,7 @@ export class FlushedRecordsChecker implements ClusterObserver {
   brokerClosed(name: string, broker: Broker): void {
     const logs = broker.partitions
       .all()
-      .filter(({ log }) => log.config.flush === 'fsync')
+      .filter(({ log }) => log.config.flush === 'fsync' && !isBeingEmptied(log as PartitionLog))
       .map(({ topic, topicId, index, log }) => ({ topic, topicId, index, flushedOffset: log.flushedOffset }));
     this.#unchecked.set(name, [...(this.#unchecked.get(name) ?? []), ...logs]);
   }
@@ -47,4 +48,12 @@ export class FlushedRecordsChecker implements ClusterObserver {
     if (broker.replicaManager.appliedOffset >= 0n) this.#unchecked.delete(name);
     else this.#unchecked.set(name, unopened);
   }
+}
+
+/**
+ * Whether a truncation has removed all flushed records, and is not durable yet. Recovery may then find any prefix of the old log, even an
+ * empty one at the old log start offset. No record is lost, because the flushed offset covers only removed records.
+ */
+function isBeingEmptied({ segments, flushedOffset, logStartOffset }: PartitionLog): boolean {
+  return segments.isTruncating && flushedOffset <= logStartOffset;
 }
