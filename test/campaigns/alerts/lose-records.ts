@@ -10,7 +10,8 @@ import { until } from '../../support/until.ts';
  */
 export async function loseRecords(brokers: BrokerProcesses, topic: string): Promise<number> {
   using client = new KafkaClient(brokers.bootstrap);
-  const write = (acks: number) => client.produce(topic, 0, buildRecordBatch({ records: [{ value: Buffer.from('paid') }] }), acks);
+  const write = (acks: number, sender = client) =>
+    sender.produce(topic, 0, buildRecordBatch({ records: [{ value: Buffer.from('paid') }] }), acks);
   const signal = (ids: readonly number[], name: NodeJS.Signals) => ids.map((id) => process.kill(brokers.pid(id), name));
   await until(async () => (await write(-1)).errorCode === 'NONE');
   const { leader } = client.partitionsOf(topic)[0]!;
@@ -21,7 +22,10 @@ export async function loseRecords(brokers: BrokerProcesses, topic: string): Prom
   for (let count = 0; count < 20; count++) await write(1);
   signal([leader], 'SIGSTOP');
   signal(followers, 'SIGCONT');
-  await until(() => followers.some((id) => brokers.stderr(id).includes('fencing brokers')));
+  // Without a record of its own, the next leader could step down for the longer log, and nothing would be lost.
+  using others = new KafkaClient(followers.map((id) => `localhost:${brokers.port(id)}`).join());
+  await until(() => others.refresh().then(() => followers.includes(others.partitionsOf(topic)[0]!.leader)));
+  await until(async () => (await write(-1, others)).errorCode === 'NONE');
   signal([leader], 'SIGCONT');
   return leader;
 }
