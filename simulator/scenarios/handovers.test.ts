@@ -295,7 +295,9 @@ scenario('a leader with a hung disk gives up after 30 s, and later names the rec
 
   expect(cluster.timeline.lines.join()).toMatch(/gives up orders-0, although no usable follower has its last records/);
   await cluster.waitUntil(() => findLosses(cluster).length > 0);
-  expect(findLosses(cluster)).toMatchObject([{ text: expect.stringMatching(/orders-0 \(offsets 1 to \d+ were acknowledged/) }]);
+  expect(findLosses(cluster)).toMatchObject([
+    { text: expect.stringMatching(/orders-0 \(offsets 1 to \d+ include records that were acknowledged/) },
+  ]);
 });
 
 scenario(

@@ -66,7 +66,7 @@ test('a real loss is reported with its partition and offsets, until the operator
   const id = await loseRecords(brokers, '.orders');
 
   const poll = () => expect.poll(() => findWarnings(brokers, id), { timeout: hangTimeoutMs });
-  const text = expect.stringMatching(/orders-0 \(offsets \d+ to 20 were acknowledged/);
+  const text = expect.stringMatching(/orders-0 \(offsets \d+ to 20 include records that were acknowledged/);
   await poll().toMatchObject({ problems: [{ text }], hasMetric: true });
   const [, command] = /`(.+)`/.exec((await findWarnings(brokers, id)).problems[0]!.advice!)!;
   execSync(command!);

@@ -72,6 +72,8 @@ export interface Disk {
    * such path.
    */
   findBusyPath?(directory: string): string | undefined;
+  /** Makes a path independent of the working directory, for a command that an operator runs elsewhere. */
+  absolutePath?(path: string): string;
 }
 
 export interface DiskLock {

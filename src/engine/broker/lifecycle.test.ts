@@ -308,6 +308,16 @@ describe('Heartbeats of an unfenced broker', () => {
     expect([world.lifecycle.hasBrokerSession, world.lifecycle.isRunning]).toEqual([false, true]);
   });
 
+  test('a late response does not delay the next heartbeat', async () => {
+    const world = await LifecycleTest.running();
+    const answer = world.beat;
+    world.beat = (beat) => new Promise((resolve) => world.world.after(heartbeatIntervalMs - 100, () => resolve(answer(beat))));
+
+    await world.pass(10 * heartbeatIntervalMs);
+
+    expect(world.beats.at(-1)!.at - world.beats.at(-2)!.at).toBeCloseTo(heartbeatIntervalMs, -1);
+  });
+
   test('a broker with a hung disk asks to be fenced only after the controller has answered its report of that disk', async () => {
     const world = await LifecycleTest.running();
     const answer = world.beat;

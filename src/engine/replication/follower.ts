@@ -251,9 +251,9 @@ export class Follower {
     const { logEndOffset: to, highWatermark } = this.#log;
     const knownEnd = maxOffset(highWatermark, minOffset(this.#gate.acknowledgedOffset, to));
     const isLoss = divergesAt < knownEnd;
-    const how = knownEnd === highWatermark ? 'were committed' : 'were acknowledged, the last ones with acks=1';
+    const how = divergesAt < highWatermark ? 'include committed records' : 'include records that were acknowledged with acks=1';
     const reason = isLoss
-      ? `offsets ${divergesAt} to ${knownEnd - 1n} ${how}, but differ from the log of the leader, broker ${this.leaderId}`
+      ? `offsets ${divergesAt} to ${knownEnd - 1n} ${how}, but the leader, broker ${this.leaderId}, lacks them and may reuse these offsets`
       : `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. That is normal after a crash, and nothing shows that they were acknowledged`;
     return this.#log.quarantine({ from, to }, reason, { isLoss });
   }

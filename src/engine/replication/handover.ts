@@ -47,8 +47,9 @@ export interface HandoverFacts {
  * - `waiting`: the successor lags too far, so the leader still accepts records.
  * - `draining`: the leader refuses records, and the successor catches up.
  * - `proposed`: the controller may elect the successor at any moment.
+ * - `elected`: the controller has ended this leader epoch, but the metadata does not show that yet.
  */
-export type HandoverState = 'waiting' | 'draining' | 'proposed' | 'cancelled';
+export type HandoverState = 'waiting' | 'draining' | 'proposed' | 'elected' | 'cancelled';
 
 export class Handover {
   readonly #startedAt: number;
@@ -76,14 +77,19 @@ export class Handover {
    * again. It then acknowledges records only after they are committed.
    */
   refusesRecords(now: number): boolean {
-    return this.#state === 'draining' || this.isPausing(now);
+    return this.#state === 'draining' || this.#state === 'elected' || this.isPausing(now);
+  }
+
+  /** Call this when the controller responds that the leader epoch has ended. Further records would only be truncated. */
+  noteElection(): void {
+    this.#state = 'elected';
   }
 
   advance(facts: HandoverFacts, now: number): void {
     const { urgency, lagMs, canPropose, isDrained, hasWaitingProducers } = facts;
     const waitedMs = now - this.#startedAt;
     const pauseMs = Math.max(maxPauseMs, urgency === 'required' ? waitedMs * pauseShareOfWait : 0);
-    if (this.#state === 'proposed') return;
+    if (this.#state === 'proposed' || this.#state === 'elected') return;
     if (this.#state !== 'draining' && (urgency === 'stop' || (this.#state === 'waiting' && lagMs <= pauseMs / 2))) {
       this.#state = 'draining';
       this.#pauseEndsAt = now + pauseMs;

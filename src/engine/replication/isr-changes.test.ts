@@ -95,6 +95,20 @@ test('an ISR change is not retried after this broker has lost leadership', async
   expect(controller.requests.length).toBe(1);
 });
 
+test('a leader whose successor is elected refuses records, however late the metadata arrives', async () => {
+  const { host, partition, controller } = await startLeader();
+  controller.errorCode = 'NEW_LEADER_ELECTED';
+  await host.finish(
+    partition.becomeLeader({ partition: 0, leaderEpoch: 1, partitionEpoch: 2, isr: [1, 2], replicas: [1, 2], successor: 2 }),
+  );
+
+  await host.advance(10_000);
+  partition.tick();
+
+  expect(controller.requests).toMatchObject([{ topics: [{ partitions: [{ successor: 2, upToDateFollowers: [2] }] }] }]);
+  expect(partition.leader!.handover!.refusesRecords(host.platform.clock.monotonic())).toBe(true);
+});
+
 async function startLeader() {
   const host = await Host.start();
   const log = await host.finish(host.directory.createPartition('orders', 0, ordersId));

@@ -25,6 +25,9 @@ const staleProposalErrors: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_TOPIC_OR_PARTITION',
 ]);
 
+/** The errors among these with which the controller confirms that a handover has succeeded, now or at an earlier attempt. */
+const epochEndedErrors: ReadonlySet<ErrorName> = new Set<ErrorName>(['NEW_LEADER_ELECTED', 'FENCED_LEADER_EPOCH']);
+
 export interface IsrChangesOptions {
   readonly nodeId: number;
   /** Broker epoch of this broker process; -1 before the broker is registered. */
@@ -90,7 +93,8 @@ export class IsrChanges {
       } else if (!staleProposalErrors.has(errorCode)) {
         mustRetry = true;
         continue;
-      }
+      } else if (epochEndedErrors.has(errorCode) && partition.leader?.proposal === proposal && proposal.upToDateFollowers !== undefined)
+        partition.leader.handover?.noteElection();
       this.#updates.removeUpdate(partition, proposal);
     }
     return mustRetry;

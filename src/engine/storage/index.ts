@@ -34,7 +34,7 @@ export type { FileBatches } from './read/file-batches.ts';
 export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';
 export { checkDataFormat, checkFormatAndLock } from './recovery/check-format.ts';
 export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
-export { adviseOnLoss, type QuarantineItem } from './recovery/quarantine.ts';
+export type { QuarantineItem } from './recovery/quarantine.ts';
 export { verifyDirectory } from './recovery/verify-directory.ts';
 export { type Copy, findUncovered, type Patch, verifyCopy } from './repair/copies.ts';
 export { readCopy } from './repair/read-copy.ts';

@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { ignoreError } from '../background.ts';
 import { PendingChanges, retryInBackground, retryWhileBusy } from '../busy-files.ts';
 import { createDiskError } from '../create-disk-error.ts';
@@ -51,6 +51,10 @@ export class NodeDisk extends RetryingDisk {
 
   lock(directory: string): DiskLock {
     return retryWhileBusy(block, () => lockDirectory(directory));
+  }
+
+  absolutePath(path: string): string {
+    return resolve(path);
   }
 
   freeBytes(path: string): number | undefined {

@@ -101,6 +101,13 @@ export class Quarantine {
     return this.#items.filter(({ isLoss, path }) => isLoss && exists(this.#options.disk, `${path}/${ownFiles.quarantineLoss}`));
   }
 
+  /** Tells an operator how to end the warning about {@link losses}. The step keeps the records. */
+  get adviceOnLosses(): string {
+    const { disk, path } = this.#options;
+    const command = `find ${quoteForShell(disk.absolutePath?.(path) ?? path)} -path '*-stray/${ownFiles.quarantineLoss}' -delete`;
+    return `To read the records that were set aside, see docs/operating/lost-disks.md. To end this warning, run on that broker's machine: \`${command}\``;
+  }
+
   /** Finds the directories of earlier runs. Call this before anything is quarantined. */
   load(): void {
     this.#items = listQuarantine(this.#options.disk, this.#options.path);
@@ -207,12 +214,6 @@ export class Quarantine {
   #sync(directory: string): Promise<void> {
     return fsync(directory, () => this.#options.disk.syncDirectory(directory));
   }
-}
-
-/** Tells an operator how to end the warning about {@link Quarantine.losses}. The step keeps the records. */
-export function adviseOnLoss(dataDirectory: string): string {
-  const command = `find ${quoteForShell(dataDirectory)} -path '*-stray/${ownFiles.quarantineLoss}' -delete`;
-  return `The -stray directories have what is left of the records. To end this warning, run this in the broker's working directory: \`${command}\``;
 }
 
 /** Lists what this program has quarantined in a data directory, oldest first. Ignores the `-stray` directories of Apache Kafka. */

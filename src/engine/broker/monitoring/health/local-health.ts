@@ -17,7 +17,7 @@ import type { Clock } from '#platform';
 import type { Raft } from '#raft';
 import type { ReplicaManager } from '#replication';
 import { certificateAdvice, describeExpiry } from '#security';
-import { adviseOnLoss, type LogDirectory } from '#storage';
+import type { LogDirectory } from '#storage';
 import { listFirst, pluralize } from '#text';
 import type { KafkaServer } from '#transport';
 import type { BrokerStatus } from '../../services/membership/broker-status.ts';
@@ -117,7 +117,7 @@ export class LocalHealth {
     add(
       'possible-loss',
       losses.length > 0 && `replicas may have lost acknowledged records: ${listFirst(losses, 3)}`,
-      adviseOnLoss(logDirectory.path),
+      logDirectory.quarantine.adviceOnLosses,
     );
     add('clock-jump', logDirectory.retentionClock.problem);
     add('bucket-unusable', status.backup?.trouble);

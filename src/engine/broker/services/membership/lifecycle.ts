@@ -190,6 +190,7 @@ export class BrokerLifecycle {
     this.#inFlight = true;
     this.#reportAgain = false;
     const before = this.#state;
+    const startedAt = this.#options.clock.monotonic();
     try {
       if (before === 'starting') await this.#register();
       else await this.#sendHeartbeat();
@@ -204,7 +205,9 @@ export class BrokerLifecycle {
     } finally {
       this.#inFlight = false;
     }
-    this.#next(this.#reportAgain ? 0 : this.#nextDelayMs(before));
+    // Count the delay from the start of the request. A controller that cannot commit responds late, and would find this broker silent.
+    const elapsedMs = this.#options.clock.monotonic() - startedAt;
+    this.#next(this.#reportAgain ? 0 : Math.max(0, this.#nextDelayMs(before) - elapsedMs));
   }
 
   /**
