@@ -151,6 +151,15 @@ test.each([
   expect(node.log.endOffset).toBe(2n);
 });
 
+test('an observer in a later epoch knows the epoch of its leader, so that it can tell when it has caught up', () => {
+  const node = new TestNode({ id: 4, batches: [batch(0n, 1, [1, 2, 3]), batch(1n, 3)], election: { epoch: 900 } });
+  respond(runAlone(node, 100), 3, 2);
+
+  respond(node, 3, 2, { highWatermark: 2n });
+
+  expect([node.core.epoch, node.core.epochOfLeader]).toEqual([900, 3]);
+});
+
 test('a leader serves a fetch from an observer in a later epoch, but never counts that fetch towards a commit (R8)', () => {
   const node = new TestNode({ batches: [batch(0n, 1, [1, 2])] });
   node.lead(2);

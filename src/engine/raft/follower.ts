@@ -21,6 +21,8 @@ export class Follower implements RaftState {
   readonly name = 'follower';
   readonly leader: { readonly id: number; readonly address: Address };
   readonly votedFor: ReplicaKey | undefined;
+  /** The epoch in the leader's last response. Only on an observer can it be lower than this node's own epoch. */
+  epochOfLeader: number;
   readonly #context: RaftContext;
   #fetchDeadline: number;
   #hasFetched = false;
@@ -37,6 +39,7 @@ export class Follower implements RaftState {
     this.#context = context;
     this.leader = leader;
     this.votedFor = votedFor;
+    this.epochOfLeader = context.election.epoch;
     this.#fetchDeadline = context.now + context.config.fetchTimeoutMs;
     this.#nextFetchAt = context.now;
     this.#nextUpdateVoterAt = context.now;
@@ -83,6 +86,7 @@ export class Follower implements RaftState {
       return;
     }
     this.#resetFetchTimeout();
+    this.epochOfLeader = response.epoch;
     if (response.type === 'fetch') this.#handleFetch(response);
     else if (response.type === 'fetchSnapshot' && this.#snapshot?.writeChunk(response) === false) this.#discardSnapshot();
     if (this.#context.now >= this.#nextFetchAt) this.#fetch();

@@ -105,6 +105,11 @@ export class RaftNode {
     return this.#state.leader;
   }
 
+  /** The epoch in which {@link leader} leads. An observer's own {@link epoch} can be later. */
+  get epochOfLeader(): number {
+    return this.#state instanceof Follower ? this.#state.epochOfLeader : this.epoch;
+  }
+
   get highWatermark(): bigint {
     return this.#context.highWatermark;
   }

@@ -264,8 +264,8 @@ export class Raft {
    * that earlier leaders have committed.
    */
   get hasCaughtUp(): boolean {
-    const { leaderId, leaderEpoch } = this.leader;
-    return leaderId !== -1 && this.#view.lastEpoch === leaderEpoch && this.#feed.position >= this.logEndOffset;
+    const { leader, epochOfLeader } = this.#node;
+    return leader !== undefined && this.#view.lastEpoch === epochOfLeader && this.#feed.position >= this.logEndOffset;
   }
 
   /** The listeners have received all records below this offset. */
