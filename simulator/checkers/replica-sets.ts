@@ -12,9 +12,11 @@ export function findUnconvergedPartition(cluster: SimulatedCluster): string | un
   const image = cluster.running[0]?.broker.cluster.metadata;
   if (image === undefined) return 'no broker is running';
   for (const { name: topic, partitions } of image.topics.all()) {
-    for (const { partition, replicas, isr, leader } of partitions) {
+    for (const { partition, replicas, isr, leader, successor } of partitions) {
       const where = `${topic}-${partition}`;
       if (leader === -1) return `${where} has no leader`;
+      // A handover may complete a reassignment, which removes a replica.
+      if (successor !== -1) return `${where} is being handed over to broker ${successor}`;
       if (isr.length !== replicas.length) return `${where} has ISR [${isr}] of replicas [${replicas}]`;
       const copies = replicas.map((id) => cluster.broker(cluster.hostNameOf(id)!)?.partitions.replica(topic, partition));
       const end = copies[replicas.indexOf(leader)]?.log.logEndOffset;
