@@ -301,3 +301,24 @@ describe('a log of ours that Apache Kafka has compacted', () => {
     await expectIntact(bench, expected);
   });
 });
+
+test('segments that recovery has deleted are not damage after the log start offset checkpoint is lost', async () => {
+  const bench = await new Bench().create(kinds[0]!);
+  await bench.log.incrementLogStartOffset(3n);
+  await bench.directory.checkpoint();
+  const before = readFiles(bench.disk, '/data/orders-0');
+  await bench.log.incrementLogStartOffset(16n);
+  await bench.stop('kill');
+  // A power failure keeps the checkpoint, and undoes the changes in the partition's directory.
+  bench.remove(/orders-0\//);
+  for (const [file, bytes] of before) writeFile(bench.world, `/data/orders-0/${file}`, bytes);
+  await bench.start();
+  expect(bench.log.segments.list[0]!.baseOffset).toBe(16n);
+
+  bench.world.disk = bench.disk.restart();
+  bench.remove(/log-start-offset-checkpoint/);
+  for (const [file, bytes] of before) if (file.startsWith('leader-epoch')) writeFile(bench.world, `/data/orders-0/${file}`, bytes);
+  await bench.start();
+  expect(bench.log.segments.damagedRanges).toEqual([]);
+  expect(bench.log.logStartOffset).toBe(16n);
+});

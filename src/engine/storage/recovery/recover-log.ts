@@ -1,7 +1,9 @@
+import { DiskError } from '#platform';
 import { rewriteFile } from '../disk/rewrite-file.ts';
 import type { EpochCache } from '../format/epoch-cache.ts';
 import { fsync } from '../format/errors.ts';
-import { guessedStartSuffix, segmentFileName } from '../format/file-names.ts';
+import { guessedStartSuffix, logStartSuffix, offsetsOfFiles, segmentFileName } from '../format/file-names.ts';
+import { writeLogStartMarker } from '../format/log-start-marker.ts';
 import type { ProducerStates } from '../producers/producer-state.ts';
 import { restoreRecentBatches } from '../producers/recent-batches.ts';
 import { Segment } from '../segment/segment.ts';
@@ -88,8 +90,23 @@ async function inspectAndRepair(evidence: LogEvidence, { carryOut }: RecoveryOpt
     // If a repair renames or creates a segment, inspect the log again afterwards, because the indexes must be rebuilt.
     first = log.findings.filter(({ rename, create }) => rename ?? create);
     if (first.length > 0) continue;
+    if (log.findings.some(({ kind }) => kind === 'deletedRecords')) raiseLogStartMarker(log.logStartOffset, evidence);
     await carryOut(log.findings);
     return log;
+  }
+}
+
+/**
+ * Raises the `.log-start` marker before recovery finishes a deletion, because a power failure may have undone the marker's last change.
+ * Otherwise only the checkpoint, which is a hint, would tell the deleted segments from lost ones.
+ */
+function raiseLogStartMarker(offset: bigint, { disk, directory, names }: LogEvidence): void {
+  if (offsetsOfFiles(names, logStartSuffix).some((marked) => marked >= offset)) return;
+  try {
+    writeLogStartMarker(disk, directory, offset);
+  } catch (error) {
+    // Continue on a full disk, because the deletion frees space.
+    if (!(error instanceof DiskError && error.code === 'ENOSPC')) throw error;
   }
 }
 

@@ -20,6 +20,7 @@ import {
   truncatedSuffix,
 } from '../format/file-names.ts';
 import { type LogConfig, segmentMsOf } from '../format/log-config.ts';
+import { writeLogStartMarker } from '../format/log-start-marker.ts';
 import { createPartitionMetadata } from '../format/partition-metadata.ts';
 import { decodeProducerSnapshot, epochOfSnapshot, stampProducerSnapshot } from '../format/producer-snapshot.ts';
 import type { AbortedTransaction } from '../format/transaction-index.ts';
@@ -638,9 +639,7 @@ export class Segments {
     const { disk, health } = this.#host;
     const path = `${this.#directory}/${segmentFileName(offset, logStartSuffix)}`;
     try {
-      const old = disk.list(this.#directory).find((name) => name.endsWith(logStartSuffix));
-      if (old === undefined) disk.open(path, 'create').close();
-      else if (!path.endsWith(old)) disk.rename(`${this.#directory}/${old}`, path);
+      writeLogStartMarker(disk, this.#directory, offset);
     } catch (error) {
       // Do not throw, because on a full disk the segments must be deleted even without this marker file.
       health.handleDiskError(error, path);
