@@ -34,6 +34,10 @@ export class SimulatedDisk extends RetryingDisk {
     return this.#system.lock(path);
   }
 
+  absolutePath(path: string): string {
+    return path;
+  }
+
   freeBytes(_path: string): number | undefined {
     const { freeBytes } = this.#state;
     return Number.isFinite(freeBytes) ? freeBytes : undefined;
