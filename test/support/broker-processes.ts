@@ -7,6 +7,7 @@ import { mainFile } from '#cli/testing.ts';
 import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
 import { collectOutput } from './processes.ts';
+import { until } from './until.ts';
 
 interface BrokerProcess {
   readonly id: number;
@@ -44,6 +45,8 @@ export interface BrokerProcessOptions {
   readonly machine?: (id: number) => Machine;
   /** Limit of open files for each broker (`ulimit -n`). */
   readonly openFilesLimit?: number;
+  /** Whether {@link BrokerProcesses.stop} fails if a broker still has a closed connection in its memory. Ignored on Windows. */
+  readonly findsRetainedConnections?: boolean;
 }
 
 /** Runs a cluster of brokers from this checkout, each in its own process and on a free port. {@link stop} deletes their data. */
@@ -156,6 +159,7 @@ export class BrokerProcesses {
       ...wrapper,
       process.execPath,
       ...nodeArgs,
+      ...(this.#findsRetainedConnections ? ['--import', new URL('report-closed-connections.ts', import.meta.url).href] : []),
       typeof program === 'string' ? program : program(id),
       ...this.commandArgumentsOf(id),
     ];
@@ -219,12 +223,27 @@ export class BrokerProcesses {
   /** Stops all brokers and deletes their data. @throws if a broker has exited unexpectedly, with its output */
   async stop(options: { keep?: boolean } = {}): Promise<void> {
     const crashed = this.#members.filter(({ id, child, isKilled }) => child !== undefined && !isKilled && !this.isRunning(id));
+    const leaks = this.#findsRetainedConnections ? await Promise.all(this.ids.map((id) => this.#describeRetainedConnections(id))) : [];
     await Promise.all(this.ids.map((id) => this.kill(id)));
     if (!options.keep) rmSync(this.directory, { recursive: true, force: true });
     const logs = crashed.map(
       ({ id, child }) => `broker ${id} exited unexpectedly (${child?.exitCode ?? child?.signalCode})\n${this.stderr(id).slice(-4000)}`,
     );
+    logs.push(...leaks.flat());
     if (logs.length > 0) throw new Error(logs.join('\n'));
+  }
+
+  /** The check needs a signal, which Windows lacks. */
+  get #findsRetainedConnections(): boolean {
+    return this.#options.findsRetainedConnections === true && process.platform !== 'win32';
+  }
+
+  async #describeRetainedConnections(id: number): Promise<string[]> {
+    if (!this.isRunning(id)) return [];
+    const readCount = () => /^retained connections: (\d+)$/m.exec(this.stderr(id))?.[1];
+    process.kill(this.pid(id), 'SIGUSR2');
+    await until(() => readCount() !== undefined || !this.isRunning(id));
+    return readCount() === '0' ? [] : [`broker ${id} keeps ${readCount()} closed connections in its memory`];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -11,7 +11,7 @@ let client: KafkaClient;
 let topics = 0;
 
 beforeAll(async () => {
-  cluster = await BrokerProcesses.start(1);
+  cluster = await BrokerProcesses.start(1, { findsRetainedConnections: true });
   client = new KafkaClient(cluster.bootstrap);
 });
 afterAll(async () => {

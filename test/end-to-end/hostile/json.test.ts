@@ -5,7 +5,7 @@ import { residentMegabytes } from '../../support/memory.ts';
 let cluster: BrokerProcesses;
 
 beforeAll(async () => {
-  cluster = await BrokerProcesses.start(1);
+  cluster = await BrokerProcesses.start(1, { findsRetainedConnections: true });
   expect((await post('/create-topic', '{"topic":"test","partitions":3}')).status).toBe(200);
 });
 afterAll(() => cluster?.stop());

@@ -14,7 +14,7 @@ let client: KafkaClient;
 let port: number;
 
 beforeAll(async () => {
-  cluster = await BrokerProcesses.start(1);
+  cluster = await BrokerProcesses.start(1, { findsRetainedConnections: true });
   port = cluster.port(1);
   client = new KafkaClient(cluster.bootstrap);
   expect(await client.createTopic('bystander', 1)).toBe('NONE');

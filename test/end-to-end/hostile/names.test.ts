@@ -7,7 +7,7 @@ let cluster: BrokerProcesses;
 let client: KafkaClient;
 
 beforeAll(async () => {
-  cluster = await BrokerProcesses.start(1);
+  cluster = await BrokerProcesses.start(1, { findsRetainedConnections: true });
   client = new KafkaClient(cluster.bootstrap);
 });
 afterAll(async () => {

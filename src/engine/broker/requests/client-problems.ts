@@ -22,8 +22,8 @@ export interface ClientDescription extends ConnectedClient {
 }
 
 interface FailingClient {
-  describe(): ClientDescription;
-  closedAt: number | null;
+  /** The connection while it is open. Afterwards only its description, because a connection can hold a lot of memory. */
+  state: { readonly connection: ClientConnection } | { readonly client: ClientDescription; readonly closedAt: number };
   /** Oldest first. */
   readonly errors: Map<string, ClientError>;
 }
@@ -81,7 +81,9 @@ export class ClientProblems {
   failingClients(): ClientWithErrors[] {
     return [...this.#clients.values()].reverse().flatMap((client) => {
       const errors = this.#recentErrors(client);
-      return errors.length === 0 ? [] : [{ client: client.describe(), closedAt: client.closedAt, errors }];
+      if (errors.length === 0) return [];
+      const { state } = client;
+      return { errors, ...('connection' in state ? { client: describeClient(state.connection, this.#clock), closedAt: null } : state) };
     });
   }
 
@@ -92,17 +94,8 @@ export class ClientProblems {
   }
 
   #startClient(connection: ClientConnection): FailingClient {
-    const client: FailingClient = {
-      describe: () => describeClient(connection, this.#clock),
-      closedAt: null,
-      errors: new BoundedMap(maxErrorsPerClient),
-    };
-    connection.onClose(() => {
-      // Keep only a description, because a connection can hold a lot of memory.
-      const description = client.describe();
-      client.describe = () => description;
-      client.closedAt = this.#clock.now();
-    });
+    const client: FailingClient = { state: { connection }, errors: new BoundedMap(maxErrorsPerClient) };
+    connection.onClose(() => (client.state = { client: describeClient(connection, this.#clock), closedAt: this.#clock.now() }));
     return client;
   }
 
