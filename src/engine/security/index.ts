@@ -37,12 +37,13 @@ export { formatJaasConfig, formatProperties, loginModules } from './clients/java
 export { oauthClient } from './clients/oauth-client.ts';
 export { plainClient } from './clients/plain-client.ts';
 export { scramClient } from './clients/scram-client.ts';
-export { ClientLogins, type LoginSource } from './sasl/client-logins.ts';
+export { ClientLogins } from './sasl/client-logins.ts';
 export { type JaasConfig, parseJaasConfig, parseJaasFile } from './sasl/jaas-config.ts';
 export { LoginLimiter } from './sasl/login-limiter.ts';
 export { classifyCallbackHandler, isPluginModule } from './sasl/login-plugins.ts';
 export { LoginPolicy } from './sasl/login-policy.ts';
 export { LoginSlots } from './sasl/login-slots.ts';
+export type { LoginSource } from './sasl/sasl-server.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
 export { createScramCredential, createScramUpsertion, hasOtherPassword } from './scram.ts';
 export { type DecidingRule, StandardAuthorizer } from './standard-authorizer.ts';

@@ -1,11 +1,14 @@
 import { type Clock, type Logger, LogLimiter, silentLogger, waitUpTo } from '#platform';
-import { brokerIdOf, type ClientConnection } from '#transport';
+import { anonymous, brokerIdOf, type ClientConnection } from '#transport';
 
 /**
  * Maximum time that a request waits for this broker to catch up with the metadata log. A restarted broker usually needs less than a second.
  * The limit is needed because a broker cannot catch up while there is no controller.
  */
 const maxCatchUpWaitMs = 3_000;
+
+/** The connection of a request that waits. It has no principal before its login. */
+type WaitingClient = Pick<ClientConnection, 'remote' | 'signal'> & Partial<Pick<ClientConnection, 'principal'>>;
 
 interface CatchUpGateOptions {
   /** Returns true while requests may pass even though the gate is not open. */
@@ -23,7 +26,7 @@ export class CatchUpGate {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   readonly #isBypassed: () => boolean;
-  readonly #logRefusal: (connection: ClientConnection | undefined) => void;
+  readonly #logRefusal: (connection: WaitingClient | undefined) => void;
   #isOpen = false;
 
   constructor(clock: Clock, { isBypassed = () => false, log = silentLogger, awaited = 'metadata log' }: CatchUpGateOptions = {}) {
@@ -51,12 +54,13 @@ export class CatchUpGate {
   }
 
   /** Waits until the broker has caught up, at most `maxWaitMs`. Returns whether it has caught up. */
-  async pass(connection: ClientConnection | undefined, maxWaitMs = maxCatchUpWaitMs): Promise<boolean> {
+  async pass(connection: WaitingClient | undefined, maxWaitMs = maxCatchUpWaitMs): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.add(resolve);
     await waitUpTo(this.#clock, maxWaitMs, promise, connection?.signal);
     this.#waiting.delete(resolve);
-    const isWaitingClient = connection === undefined || (!connection.closed && brokerIdOf(connection.principal) === undefined);
+    const isWaitingClient =
+      connection === undefined || (!connection.signal.aborted && brokerIdOf(connection.principal ?? anonymous) === undefined);
     if (!this.isOpen && isWaitingClient) this.#logRefusal(connection);
     return this.isOpen;
   }

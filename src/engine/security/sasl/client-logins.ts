@@ -20,7 +20,15 @@ import { type LoginAttempt, LoginLimiter, TooManyLoginsError } from './login-lim
 import type { LoginPolicy } from './login-policy.ts';
 import { LoginSlots } from './login-slots.ts';
 import { PasswordSessions } from './password-sessions.ts';
-import { type LoginLimits, loginError, type SaslServer, type SaslStep, userPrincipal, type VerifiedUser } from './sasl-server.ts';
+import {
+  type LoginLimits,
+  type LoginSource,
+  loginError,
+  type SaslServer,
+  type SaslStep,
+  userPrincipal,
+  type VerifiedUser,
+} from './sasl-server.ts';
 import type { SaslMechanism } from './sasl-settings.ts';
 
 /** Minimum time between two logins on a connection, as in Kafka. */
@@ -38,9 +46,6 @@ export interface ClientLoginsOptions {
   /** The listeners on which clients must log in, by name. */
   readonly listeners: ReadonlyMap<string, Pick<LoginPolicy, keyof LoginPolicy>>;
 }
-
-/** The connection of an HTTP request with a password or token. */
-export type LoginSource = Pick<ClientConnection, 'listener' | 'remote' | 'signal'>;
 
 /** A login in progress. */
 interface Login {
@@ -176,7 +181,7 @@ export class ClientLogins {
     try {
       if (!logins.acceptsPasswords) throw loginError('This listener accepts no passwords, only access tokens (OAUTHBEARER)');
       const attempt = { user, password, source: networkOf(remote.host), connection, isRenewal, signal };
-      const verified = await this.#limit(attempt, (schedule) => logins.verifyPassword(user, password, schedule));
+      const verified = await this.#limit(attempt, (schedule) => logins.verifyPassword(user, password, schedule, connection));
       if (verified === undefined) throw loginError('The user name or password is wrong');
       return this.#passwordSessions.loginOf(verified);
     } catch (error) {
@@ -191,7 +196,7 @@ export class ClientLogins {
   async verifyToken(token: string, connection: LoginSource): Promise<LiveLogin> {
     const logins = this.#options.listeners.get(connection.listener.name)!;
     const startedAt = this.#options.clock.monotonic();
-    const valid = await logins.validateToken(token);
+    const valid = await logins.validateToken(token, connection);
     if (valid !== undefined)
       return expiringLogin(permanentLogin(userPrincipal(valid.subject)), 'access token', valid.expiresAt, this.#options.clock);
     const error = loginError(
@@ -223,7 +228,7 @@ export class ClientLogins {
     };
     const server =
       session === undefined || session.mechanism === mechanism
-        ? this.#options.listeners.get(connection.listener.name)!.createServer(mechanism, limits)
+        ? this.#options.listeners.get(connection.listener.name)!.createServer(mechanism, limits, connection)
         : rejectMechanism(mechanism, session.mechanism);
     const login: Login = { ...kind, mechanism, server, user: undefined, isBusy: false };
     this.#logins.set(connection, login);

@@ -6,7 +6,7 @@ import { createScramCredential } from '../scram.ts';
 import { OAuthServer } from './oauth-server.ts';
 import { type Candidate, PasswordVerifier } from './password-verifier.ts';
 import { PlainServer } from './plain-server.ts';
-import type { LoginLimits, SaslServer, ScheduleDerivation, VerifiedUser } from './sasl-server.ts';
+import type { LoginLimits, LoginSource, SaslServer, ScheduleDerivation, VerifiedUser } from './sasl-server.ts';
 import type { SaslMechanism, SaslSettings } from './sasl-settings.ts';
 import { ScramServer } from './scram-server.ts';
 import { TokenValidator, type ValidToken } from './token-validator.ts';
@@ -24,7 +24,7 @@ export interface LoginPolicyOptions {
   readonly disk: Disk;
   readonly log: Logger;
   /** The SCRAM credentials of the cluster, as soon as this broker has read them. */
-  credentials(): Promise<ScramCredentialsImage>;
+  credentials(source: LoginSource): Promise<ScramCredentialsImage>;
 }
 
 /**
@@ -45,7 +45,7 @@ export class LoginPolicy {
     const staticUsers = new Map(settings.mechanisms.includes('PLAIN') ? settings.staticUsers : []);
     const account = brokerLogin?.sasl.mechanism === 'PLAIN' && settings.mechanisms.includes('PLAIN') ? brokerLogin.account : undefined;
     if (account !== undefined && !staticUsers.has(account.user)) staticUsers.set(account.user, account.password);
-    this.#passwords = new PasswordVerifier({ random: options.random, staticUsers, credentialsOf: (user) => this.#credentialsOf(user) });
+    this.#passwords = new PasswordVerifier({ random: options.random, staticUsers });
     this.#tokens = settings.tokens === undefined ? undefined : new TokenValidator({ ...options, settings: settings.tokens });
     if (settings.mechanisms.includes('PLAIN') && !usesTls(listener))
       log.warn({}, `clients of listener ${listener.name} can send passwords unencrypted, because it uses PLAIN without TLS`);
@@ -54,16 +54,16 @@ export class LoginPolicy {
   }
 
   /** Starts a login. */
-  createServer(mechanism: SaslMechanism, limits: LoginLimits): SaslServer {
+  createServer(mechanism: SaslMechanism, limits: LoginLimits, source: LoginSource): SaslServer {
     if (mechanism === 'PLAIN')
-      return new PlainServer({ limits, verify: (user, password, schedule) => this.verifyPassword(user, password, schedule) });
-    if (mechanism === 'OAUTHBEARER') return new OAuthServer((token) => this.validateToken(token));
+      return new PlainServer({ limits, verify: (user, password, schedule) => this.verifyPassword(user, password, schedule, source) });
+    if (mechanism === 'OAUTHBEARER') return new OAuthServer((token) => this.validateToken(token, source));
     const { random, credentials } = this.#options;
     return new ScramServer({
       mechanism,
       random,
       limits,
-      credentials,
+      credentials: () => credentials(source),
       staticCredential: (user) => this.#findBrokerCredential(user, mechanism),
     });
   }
@@ -74,21 +74,26 @@ export class LoginPolicy {
   }
 
   /** Verifies a user's password. Returns undefined if no enabled SASL mechanism accepts it. */
-  async verifyPassword(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
-    return password === '' ? undefined : this.#passwords.verify(user, password, schedule);
+  async verifyPassword(
+    user: string,
+    password: string,
+    schedule: ScheduleDerivation,
+    source: LoginSource,
+  ): Promise<VerifiedUser | undefined> {
+    return password === '' ? undefined : this.#passwords.verify(user, password, schedule, () => this.#credentialsOf(user, source));
   }
 
-  async validateToken(token: string): Promise<ValidToken | undefined> {
-    return this.#tokens?.validate(token);
+  async validateToken(token: string, { signal }: LoginSource): Promise<ValidToken | undefined> {
+    return this.#tokens?.validate(token, signal);
   }
 
   /**
    * Returns the credentials that a password may match. PLAIN accepts all SCRAM credentials of the user. A SCRAM mechanism accepts only the
    * credential for that mechanism. If the user is the one that brokers log in as, SCRAM uses the credential from the settings instead.
    */
-  async #credentialsOf(user: string): Promise<Candidate[]> {
+  async #credentialsOf(user: string, source: LoginSource): Promise<Candidate[]> {
     const { mechanisms } = this.settings;
-    const stored = await this.#options.credentials();
+    const stored = await this.#options.credentials(source);
     const candidates: Candidate[] = [];
     for (const mechanism of ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const) {
       const own = mechanisms.includes(mechanism) ? await this.#findBrokerCredential(user, mechanism) : undefined;

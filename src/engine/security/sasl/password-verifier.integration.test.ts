@@ -3,16 +3,21 @@ import type { ScramCredentialsImage } from '#metadata';
 import { SeededRandom } from '#platform';
 import { Semaphore } from '#util';
 import { PasswordVerifier } from './password-verifier.ts';
+import type { ScheduleDerivation } from './sasl-server.ts';
 import * as scramProof from './scram-proof.ts';
 import { scramUsers } from './testing.ts';
 
 const alice = { type: 'User', name: 'alice' };
 const unlimited = <T>(derive: () => Promise<T>) => derive();
 
-function createVerifier(credentials: () => Promise<ScramCredentialsImage>, staticUsers: Record<string, string> = {}): PasswordVerifier {
+function createVerifier(credentials: () => Promise<ScramCredentialsImage>, staticUsers: Record<string, string> = {}) {
   const credentialsOf = async (user: string) =>
     [...((await credentials()).of(user) ?? [])].map(([mechanism, credential]) => ({ mechanism, credential, isStatic: false }));
-  return new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)), credentialsOf });
+  const verifier = new PasswordVerifier({ random: new SeededRandom(1), staticUsers: new Map(Object.entries(staticUsers)) });
+  return {
+    verify: (user: string, password: string, schedule: ScheduleDerivation) =>
+      verifier.verify(user, password, schedule, () => credentialsOf(user)),
+  };
 }
 
 test('users from the JAAS settings and SCRAM users can log in, but only with the correct password', async () => {

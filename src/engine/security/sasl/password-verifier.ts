@@ -19,8 +19,6 @@ export interface PasswordVerifierOptions {
   readonly random: Random;
   /** Users and passwords in the JAAS settings of the listener. */
   readonly staticUsers: ReadonlyMap<string, string>;
-  /** Returns those SCRAM credentials of a user that the listener accepts. Resolves as soon as this broker has read the credentials. */
-  credentialsOf(user: string): Promise<readonly Candidate[]>;
 }
 
 /**
@@ -40,13 +38,21 @@ export class PasswordVerifier {
     this.#hashKey = options.random.bytes(32);
   }
 
-  /** Returns undefined if the user is unknown or the password is wrong. */
-  async verify(user: string, password: string, schedule: ScheduleDerivation): Promise<VerifiedUser | undefined> {
+  /**
+   * Returns undefined if the user is unknown or the password is wrong.
+   * @param findCandidates returns those SCRAM credentials of the user that the listener accepts, as soon as this broker has read them
+   */
+  async verify(
+    user: string,
+    password: string,
+    schedule: ScheduleDerivation,
+    findCandidates: () => Promise<readonly Candidate[]>,
+  ): Promise<VerifiedUser | undefined> {
     const hash = this.#hash(user, password);
     const staticPassword = this.#options.staticUsers.get(user);
     if (staticPassword !== undefined && timingSafeEqual(hash, this.#hash(user, staticPassword))) return { principal: userPrincipal(user) };
     const key = hash.toString('base64');
-    const candidates = await this.#options.credentialsOf(user);
+    const candidates = await findCandidates();
     const recall = () => candidates.find(({ credential }) => this.#remembered.get(key)?.equals(credential.storedKey));
     // Check the cache again after waiting in the queue. Another login with the same password may have derived the keys in the meantime.
     const found = recall() ?? (await schedule(async () => recall() ?? this.#derive(password, key, candidates)));

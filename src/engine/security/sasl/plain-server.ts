@@ -1,12 +1,13 @@
-import type { PasswordVerifier } from './password-verifier.ts';
-import { type LoginLimits, loginError, type SaslServer, type SaslStep } from './sasl-server.ts';
+import { type LoginLimits, loginError, type SaslServer, type SaslStep, type ScheduleDerivation, type VerifiedUser } from './sasl-server.ts';
+
+type VerifyPassword = (user: string, password: string, schedule: ScheduleDerivation) => Promise<VerifiedUser | undefined>;
 
 /** PLAIN (RFC 4616): the client sends its user name and password. The error messages are those of Apache Kafka. */
 export class PlainServer implements SaslServer {
   readonly #limits: LoginLimits;
-  readonly #verify: PasswordVerifier['verify'];
+  readonly #verify: VerifyPassword;
 
-  constructor(options: { limits: LoginLimits; verify: PasswordVerifier['verify'] }) {
+  constructor(options: { limits: LoginLimits; verify: VerifyPassword }) {
     this.#limits = options.limits;
     this.#verify = options.verify;
   }

@@ -1,6 +1,9 @@
 import { KafkaError } from '#protocol';
-import type { Principal } from '#transport';
+import type { ClientConnection, Principal } from '#transport';
 import type { LoginAttempt, PasswordCheck } from './login-limiter.ts';
+
+/** The Kafka or HTTP connection of a login. Each wait of the login must end when its signal aborts. */
+export type LoginSource = Pick<ClientConnection, 'listener' | 'remote' | 'signal'>;
 
 /** A client that has proven who it is. */
 export interface VerifiedUser {

@@ -60,9 +60,10 @@ export class SigningKeys {
   /**
    * Yields the keys that may have signed a token. The caller stops iterating when a key verifies the token. A key without an id matches
    * every token, and a token without an id matches every key.
-   * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, and therefore cannot tell whether a token is valid
+   * @throws KafkaError BROKER_NOT_AVAILABLE if the broker has never read a key set, and therefore cannot tell whether a token is valid.
+   * Also if `signal` aborts while the login waits for the keys
    */
-  async *candidates(id: string | undefined): AsyncGenerator<KeyObject> {
+  async *candidates(id: string | undefined, signal?: AbortSignal): AsyncGenerator<KeyObject> {
     const { url, clock, refreshMs } = this.#options;
     const isFile = url.protocol === 'file:';
     const isDue = !isFile && clock.monotonic() >= this.#refreshAt;
@@ -70,14 +71,14 @@ export class SigningKeys {
     // If the refresh is long overdue, wait until it completes. Only logins trigger a refresh, so an idle broker may still have keys that
     // the provider withdrew long ago.
     const isOverdue = clock.monotonic() >= this.#refreshAt + refreshMs;
-    if (isDue) await (isOverdue ? this.#startRefresh() : this.#startRefreshAndWaitBriefly());
+    if (isDue) await this.#waitFor(this.#startRefresh(), signal, isOverdue ? undefined : this.#waitUntil);
     const known = this.#keys;
     yield* keysWithId(known ?? [], id);
     // None of the known keys has signed the token. The provider may have a new one.
-    if (this.#refresh.get() !== undefined) await this.#refresh.get();
+    if (this.#refresh.get() !== undefined) await this.#waitFor(this.#startRefresh(), signal);
     else if (!isFile && !isDue && clock.monotonic() >= this.#retryAt) {
       this.#retryAt = clock.monotonic() + retryDelays.maxMs;
-      await this.#startRefresh();
+      await this.#waitFor(this.#startRefresh(), signal);
     }
     if (this.#keys === undefined)
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'cannot read the keys of the identity provider. Retry later');
@@ -89,10 +90,11 @@ export class SigningKeys {
     return this.#refresh.join(() => this.#fetchKeys());
   }
 
-  async #startRefreshAndWaitBriefly(): Promise<void> {
+  /** @param until monotonic time. Default: the end of the refresh */
+  async #waitFor(refresh: Promise<void>, signal: AbortSignal | undefined, until = Number.POSITIVE_INFINITY): Promise<void> {
     const { clock } = this.#options;
-    const refresh = this.#startRefresh();
-    if (clock.monotonic() < this.#waitUntil) await waitUpTo(clock, this.#waitUntil - clock.monotonic(), refresh);
+    if (clock.monotonic() < until) await waitUpTo(clock, until - clock.monotonic(), refresh, signal);
+    if (signal?.aborted) throw new KafkaError('BROKER_NOT_AVAILABLE', 'the client has closed its connection');
   }
 
   async #fetchKeys(): Promise<void> {

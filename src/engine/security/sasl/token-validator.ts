@@ -30,11 +30,11 @@ export class TokenValidator {
 
   /**
    * Returns undefined if the token is invalid, and logs the reason. The log never contains the token.
-   * @throws KafkaError BROKER_NOT_AVAILABLE if the identity provider has not responded since the broker started
+   * @throws KafkaError BROKER_NOT_AVAILABLE if the identity provider has not responded since the broker started, or if `signal` aborts
    */
-  async validate(token: string): Promise<ValidToken | undefined> {
+  async validate(token: string, signal?: AbortSignal): Promise<ValidToken | undefined> {
     try {
-      return this.#readClaims(await this.#verify(token));
+      return this.#readClaims(await this.#verify(token, signal));
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const { message } = error as Error;
@@ -43,7 +43,7 @@ export class TokenValidator {
     }
   }
 
-  async #verify(token: string): Promise<JWTPayload> {
+  async #verify(token: string, signal: AbortSignal | undefined): Promise<JWTPayload> {
     const { clockSkewSeconds, expectedIssuer, expectedAudience } = this.#settings;
     const options: JWTVerifyOptions = {
       clockTolerance: clockSkewSeconds,
@@ -57,7 +57,7 @@ export class TokenValidator {
     const { kid } = decodeProtectedHeader(token);
     // Check the type before waiting for the keys, because parsed JSON can be many times larger than the token.
     if (kid !== undefined && typeof kid !== 'string') throw new Error('its key id is not a string');
-    for await (const key of this.#keys.candidates(kid)) {
+    for await (const key of this.#keys.candidates(kid, signal)) {
       try {
         return (await jwtVerify(token, key, options)).payload;
       } catch (error) {

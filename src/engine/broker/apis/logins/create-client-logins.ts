@@ -1,7 +1,15 @@
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
 import type { Logger, Platform } from '#platform';
 import { KafkaError } from '#protocol';
-import { type AuditLog, type BrokerAuthenticator, type BrokerLogin, ClientLogins, LoginPolicy, readSaslSettings } from '#security';
+import {
+  type AuditLog,
+  type BrokerAuthenticator,
+  type BrokerLogin,
+  ClientLogins,
+  LoginPolicy,
+  type LoginSource,
+  readSaslSettings,
+} from '#security';
 import { type ListenerSecurity, usesSasl } from '#transport';
 import type { CatchUpGate } from '../../requests/catch-up-gate.ts';
 import type { ClientProblems } from '../../requests/client-problems.ts';
@@ -29,11 +37,11 @@ export function createClientLogins(
 ): ClientLogins {
   const common = { clock, disk: settingsDisk, log, random: random.fork('logins') };
   // Wait for the credentials, because a broker that has not loaded the users yet must not reject valid passwords.
-  const credentials = async () => {
-    if (!catchUpGate.isOpen && !(await catchUpGate.pass(undefined)))
+  const credentials = async (source: LoginSource) => {
+    if (!catchUpGate.isOpen && !(await catchUpGate.pass(source)))
       throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
     const awaitsFirstUsers = () => initGate?.isOpen === false && image().scramCredentials.users().length === 0;
-    if (awaitsFirstUsers()) await initGate?.pass(undefined);
+    if (awaitsFirstUsers()) await initGate?.pass(source);
     if (awaitsFirstUsers()) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not created the first users yet');
     return image().scramCredentials;
   };
