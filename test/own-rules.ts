@@ -88,11 +88,11 @@ const cluster: readonly Row[] = [
 const security: readonly Row[] = [
   [
     'Many clients log in at once',
-    'Further clients [wait before their handshake](limits.md). Logins that have stalled are closed to make room.',
+    'Further clients [wait before their handshake](limits.md#connections-without-a-login), for up to 30 s.',
     'Only `max.connections` limits them.',
   ],
   [
-    'A TLS handshake exceeds 32 KiB, or a SCRAM nonce exceeds 1,024 characters',
+    'A TLS handshake exceeds 32 KiB, a login message without a token 8 KiB, or a SCRAM nonce 1,024 characters',
     'The connection is closed.',
     "Java's limits for TLS and `sasl.server.max.receive.size` apply.",
   ],

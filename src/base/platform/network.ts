@@ -140,8 +140,11 @@ export interface Connection {
   startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean;
   /** The verified certificate of the TLS client. It is known before the first decrypted bytes arrive. */
   readonly peerCertificate: PeerCertificate | undefined;
-  /** Upper bound for the size of the TLS client's certificates that are not trusted. They stay in memory too. Undefined means 0. */
-  readonly untrustedCertificateBytes?: number;
+  /**
+   * A value that only the two ends of this TLS connection know (RFC 9266). A signature of it is useless on any other connection. Undefined
+   * without TLS, and before the handshake is complete.
+   */
+  readonly channelBinding?: Buffer | undefined;
 }
 
 /** Compares host and port literally, without resolving names. */

@@ -1,22 +1,14 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
-import type { ClientConnection } from './client-connection.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
 import { largeRequestFrame, requestFrame, startServer } from './testing-server.ts';
 
-const KiB = 1024;
+const MiB = 1024 * 1024;
 const listener = { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' } as const;
 const from = (host: string) => ({ host, port: 50_000 });
 const countOpen = (peers: readonly FakeConnection[]) => peers.filter(({ isDestroyed }) => !isDestroyed).length;
-
-/** The first bytes of a request of 512 KiB. */
-function partOfLargeRequest(bytes: number): Buffer {
-  const part = Buffer.alloc(4 + bytes);
-  part.writeInt32BE(512 * KiB);
-  return part;
-}
 
 function loginFrame(): Buffer {
   const frame = requestFrame(1);
@@ -24,265 +16,169 @@ function loginFrame(): Buffer {
   return frame;
 }
 
-/** Starts a server whose connections share 8 MiB before their login. An idle one holds 10 KiB. */
-async function startWithLogins(options: Parameters<typeof startServer>[0] = {}) {
-  const memory = new MemoryBudget(16 * KiB * KiB);
+/** Starts a server. By default, it has the memory of the smallest broker: 32 places, and room for 1,228 connections that wait. */
+async function startWithLogins({ loginBytes = 12 * MiB, ...options }: Parameters<typeof startServer>[0] & { loginBytes?: number } = {}) {
+  const memory = new MemoryBudget(16 * MiB, undefined, undefined, loginBytes);
   const started = await startServer({ listener, memory, ...options });
   const { network, requests } = started;
+  /** Opens connections that each send the first message of a login. */
+  const startLogins = async (count: number, hostOf = (_index: number) => '10.0.0.9') => {
+    const peers = Array.from({ length: count }, (_, index) => network.accept(from(hostOf(index))));
+    for (const peer of peers) peer.receive(loginFrame());
+    await setImmediate();
+    return peers;
+  };
+  /** Lets the login of a request succeed. */
+  const complete = async ({ connection, respond }: (typeof requests)[number]) => {
+    connection.hasLoggedIn = true;
+    respond(null);
+    await setImmediate();
+  };
   /** Connects a client that logs in, and sends a request. */
   const logIn = async () => {
-    const peer = network.accept();
-    peer.receive(loginFrame());
+    const [peer] = await startLogins(1);
     const login = requests.at(-1)!;
-    login.connection.hasLoggedIn = true;
-    login.respond(null);
-    await settlePromises();
-    peer.receive(requestFrame(2));
-    return { peer, isServed: requests.at(-1) !== login };
+    await complete(login);
+    peer!.receive(requestFrame(2));
+    return { peer: peer!, isServed: requests.at(-1) !== login };
   };
-  return { memory, logIn, ...started };
+  const servedHosts = () => requests.map(({ connection }) => connection.remote.host);
+  return { memory, startLogins, complete, logIn, servedHosts, ...started };
 }
 
-test('unauthenticated connections reserve no request memory, even if they send the length prefix of a large request', async () => {
-  const { network, memory } = await startWithLogins();
+test.each([
+  { mebibytes: 12, maxLoginFrameBytes: 8_192, places: 32 },
+  { mebibytes: 120, maxLoginFrameBytes: 8_192, places: 320 },
+  { mebibytes: 120, maxLoginFrameBytes: 65_536, places: 222 },
+])('$mebibytes MiB have $places places for logins with $maxLoginFrameBytes bytes', async ({ mebibytes, maxLoginFrameBytes, places }) => {
+  const { startLogins, requests } = await startWithLogins({ loginBytes: mebibytes * MiB, limits: { maxLoginFrameBytes } });
 
-  for (let count = 0; count < 100; count++) network.accept().receive(partOfLargeRequest(1));
+  await startLogins(400, (index) => `10.1.${index >> 8}.${index & 255}`);
 
-  expect(memory.requests.usedBytes).toBe(0);
+  expect(requests).toHaveLength(places);
 });
 
-test('if unauthenticated connections exceed their memory budget, the largest are closed, and a slow login still succeeds', async () => {
-  const { network, requests, lines, memory, clock } = await startWithLogins();
-  const client = network.accept();
-  client.receive(loginFrame().subarray(0, 10));
+test('a crowd of slow clients loses no connection: further clients wait, and all of them log in', async () => {
+  const { startLogins, complete, requests, clock, memory } = await startWithLogins();
+  const peers = await startLogins(100);
+
+  for (let done = 0; done < 100; ) {
+    await clock.advance(4_000);
+    for (const request of requests.slice(done)) await complete(request).then(() => done++);
+  }
+
+  expect([requests.length, countOpen(peers), memory.logins.usedBytes]).toEqual([100, 100, 0]);
+});
+
+test('a login has its whole deadline, however long it has waited, and however many others wait', async () => {
+  const { startLogins, complete, requests, clock } = await startWithLogins();
+  const late = (await startLogins(17)).at(-1)!;
+  await clock.advance(29_000);
+  await complete(requests[0]!);
+  await startLogins(2_000);
+
+  await clock.advance(29_000);
+  expect(late.isDestroyed).toBe(false);
   await clock.advance(1_000);
 
-  const unauthenticated = Array.from({ length: 100 }, () => network.accept());
-  for (const client of unauthenticated) client.receive(partOfLargeRequest(500 * KiB));
-  client.receive(loginFrame().subarray(10));
-  await setImmediate();
-
-  // Sixteen fit into the budget, and as many may wait.
-  expect(countOpen(unauthenticated)).toBeLessThanOrEqual(32);
-  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(2 * memory.unauthenticated.limitBytes);
-  expect(lines[0]).toContain('bytes before its login, and the memory for such connections is used up');
-  expect(requests).toHaveLength(1);
+  expect(late.isDestroyed).toBe(true);
 });
 
-/** Opens connections that each send the first message of a login. A budget of 8 MiB has room for 146 such logins from one address. */
-async function startLogins(
-  { network }: Awaited<ReturnType<typeof startWithLogins>>,
-  count: number,
-  hostOf = (_index: number) => '10.0.0.9',
-) {
-  const peers = [];
-  for (let index = 0; index < count; index++) {
-    peers.push(network.accept(from(hostOf(index))));
-    peers.at(-1)!.receive(loginFrame());
-  }
-  await setImmediate();
-  return peers;
-}
+test('a connection that gets no place within 30 s is refused, and the log names the setting', async () => {
+  const { startLogins, clock, lines, server } = await startWithLogins();
+  await startLogins(32, (index) => `10.1.0.${index}`);
+  const [late] = await startLogins(1);
 
-/** Starts a server that responds to each request at once, and so waits for the next step of each login. */
-async function startWithSteps() {
-  const served: ClientConnection[] = [];
-  const onRequest = (_frame: Buffer, connection: ClientConnection) => {
-    served.push(connection);
-    return null;
-  };
-  const started = await startWithLogins({ onRequest });
-  const isServed = async (host: string) => {
-    await setImmediate();
-    return served.some(({ remote }) => remote.host === host);
-  };
-  return { ...started, served, isServed };
-}
+  await clock.advance(30_000);
 
-test('a login that makes progress is never closed to make room: further clients wait, and all of them log in', async () => {
-  const server = await startWithSteps();
-  const { served, clock, memory } = server;
-  const peers = await startLogins(server, 500);
-
-  for (let step = 0; step < 5; step++) {
-    await clock.advance(2_000);
-    for (const peer of peers.slice(0, 146)) peer.receive(loginFrame());
-    await setImmediate();
-  }
-  await setImmediate();
-  expect(new Set(served).size).toBe(146);
-  while (memory.unauthenticated.usedBytes > 0) {
-    for (const connection of served) connection.hasLoggedIn = true;
-    await setImmediate();
-  }
-
-  expect([new Set(served).size, countOpen(peers)]).toEqual([500, 500]);
-});
-
-test('a login that waits for the broker is never closed to make room', async () => {
-  const server = await startWithLogins();
-  const peers = await startLogins(server, 500);
-
-  await server.clock.advance(9_000);
-
-  expect([server.requests.length, countOpen(peers)]).toEqual([146, 500]);
-});
-
-test('silent logins stay open while other logins from their address succeed', async () => {
-  const server = await startWithSteps();
-  const peers = await startLogins(server, 500);
-
-  for (let second = 0; second < 8; second++) {
-    await server.clock.advance(1_000);
-    server.served[second]!.hasLoggedIn = true;
-  }
-
-  expect(countOpen(peers)).toBe(500);
+  expect([late!.isDestroyed, server.refusedConnections]).toEqual([true, 1]);
+  expect(lines.at(-1)).toContain('no place for its login became free within 30 s (memory.max.bytes)');
 });
 
 test.each([
-  { how: 'stay silent', send: () => Buffer.alloc(0), seconds: 3 },
-  { how: 'send single bytes', send: (second: number) => partOfLargeRequest(100).subarray(second, second + 1), seconds: 3 },
-  { how: 'repeat a request', send: () => loginFrame(), seconds: 8 },
-  { how: 'pipeline requests', send: () => Buffer.concat(Array(10).fill(loginFrame())), seconds: 1 },
-])('if strangers at the same address $how, a new client is served after $seconds s', async ({ send, seconds }) => {
-  const server = await startWithSteps();
-  const strangers = await startLogins(server, 600);
-  const client = server.network.accept({ host: '10.0.0.9', port: 1 });
-  client.receive(loginFrame());
+  { crowd: 'one address', count: 5_000, hostOf: () => '10.0.0.9' },
+  { crowd: 'one IPv6 network', count: 5_000, hostOf: (index: number) => `fd00::${index.toString(16)}` },
+  { crowd: 'twenty addresses', count: 5_000, hostOf: (index: number) => `10.1.0.${index % 20}` },
+])('a client at another address does not wait for a crowd from $crowd', async ({ count, hostOf }) => {
+  const { startLogins, servedHosts, memory } = await startWithLogins();
+  await startLogins(count, hostOf);
 
-  for (let second = 0; second < seconds; second++) {
-    for (const stranger of strangers.slice(0, 146)) stranger.receive(send(second));
-    await setImmediate();
-    await server.clock.advance(1_000);
-  }
+  await startLogins(1, () => '10.0.0.1');
+
+  expect(servedHosts()).toContain('10.0.0.1');
+  expect(memory.logins.usedBytes).toBeLessThanOrEqual(18 * MiB);
+});
+
+test('waiting logins start in turns by address', async () => {
+  const { startLogins, complete, requests, servedHosts } = await startWithLogins();
+  await startLogins(32, (index) => `10.1.0.${index}`);
+  for (const host of ['a', 'b', 'c']) await startLogins(10, () => host);
+
+  await complete(requests[0]!);
+  for (let turn = 0; turn < 5; turn++) await complete(requests.at(-1)!);
+
+  expect(servedHosts().slice(32)).toEqual(['a', 'b', 'c', 'a', 'b', 'c']);
+});
+
+test('a client that gives up while it waits leaves the queue', async () => {
+  const { startLogins, complete, requests, memory } = await startWithLogins();
+  const peers = await startLogins(20);
+
+  for (const peer of peers.slice(16)) peer.close();
+  for (const request of requests.slice()) await complete(request);
+
+  expect([requests.length, memory.logins.usedBytes]).toEqual([16, 0]);
+});
+
+test('silent connections hold no place', async () => {
+  const { network, logIn } = await startWithLogins();
+
+  const silent = Array.from({ length: 500 }, () => network.accept(from('10.0.0.9')));
+
+  expect([countOpen(silent), (await logIn()).isServed]).toEqual([500, true]);
+});
+
+test('the bytes that waiting connections send count towards their memory', async () => {
+  const { network, startLogins } = await startWithLogins();
+  await startLogins(16);
+
+  const peers = Array.from({ length: 100 }, () => network.accept(from('10.0.0.9')));
+  for (const peer of peers) peer.receive(largeRequestFrame(60_000));
+
+  expect(countOpen(peers)).toBeLessThan(10);
+});
+
+test('a closed connection keeps its place until the broker has stopped working on its login', async () => {
+  const { startLogins, requests } = await startWithLogins();
+  const peers = await startLogins(17);
+
+  peers[0]!.close();
+  await setImmediate();
+  expect(requests).toHaveLength(16);
+  requests[0]!.respond('close');
   await setImmediate();
 
-  expect(server.served.some(({ remote }) => remote.port === 1)).toBe(true);
+  expect(requests).toHaveLength(17);
 });
 
-test.each([
-  { crowd: 'one address', hostOf: () => '10.0.0.9' },
-  { crowd: 'one IPv6 network', hostOf: (index: number) => `fd00::${index.toString(16)}` },
-])('a probe from another address does not wait for a crowd from $crowd', async ({ hostOf }) => {
-  const server = await startWithSteps();
-  await startLogins(server, 2_000, hostOf);
-
-  await startLogins(server, 1, () => '10.0.0.1');
-
-  expect(await server.isServed('10.0.0.1')).toBe(true);
-});
-
-test('a new address gets in within 3 s while strangers at hundreds of addresses stall, and connect again', async () => {
-  const server = await startWithSteps();
-  const hostOf = (index: number) => `10.1.${index >> 8}.${index & 255}`;
-  await startLogins(server, 400, hostOf);
-  await server.clock.advance(6_000);
-  await startLogins(server, 1, () => '10.0.0.1');
-  await server.clock.advance(100);
-  await startLogins(server, 390, hostOf);
-
-  await server.clock.advance(3_000);
-
-  expect(await server.isServed('10.0.0.1')).toBe(true);
-});
-
-test('a client of another program starts first, even if a crowd from its address arrives after it', async () => {
-  const server = await startWithLogins();
-  await startLogins(server, 200);
-  server.network.accept({ host: '10.0.0.9', port: 1 }).receive(largeRequestFrame(100));
-  await startLogins(server, 300);
-
-  server.requests[0]!.connection.hasLoggedIn = true;
-  await setImmediate();
-
-  expect(server.requests.at(-1)!.connection.remote.port).toBe(1);
-});
-
-test('a failed login makes room at once, even if its client leaves the connection open', async () => {
-  const server = await startWithLogins();
-  const peers = await startLogins(server, 147);
-  peers[0]!.peerReads = false;
-
-  server.requests[0]!.connection.closeAfterResponses();
-  server.requests[0]!.respond([Buffer.from('error')]);
-  await setImmediate();
-
-  expect(server.requests).toHaveLength(147);
-});
-
-test('connections that exceed their reservation make room after 3 s, even while they wait for the broker', async () => {
-  const { network, clock, requests, memory } = await startWithLogins();
-  for (let index = 0; memory.unauthenticated.usedBytes < memory.unauthenticated.limitBytes - 42 * KiB; index++) {
-    const freeBytes = memory.unauthenticated.limitBytes - memory.unauthenticated.usedBytes;
-    network.accept(from(`10.1.0.${index}`)).receive(largeRequestFrame(Math.min(400 * KiB, Math.floor(freeBytes / 2) - 10 * KiB)));
-    await setImmediate();
-  }
-  const count = requests.length;
-  network.accept(from('10.0.0.1')).receive(loginFrame());
-  expect(requests).toHaveLength(count);
-
-  await clock.advance(3_000);
-  await setImmediate();
-
-  expect(requests).toHaveLength(count + 1);
-});
-
-test('silent connections hold no room for logins, and the oldest are evicted for a new client', async () => {
-  const { network, clock, logIn } = await startWithLogins();
-  const early = Array.from({ length: 100 }, () => network.accept());
-  await clock.advance(100);
-
-  const late = Array.from({ length: 819 }, () => network.accept());
-
-  expect([countOpen(early), countOpen(late)]).toEqual([0, 819]);
-  expect((await logIn()).isServed).toBe(true);
-});
-
-test.each([
-  { flood: 'one address', hostOf: () => '10.0.0.9' },
-  { flood: 'one IPv6 network', hostOf: (index: number) => `fd00::${index.toString(16)}` },
-])('a connection flood from $flood never evicts an older connection from another address', async ({ hostOf }) => {
-  const { network, clock } = await startWithLogins();
-  const probe = network.accept(from('10.0.0.1'));
-  await clock.advance(4_000);
-
-  for (let index = 0; index < 1_000; index++) network.accept(from(hostOf(index)));
-
-  expect(probe.isDestroyed).toBe(false);
-});
-
-test('a connection flood from many addresses does not evict the new connections of a proxy', async () => {
-  const { network, clock } = await startWithLogins();
-  const flood = (start: number) =>
-    Array.from({ length: 819 }, (_, index) => network.accept(from(`10.${start}.${index >> 8}.${index & 255}`)));
-  flood(1);
-  await clock.advance(100);
-
-  const ofProxy = Array.from({ length: 150 }, () => network.accept(from('10.0.0.1')));
-
-  expect(countOpen(ofProxy)).toBe(150);
-});
-
-test('all listeners of a broker share one memory budget for unauthenticated connections', async () => {
-  const { network, memory } = await startWithLogins();
+test('all listeners of a broker share the places', async () => {
+  const { startLogins, memory } = await startWithLogins();
   const other = await startServer({ listener, memory });
+  await startLogins(16);
 
-  const peers = [network, other.network].flatMap((each) => Array.from({ length: 600 }, () => each.accept()));
+  other.network.accept(from('10.0.0.9')).receive(loginFrame());
 
-  expect(countOpen(peers)).toBe(819);
+  expect(other.requests).toEqual([]);
 });
 
-test('SASL messages count against the memory budget until the login ends, because the SASL exchange keeps them', async () => {
-  const { network, requests, memory } = await startWithLogins();
-  network.accept().receive(partOfLargeRequest(512 * KiB));
-  requests[0]!.respond(null);
-  await settlePromises();
-  expect(memory.unauthenticated.usedBytes).toBeGreaterThan(512 * KiB);
+test('connections without a login leave file descriptors to other addresses', async () => {
+  const { network, logIn, lines } = await startWithLogins();
+  network.connectionLimit = 200;
 
-  requests[0]!.connection.hasLoggedIn = true;
+  const silent = Array.from({ length: 300 }, () => network.accept());
 
-  expect([memory.unauthenticated.usedBytes, memory.requests.usedBytes]).toEqual([0, 0]);
+  expect([countOpen(silent), (await logIn()).isServed]).toEqual([100, true]);
+  expect(lines[0]).toContain('ulimit -n');
 });
 
 test('a connection may have only one request in progress before its login, and five afterwards', async () => {
@@ -297,23 +193,11 @@ test('a connection may have only one request in progress before its login, and f
   expect(requests).toHaveLength(6);
 });
 
-test('max.connections counts only authenticated clients, and 64 unauthenticated connections may stay open in addition', async () => {
+test('max.connections counts only the clients that have logged in', async () => {
   const { network, logIn } = await startWithLogins({ limits: { maxConnections: 2 } });
-  const silent = Array.from({ length: 100 }, () => network.accept());
-  expect(countOpen(silent)).toBe(64);
+  for (let count = 0; count < 100; count++) network.accept();
 
   const clients = [await logIn(), await logIn(), await logIn()];
 
   expect(clients.map(({ isServed }) => isServed)).toEqual([true, true, false]);
-  expect(countOpen(clients.slice(0, 2).map(({ peer }) => peer))).toBe(2);
-});
-
-test('at max.connections.per.ip, a new connection evicts an unauthenticated connection, but never an authenticated one', async () => {
-  const { network, logIn } = await startWithLogins({ limits: { maxConnectionsPerIp: 1 } });
-  const silent = network.accept();
-
-  const client = await logIn();
-  silent.close();
-
-  expect([silent.isDestroyed, client.isServed, network.accept().isDestroyed, client.peer.isDestroyed]).toEqual([true, true, true, false]);
 });

@@ -1,489 +1,242 @@
 /**
- * Decides which connections stay open. A connection counts as unauthenticated until it has logged in, both for Kafka and for HTTP.
- * Unauthenticated connections do not count towards `max.connections`. They share one memory budget, in which each login reserves its
- * memory before it starts. So a login that makes progress is never closed: kafkajs would take that for a wrong password.
+ * Limits the connections that have not logged in, with a count and a deadline, as PostgreSQL and OpenSSH do. A login needs one of a fixed
+ * number of places, and keeps it until it ends. No connection is closed to make room for another one: the broker cannot tell a slow client
+ * from a hostile one, and kafkajs takes a closed connection for a wrong password. See docs/internals/transport.md.
  */
 
-import { type Address, type Clock, networkOf, queueMicrotask } from '#platform';
-import { BoundedMap, getOrInsert } from '#util';
+import assert from 'node:assert/strict';
+import { type Address, networkOf, queueMicrotask } from '#platform';
+import { getOrInsert } from '#util';
+import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
+import { waitingConnectionBytes } from './login-memory.ts';
 
-const KiB = 1024;
+/** A step that a client must complete before it may send ordinary requests. A listener with neither TLS nor SASL requires no such step. */
+export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
 
 /**
- * Memory of a connection without its requests. A handshake is charged for the largest ClientHello that OpenSSL accepts, because Node
- * hides the bytes of a handshake. test/end-to-end/security/unauthenticated/ measures these values.
+ * Divides a capacity among client addresses. An address gets more only while it holds less than is free. So one address gets at most about
+ * half, and n busy addresses leave 1/(n+1) to the others (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
  */
-const connectionBytes = { plain: 10 * KiB, 'TLS handshake': 160 * KiB, TLS: 80 * KiB };
-/** A parsed certificate needs up to this many times its size. */
-export const certificateExpansion = 20;
-/**
- * A handshake reserves at least this part of the budget. The broker can stop a client that sends 100 KiB of certificates only after OpenSSL
- * has parsed them, so the number of handshakes must stay small on a large broker too.
- */
-const minPartOfHandshake = 1 / 64;
-/** Memory that a login reserves for its messages. It is enough for an access token of 12 KiB. */
-const loginBytes = 32 * KiB;
-/** The most that a paused socket of Node holds: it reads up to 64 KiB at a time, until it has 64 KiB. */
-export const pausedSocketBytes = 128 * KiB;
-/** A client with more steps is not logging in. The longest login has seven: the handshake, two ApiVersions, SaslHandshake and three messages. */
-const maxLoginSteps = 8;
-/** A login has stalled if this many checks since its latest step found it waiting for its client. Checks run once per second. */
-const stalledChecks = 3;
-/** If a login from a client address has succeeded within this time, the other clients at this address are only slow. */
-const recentLoginMs = 2_000;
-/** The last quarter of the budget is for client addresses with fewer logins in progress than this, such as the address of a probe. */
-const fewLogins = 4;
-const maxStalledSources = 10_000;
-/**
- * Number of extra connections that may stay open above the connection limit, for example while they log in. A small number is enough,
- * because clients log in within milliseconds.
- */
-const minApplicants = 64;
-/** Added to the time in {@link Admission.costAt}, so that a large request has a cost as soon as it arrives. */
-const headStartMs = 100;
-/** If the connections from one client address hold more than this fraction of the evictable memory, they are evicted first. */
-const maxPartOfSource = 1 / 4;
+export class AddressShares {
+  used = 0;
+  readonly #held = new Map<string, number>();
+  readonly #capacity: () => number;
 
-/** The Kafka or HTTP connection that an {@link Admission} belongs to. */
-export interface AdmittedConnection {
-  readonly remote: Address;
-  /** Closes the connection immediately, and releases its memory. */
-  destroy(): void;
-}
-
-/**
- * Chooses the connection to evict: the one with the highest {@link Admission.costAt cost}. If a flood comes from a few addresses, only
- * connections from those addresses are evicted.
- */
-function chooseEviction(candidates: Iterable<Admission>): Admission | undefined {
-  const all = [...candidates];
-  const bytesBySource = new Map<string, number>();
-  let totalBytes = 0;
-  for (const { source, heldBytes } of all) {
-    bytesBySource.set(source, (bytesBySource.get(source) ?? 0) + heldBytes);
-    totalBytes += heldBytes;
-  }
-  const ofFloods = all.filter(({ source }) => bytesBySource.get(source)! > totalBytes * maxPartOfSource);
-  const now = all[0]?.clock.monotonic() ?? 0;
-  let chosen: Admission | undefined;
-  for (const each of ofFloods.length > 0 ? ofFloods : all) if (chosen === undefined || each.costAt(now) > chosen.costAt(now)) chosen = each;
-  return chosen;
-}
-
-/** Connections, and the memory that they were charged. */
-class Charges {
-  readonly #bytes = new Map<Admission, number>();
-  totalBytes = 0;
-
-  get connections(): MapIterator<Admission> {
-    return this.#bytes.keys();
+  constructor(capacity: () => number) {
+    this.#capacity = capacity;
   }
 
-  update(admission: Admission): void {
-    this.totalBytes += admission.heldBytes - (this.#bytes.get(admission) ?? 0);
-    this.#bytes.set(admission, admission.heldBytes);
+  tryTake(source: string, amount: number): boolean {
+    const [held, free] = [this.#held.get(source) ?? 0, this.#capacity() - this.used];
+    if (amount > free || held >= free) return false;
+    this.#held.set(source, held + amount);
+    this.used += amount;
+    return true;
   }
 
-  delete(admission: Admission): void {
-    this.totalBytes -= this.#bytes.get(admission) ?? 0;
-    this.#bytes.delete(admission);
+  release(source: string, amount: number): void {
+    const held = (this.#held.get(source) ?? 0) - amount;
+    assert(held >= 0, 'an address releases only what it holds');
+    if (held === 0) this.#held.delete(source);
+    else this.#held.set(source, held);
+    this.used -= amount;
   }
 }
 
-/** The logins from one client address. */
-class Source {
-  readonly inProgress = new Set<Admission>();
-  /** Monotonic time of the latest successful login. */
-  loggedInAt = Number.NEGATIVE_INFINITY;
-  /** The waiting logins, oldest first, by the length of their first bytes. The clients of one program usually have the same length. */
-  readonly #queues = new Map<number, Admission[]>();
-
-  /**
-   * The login that starts next: the newest one in the shortest queue. So a probe does not wait for a crowd behind the same proxy, and the
-   * client that starts is the least likely to have given up.
-   */
-  get next(): Admission | undefined {
-    let shortest: Admission[] | undefined;
-    for (const queue of this.#queues.values()) if (shortest === undefined || queue.length <= shortest.length) shortest = queue;
-    return shortest?.at(-1);
-  }
-
-  enqueue(admission: Admission): void {
-    getOrInsert(this.#queues, admission.firstBytesLength, () => []).push(admission);
-  }
-
-  dequeue(admission: Admission): void {
-    const queue = this.#queues.get(admission.firstBytesLength);
-    const index = queue?.lastIndexOf(admission) ?? -1;
-    if (index >= 0) queue!.splice(index, 1);
-    if (queue?.length === 0) this.#queues.delete(admission.firstBytesLength);
-  }
+interface WaitingLogin {
+  readonly source: string;
+  readonly placeBytes: number;
+  /** Called when the login has its place. It must leave the queue. */
+  start(): void;
 }
 
-/**
- * The memory budget of all unauthenticated connections of a broker. If it is full, new logins wait. Only connections that are not logging
- * in, or whose login has stalled, are closed to make room.
- */
-export class UnauthenticatedBudget {
-  /** Limit for the connections that are served. The connections that wait may hold as much again. */
+/** The places for logins, and the memory of the connections that wait for one. All listeners of a broker share them. */
+export class LoginPlaces {
+  /** Memory of all places. The waiting connections may hold half as much again. */
   readonly limitBytes: number;
-  readonly #served = new Charges();
-  readonly #waiting = new Charges();
-  readonly #sources = new Map<string, Source>();
-  /** The client addresses that have had a stalled login since their latest successful one. */
-  readonly #stalledSources = new BoundedMap<string, true>(maxStalledSources);
-  #isStartingLogins = false;
+  readonly places = new AddressShares(() => this.limitBytes);
+  readonly waitingRoom = new AddressShares(() => this.limitBytes / 2);
+  /** The waiting logins by client address. The first address has the next turn. */
+  readonly #queues = new Map<string, WaitingLogin[]>();
 
   constructor(limitBytes: number) {
     this.limitBytes = limitBytes;
   }
 
   get usedBytes(): number {
-    return this.#served.totalBytes + this.#waiting.totalBytes;
+    return this.places.used + this.waitingRoom.used;
   }
 
-  /** Updates the charge of a connection. If the budget is exceeded, evicts connections, possibly including the given one. */
-  count(admission: Admission): void {
-    const charges = admission.isWaiting ? this.#waiting : this.#served;
-    charges.update(admission);
-    // There is always a candidate, because the reservations of all logins fit into the budget.
-    while (charges.totalBytes > this.limitBytes)
-      this.#evict(chooseEviction(charges.connections.filter((each) => each.exceedsReservation || this.mayEvict(each)))!);
+  enqueue(login: WaitingLogin): void {
+    getOrInsert(this.#queues, login.source, () => []).push(login);
   }
 
-  /** Adds a waiting connection to the queue of logins. */
-  enqueue(admission: Admission): void {
-    getOrInsert(this.#sources, admission.source, () => new Source()).enqueue(admission);
-    this.startLogins();
+  dequeue(login: WaitingLogin): void {
+    const queue = this.#queues.get(login.source)!;
+    queue.splice(queue.lastIndexOf(login), 1);
+    if (queue.length === 0) this.#queues.delete(login.source);
   }
 
-  /** Starts the queued logins for which there is room. Also called once per second, because other logins may have stalled. */
-  startLogins(): void {
-    if (this.#isStartingLogins) return;
-    this.#isStartingLogins = true;
-    for (let source = this.#nextSource(); source !== undefined && this.#makeRoom(source); source = this.#nextSource()) {
-      const admission = source.next!;
-      source.dequeue(admission);
-      source.inProgress.add(admission);
-      this.#waiting.delete(admission);
-      admission.admit();
-      this.#served.update(admission);
+  /** Frees a place, and starts the waiting logins for which there is room now, in turns by address. */
+  release(source: string, placeBytes: number): void {
+    this.places.release(source, placeBytes);
+    for (const [next, queue] of this.#queues) {
+      // Start the newest login of an address. Otherwise, in a queue that is longer than the timeout of its clients, all of them would fail.
+      const login = queue.at(-1)!;
+      if (!this.places.tryTake(next, login.placeBytes)) continue;
+      login.start();
+      // Move the address to the end, where this loop visits it again.
+      if (this.#queues.delete(next)) this.#queues.set(next, queue);
     }
-    this.#isStartingLogins = false;
-  }
-
-  /** Whether a connection may be closed to make room for another one. */
-  mayEvict(admission: Admission): boolean {
-    if (!admission.isLoggingIn) return true;
-    return admission.hasStalled && admission.clock.monotonic() - this.#sources.get(admission.source)!.loggedInAt >= recentLoginMs;
-  }
-
-  /** Stops charging a connection, and ends its login. */
-  remove(admission: Admission, { hasLoggedIn = false } = {}): void {
-    this.#served.delete(admission);
-    this.#waiting.delete(admission);
-    if (hasLoggedIn) this.#stalledSources.delete(admission.source);
-    else if (admission.hasStalled) this.#stalledSources.set(admission.source, true);
-    const source = this.#sources.get(admission.source);
-    if (source !== undefined) {
-      if (source.inProgress.delete(admission) && hasLoggedIn) source.loggedInAt = admission.clock.monotonic();
-      source.dequeue(admission);
-      if (source.inProgress.size === 0 && source.next === undefined) this.#sources.delete(admission.source);
-    }
-    this.startLogins();
-  }
-
-  /**
-   * Chooses the client address whose login starts next. Addresses whose logins have stalled come last. Among the others, the address with
-   * the fewest logins in progress is first, and then the one with the newest connection.
-   */
-  #nextSource(): Source | undefined {
-    let next: Source | undefined;
-    const hasStalled = (source: Source) => Number(this.#stalledSources.has(source.next!.source));
-    const compare = (a: Source, b: Source) =>
-      hasStalled(a) - hasStalled(b) || a.inProgress.size - b.inProgress.size || b.next!.progressAt - a.next!.progressAt;
-    for (const source of this.#sources.values())
-      if (source.next !== undefined && (next === undefined || compare(source, next) <= 0)) next = source;
-    return next;
-  }
-
-  /** Evicts connections until the next login from this address fits. Returns false if that login must wait. */
-  #makeRoom(source: Source): boolean {
-    const limitBytes = () => (source.inProgress.size < fewLogins ? this.limitBytes : this.limitBytes * 0.75);
-    while (this.#served.totalBytes + source.next!.reservationBytes > limitBytes()) {
-      const chosen = chooseEviction(this.#served.connections.filter((each) => this.mayEvict(each)));
-      if (chosen === undefined) return false;
-      this.#evict(chosen);
-    }
-    return true;
-  }
-
-  #evict(admission: Admission): void {
-    admission.evict(
-      `it holds ${admission.heldBytes} bytes before its login, and the memory for such connections is used up (memory.max.bytes)`,
-    );
   }
 }
 
-export interface ListenerPlacesOptions {
-  readonly clock: Clock;
-  readonly budget: UnauthenticatedBudget;
-  /** Describes the limit that this number of connections exceeds. Returns undefined if it exceeds none. */
+/** The limits and the state that the connections of one listener share. */
+export interface ListenerAdmission {
+  readonly logins: LoginPlaces;
+  /** Memory of one place on this listener. */
+  readonly placeBytes: number;
+  readonly loginTimeoutMs: number;
+  /** Number of connections that count towards `max.connections`. */
+  admittedCount: number;
+  /** The file descriptors of the other connections. */
+  readonly descriptors: AddressShares;
+  /** Describes the connection limit that this number of admitted connections exceeds. Returns undefined if it exceeds none. */
   exceededLimit(count: number): string | undefined;
   onRefused(remote: Address, reason: string): void;
+  /** Called for a client that has missed the deadline of its login. */
+  onLate(remote: Address, step: SetupStep, reason: string): void;
 }
 
 /**
- * Tracks which connections of one listener count towards its connection limit (`max.connections`, or the limit of open files). Each of
- * these connections has a "place". As in Apache Kafka, connections from other brokers always get a place. Otherwise, clients could prevent
- * the brokers from connecting to each other.
+ * - 'waiting': the client has sent nothing yet, or no place is free.
+ * - 'logging in': the connection has a place. Above `max.connections`, it keeps that place after its login, to show that it is a broker.
+ * - 'admitted': the connection counts towards `max.connections`.
+ * - 'login ended': the latest login of an admitted HTTP connection is no longer valid.
  */
-export class ListenerPlaces {
-  readonly options: ListenerPlacesOptions;
-  readonly #placed = new Set<Admission>();
-  /**
-   * Connections that do not count towards the connection limit. Their clients have not logged in yet, or logged in while the listener was
-   * at its limit.
-   */
-  readonly #applicants = new Set<Admission>();
-
-  constructor(options: ListenerPlacesOptions) {
-    this.options = options;
-  }
-
-  get takenCount(): number {
-    return this.#placed.size;
-  }
-
-  /**
-   * Counts a connection towards the connection limit, if the limit allows another connection.
-   * @returns a description of the exceeded limit, or undefined on success
-   */
-  take(admission: Admission, isBroker: boolean): string | undefined {
-    const exceeded = isBroker ? undefined : this.options.exceededLimit(this.#placed.size + 1);
-    if (exceeded !== undefined) return exceeded;
-    this.#applicants.delete(admission);
-    this.#placed.add(admission);
-    return undefined;
-  }
-
-  /**
-   * Keeps a connection open without counting it towards the connection limit. If there are too many such connections, one of them is
-   * evicted.
-   */
-  apply(admission: Admission): void {
-    this.#placed.delete(admission);
-    this.#applicants.add(admission);
-    if (this.#applicants.size <= minApplicants) return;
-    const exceeded = this.options.exceededLimit(this.#placed.size + this.#applicants.size);
-    if (exceeded !== undefined) chooseEviction(this.#evictableApplicants())?.evict(exceeded);
-  }
-
-  /**
-   * Evicts one of the connections from this client address that do not count towards the connection limit yet. Returns false if there is no
-   * such connection.
-   */
-  evictFrom(host: string, reason: string): boolean {
-    const chosen = chooseEviction(this.#evictableApplicants().filter(({ connection }) => connection.remote.host === host));
-    chosen?.evict(reason);
-    return chosen !== undefined;
-  }
-
-  delete(admission: Admission): void {
-    this.#placed.delete(admission);
-    this.#applicants.delete(admission);
-  }
-
-  #evictableApplicants(): IteratorObject<Admission> {
-    return this.#applicants.values().filter((each) => this.options.budget.mayEvict(each));
-  }
-}
-
-/**
- * Admission state of a connection. The connection is unauthenticated in the states from 'waiting' to 'without login'.
- * - 'waiting': the broker has not started the handshake or the login, because the client has sent nothing, or because there is no room.
- * - 'logging in': the handshake or the login is in progress.
- * - 'without login': the login has failed or ended, or an HTTP request was served without one.
- * - 'surplus': the client needs no further login, but the connection limit is reached. Such a client may still prove that it is a broker.
- * - 'placed': the connection counts towards the connection limit.
- */
-type AdmissionState = 'new' | 'waiting' | 'logging in' | 'without login' | 'surplus' | 'placed' | 'closed';
+type AdmissionState = 'new' | 'waiting' | 'logging in' | 'admitted' | 'login ended' | 'closed';
 
 /** The admission state of one connection. If the connection turns out to use HTTP, it keeps the same Admission object. */
 export class Admission {
-  connection: AdmittedConnection;
-  transport: keyof typeof connectionBytes = 'plain';
-  /** Memory of the client's certificates that are not trusted. */
-  certificateBytes = 0;
-  /** Length of the first bytes from the client, such as its ClientHello. It only orders the waiting logins. */
-  firstBytesLength = 0;
-  readonly source: string;
-  readonly clock: Clock;
-  readonly #places: ListenerPlaces;
+  readonly #remote: Address;
+  readonly #source: string;
+  readonly #listener: ListenerAdmission;
   #state: AdmissionState = 'new';
-  /** Memory of the connection's requests and responses. */
-  #messageBytes = 0;
-  #onAdmitted: (() => void) | undefined;
-  #stepCount = 0;
-  /** Monotonic time of the latest step of the login, or of the latest change of state. */
-  #progressAt: number;
-  /** Number of checks since the latest step that found the broker waiting for the client. */
-  #silentChecks = 0;
+  /** The time in this state. It counts the checks, so that a stall of the broker does not count. */
+  #ageMs = 0;
+  #work: Promise<unknown> | undefined;
+  #hasDescriptor = false;
+  #waitingBytes = 0;
+  #queued: WaitingLogin | undefined;
 
-  constructor(connection: AdmittedConnection, places: ListenerPlaces) {
-    this.connection = connection;
-    this.source = networkOf(connection.remote.host);
-    this.clock = places.options.clock;
-    this.#places = places;
-    this.#progressAt = this.clock.monotonic();
+  constructor(remote: Address, listener: ListenerAdmission) {
+    this.#remote = remote;
+    this.#source = networkOf(remote.host);
+    this.#listener = listener;
   }
 
-  get isAuthenticated(): boolean {
-    return this.#state === 'placed' || this.#state === 'surplus';
-  }
-
-  get hasPlace(): boolean {
-    return this.#state === 'placed';
+  get isAdmitted(): boolean {
+    return this.#state === 'admitted';
   }
 
   get isWaiting(): boolean {
     return this.#state === 'waiting';
   }
 
-  get isLoggingIn(): boolean {
-    return this.#state === 'logging in';
-  }
-
-  get progressAt(): number {
-    return this.#progressAt;
-  }
-
-  get hasStalled(): boolean {
-    return this.#silentChecks >= stalledChecks;
-  }
-
-  /** The memory that the login of this connection reserves. */
-  get reservationBytes(): number {
-    const minBytes = this.transport === 'TLS handshake' ? this.#places.options.budget.limitBytes * minPartOfHandshake : 0;
-    return Math.max(connectionBytes[this.transport] + loginBytes, minBytes);
-  }
-
-  get exceedsReservation(): boolean {
-    return this.certificateBytes + this.#messageBytes > loginBytes;
-  }
-
-  /** The bytes that this connection counts towards the budget until its login. */
-  get heldBytes(): number {
-    const bytes = connectionBytes[this.isWaiting ? 'plain' : this.transport] + this.certificateBytes + this.#messageBytes;
-    return this.isLoggingIn ? Math.max(bytes, this.reservationBytes) : bytes;
-  }
-
-  /** Returns the eviction cost: the memory of the connection, multiplied by the milliseconds since its latest progress. */
-  costAt(now: number): number {
-    return this.heldBytes * (now - this.#progressAt + headStartMs);
-  }
-
   /**
-   * Marks the connection as unauthenticated, and counts its memory in the shared budget. The connection may be evicted as a result.
-   * @param messageBytes the memory of the connection's requests and responses
+   * Lets a connection wait. Returns false if there is no room for that. The caller must then close the connection.
+   * @param receivedBytes the memory of the bytes that the client has sent so far
    */
-  holdUnauthenticated(messageBytes: number): void {
-    this.#messageBytes = messageBytes;
-    if (this.#state === 'new') this.#becomeUnauthenticated('waiting');
-    else if (this.isAuthenticated) this.#becomeUnauthenticated('without login');
-    else this.#count();
+  wait(receivedBytes = 0): boolean {
+    if (this.#state === 'new') this.#enter('waiting');
+    this.#hasDescriptor ||= this.#listener.descriptors.tryTake(this.#source, 1);
+    if (!this.#hasDescriptor) return this.#refuse('too many connections without a login are open (ulimit -n)');
+    const moreBytes = waitingConnectionBytes + receivedBytes - this.#waitingBytes;
+    if (!this.#listener.logins.waitingRoom.tryTake(this.#source, moreBytes))
+      return this.#refuse('too many connections wait for their login (memory.max.bytes)');
+    this.#waitingBytes += moreBytes;
+    return true;
+  }
+
+  /** Gives a waiting connection a place for its login. If none is free, `onPlace` is called when the connection has got one. */
+  requestPlace(onPlace: () => void): void {
+    if (this.#state !== 'waiting' || this.#queued !== undefined) return;
+    const { logins, placeBytes } = this.#listener;
+    const start = () => {
+      this.#enter('logging in');
+      queueMicrotask(onPlace);
+    };
+    if (logins.places.tryTake(this.#source, placeBytes)) this.#enter('logging in');
+    else logins.enqueue((this.#queued = { source: this.#source, placeBytes, start }));
   }
 
   /**
-   * Reserves the memory for the handshake or the login. Returns false if the connection must wait until `onAdmitted` is called.
-   */
-  startLogin(firstBytesLength: number, onAdmitted: () => void): boolean {
-    this.firstBytesLength = firstBytesLength;
-    if (this.isAuthenticated) this.#becomeUnauthenticated('waiting');
-    if (this.isWaiting) this.#places.options.budget.enqueue(this);
-    if (this.isWaiting) this.#onAdmitted = onAdmitted;
-    return this.isLoggingIn;
-  }
-
-  /** Called by the budget when the login has its reservation. */
-  admit(): void {
-    this.#state = 'logging in';
-    this.#progressAt = this.clock.monotonic();
-    // The received bytes now belong to the reservation. The connection counts them again when it continues.
-    this.#messageBytes = 0;
-    if (this.#onAdmitted !== undefined) queueMicrotask(this.#onAdmitted);
-  }
-
-  /** Called when the client has completed a step of its login: the handshake, or a request. Single bytes are no progress. */
-  advance(): void {
-    if (!this.isLoggingIn) return;
-    this.#silentChecks = 0;
-    this.#progressAt = this.clock.monotonic();
-    if (++this.#stepCount > maxLoginSteps) this.endWithoutLogin();
-  }
-
-  /**
-   * Called once per second. Counting these calls instead of the time keeps a stall of the broker from looking like a stall of the client.
-   * A connection that exceeds its reservation also stalls while it waits for the broker. Otherwise, a few probes could fill the budget.
-   */
-  checkProgress(waitsForClient: boolean): void {
-    if (this.isLoggingIn && (waitsForClient || this.exceedsReservation)) this.#silentChecks += 1;
-  }
-
-  /** Called when a login has failed, or an HTTP request has ended without one. The connection loses its reservation, and may be evicted from now on. */
-  endWithoutLogin(): void {
-    if (this.isAuthenticated || this.isWaiting || this.#state === 'closed') return;
-    this.#state = 'without login';
-    this.#progressAt = this.clock.monotonic();
-    this.#silentChecks = 0;
-    this.#places.options.budget.remove(this);
-    this.#count();
-  }
-
-  /**
-   * Marks the connection as authenticated, and counts it towards the connection limit if the limit allows that.
+   * Counts a client that needs no further login towards `max.connections`, if that limit allows it. As in Apache Kafka, a broker is always
+   * admitted. Otherwise, clients could keep the brokers from connecting to each other.
    * @returns a description of the exceeded limit, or undefined on success
    */
-  authenticate(isBroker = false): string | undefined {
-    if (this.#state === 'placed' || this.#state === 'closed') return undefined;
-    const exceeded = this.#places.take(this, isBroker);
-    this.#state = exceeded === undefined ? 'placed' : 'surplus';
-    this.#messageBytes = 0;
-    this.#places.options.budget.remove(this, { hasLoggedIn: true });
-    if (exceeded !== undefined) this.#places.apply(this);
+  tryAdmit(isBroker = false): string | undefined {
+    if (this.#state === 'admitted' || this.#state === 'closed') return undefined;
+    const exceeded = isBroker ? undefined : this.#listener.exceededLimit(this.#listener.admittedCount + 1);
+    if (exceeded === undefined) this.#enter('admitted');
     return exceeded;
   }
 
-  /**
-   * Like {@link authenticate}, but for a client whose request must be served now. Returns false if the connection limit is reached. The
-   * caller must then close the connection.
-   */
-  takePlace(): boolean {
-    const exceeded = this.authenticate();
-    if (exceeded !== undefined) this.#places.options.onRefused(this.connection.remote, exceeded);
-    return exceeded === undefined;
+  /** Like {@link tryAdmit}, for a client whose request must be served now. If the result is false, the caller must close the connection. */
+  admitOrRefuse(): boolean {
+    const exceeded = this.tryAdmit();
+    return exceeded === undefined || this.#refuse(exceeded);
   }
 
-  evict(reason: string): void {
-    this.close();
-    this.#places.options.onRefused(this.connection.remote, reason);
-    this.connection.destroy();
+  /** Called when the login of an admitted connection has ended. The client must log in again before the deadline. */
+  endLogin(): void {
+    if (this.#state === 'admitted') this.#enter('login ended');
+  }
+
+  /**
+   * Called once per second. Returns false if the connection has missed its deadline, to get a place or to log in. The caller must then close it.
+   * @param step what the client must still complete. Undefined if it only exceeds `max.connections`
+   */
+  checkDeadline(step: SetupStep | undefined): boolean {
+    const { loginTimeoutMs, onLate } = this.#listener;
+    this.#ageMs += timeoutCheckIntervalMs;
+    if (this.#state === 'admitted' || this.#ageMs < loginTimeoutMs) return true;
+    const time = `${loginTimeoutMs / 1000} s`;
+    if (this.#queued !== undefined) return this.#refuse(`no place for its login became free within ${time} (memory.max.bytes)`);
+    if (step === undefined) return this.admitOrRefuse();
+    if (step === 'first byte') onLate(this.#remote, step, `sent nothing for ${time}, but this listener requires TLS or a login`);
+    else if (this.#state !== 'login ended') onLate(this.#remote, step, `did not complete its ${step} within ${time}`);
+    return false;
+  }
+
+  /** Keeps the place until a request before the login has ended, even if the connection closes earlier. So the places limit such work too. */
+  keepPlaceUntil(work: Promise<unknown>): void {
+    const end = () => (this.#work = undefined);
+    if (this.#state === 'logging in') this.#work = work.then(end, end);
   }
 
   close(): void {
-    this.#state = 'closed';
-    this.#places.options.budget.remove(this);
-    this.#places.delete(this);
+    if (this.#work === undefined) this.#enter('closed');
+    else void this.#work.then(() => this.#enter('closed'));
   }
 
-  #becomeUnauthenticated(state: 'waiting' | 'without login'): void {
+  #refuse(reason: string): false {
+    this.#listener.onRefused(this.#remote, reason);
+    return false;
+  }
+
+  /** Changes the state, and releases all that the connection held in its previous state. */
+  #enter(state: AdmissionState): void {
+    const [previous, listener] = [this.#state, this.#listener];
+    const { logins, placeBytes } = listener;
     this.#state = state;
-    this.#progressAt = this.clock.monotonic();
-    this.#places.apply(this);
-    this.#count();
-  }
-
-  #count(): void {
-    if (this.#state !== 'closed') this.#places.options.budget.count(this);
+    this.#ageMs = 0;
+    listener.admittedCount += Number(state === 'admitted') - Number(previous === 'admitted');
+    if (this.#queued !== undefined) logins.dequeue(this.#queued);
+    logins.waitingRoom.release(this.#source, this.#waitingBytes);
+    [this.#queued, this.#waitingBytes] = [undefined, 0];
+    if (this.#hasDescriptor && state !== 'logging in') listener.descriptors.release(this.#source, 1);
+    this.#hasDescriptor &&= state === 'logging in';
+    if (previous === 'logging in') logins.release(this.#source, placeBytes);
   }
 }

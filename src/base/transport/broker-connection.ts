@@ -125,7 +125,8 @@ export class BrokerConnection {
     this.#connection.onConnect(() => (this.#isConnected = true));
     this.#connection.onData((bytes) => this.#receive(bytes));
     this.#sendApiVersions();
-    if (options.knownVersions?.has(saslHandshake.key) && options.sasl !== undefined) {
+    // With TLS, wait for the response, because a broker's proof needs the result of the handshake.
+    if (options.knownVersions?.has(saslHandshake.key) && options.sasl !== undefined && !options.usesTls) {
       this.#versions = options.knownVersions;
       this.#authenticate(options.sasl);
       this.#handleLogin = this.#handleSetupResponse;
@@ -347,7 +348,7 @@ export class BrokerConnection {
     const login = new SaslLogin({
       client,
       broker: address,
-      usesTls,
+      channel: { usesTls, channelBinding: this.#connection.channelBinding },
       authenticateVersion: Math.min(saslAuthenticate.versions.max, this.#versions.get(saslAuthenticate.key)?.max ?? 0),
       send: (api, version, request) =>
         this.#write(encodeRequest(api, version, { correlationId: ++this.#correlationId, clientId }, request)),

@@ -27,12 +27,14 @@ export interface ClientConnection {
   readonly listener: ListenerSecurity;
   /** The verified certificate of the client; undefined if it has none. */
   readonly peerCertificate: PeerCertificate | undefined;
+  /** See {@link Connection.channelBinding}. */
+  readonly channelBinding?: Buffer | undefined;
   /** The user to whom the certificate belongs, by `ssl.principal.mapping.rules`. */
   readonly certificateUser?: string | undefined;
   /** The authenticated identity of the client. Request handlers set it when the client has authenticated. */
   principal: Principal;
   /**
-   * Whether the client has logged in with SASL. Until the login, a SASL listener applies short timeouts and small memory limits. Set
+   * Whether the client has logged in with SASL. Until the login, a SASL listener applies a deadline, and accepts only small requests. Set
    * `principal` before setting this flag.
    */
   hasLoggedIn: boolean;

@@ -4,7 +4,6 @@ import { defaultLimits } from './limits.ts';
 
 const idle: ConnectionActivity = {
   state: 'kafka',
-  pendingSetup: undefined,
   isMuted: false,
   blocksResponses: false,
   requestsInProgress: 0,
@@ -16,10 +15,6 @@ const idle: ConnectionActivity = {
 
 test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: string }>([
   { activity: { state: 'sniffing' }, expectedS: 600, reason: 'is idle' },
-  { activity: { pendingSetup: 'first byte' }, expectedS: 5, reason: 'sent nothing for 5 s' },
-  { activity: { pendingSetup: 'TLS handshake' }, expectedS: 30, reason: 'did not complete its TLS handshake within 30 s' },
-  { activity: { pendingSetup: 'login' }, expectedS: 10, reason: 'has not logged in, and sent nothing for 10 s' },
-  { activity: { pendingSetup: 'login', requestsInProgress: 1 }, expectedS: 30, reason: 'did not complete its login within 30 s' },
   { activity: { state: 'ending' }, expectedS: 61, reason: 'did not close its side of the connection' },
   { activity: { unsentBytes: 100 }, expectedS: 600, reason: 'does not read 100 bytes of responses (connections.max.idle.ms)' },
   { activity: { unsentBytes: 100, blocksResponses: true, isMuted: true }, expectedS: 20, reason: 'does not read 100 bytes' },
@@ -32,18 +27,14 @@ test.each<{ activity: Partial<ConnectionActivity>; expectedS: number; reason: st
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toEqual([expectedS, expect.stringContaining(reason)]);
 });
 
-test.each<Partial<ConnectionActivity>>([
-  { requestsInProgress: 1 },
-  { isMuted: true },
-  { isMuted: true, pendingSetup: 'first byte' },
-])('a connection with %o stays open', (activity) => {
+test.each<Partial<ConnectionActivity>>([{ requestsInProgress: 1 }, { isMuted: true }])('a connection with %o stays open', (activity) => {
   const timeouts = createTimeouts();
 
   expect(runUntilExpired(timeouts, { ...idle, ...activity })).toBeUndefined();
 });
 
 test('a broker stall does not count towards the timeout of a client that has already sent bytes', () => {
-  expect(createTimeouts().check(3_600_000, { ...idle, pendingSetup: 'first byte' })).toBeUndefined();
+  expect(createTimeouts().check(3_600_000, { ...idle, partialRequestBytes: 4 })).toBeUndefined();
 });
 
 test('the timeout for an incomplete request restarts when the server resumes reading from the connection', () => {

@@ -6,15 +6,11 @@ import { isFrameTooSlow, type ServerLimits } from './limits.ts';
  */
 export type ConnectionState = 'sniffing' | 'kafka' | 'ending' | 'gone';
 
-/** A step that a client must complete before it may send ordinary requests. A listener with neither TLS nor SASL requires no such step. */
-export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
-
 export const timeoutCheckIntervalMs = 1_000;
 
 /** What a connection is doing at the time of a timeout check. */
 export interface ConnectionActivity {
   readonly state: ConnectionState;
-  readonly pendingSetup: SetupStep | undefined;
   /** Whether the connection is muted because of a quota. Time spent muted does not count towards the timeouts. */
   readonly isMuted: boolean;
   readonly requestsInProgress: number;
@@ -42,7 +38,7 @@ export interface ExpiredTimeout {
 }
 
 /**
- * Timeouts of a client connection: TLS handshake, login, incomplete requests, unread responses and idle time. They are checked once per
+ * Timeouts of a client connection: incomplete requests, unread responses and idle time. They are checked once per
  * second, so that requests need no timers. The timeouts are measured in the connection's "age". The age excludes the time in which the
  * connection is muted or the broker is stalled, because the client did not cause these delays.
  */
@@ -87,7 +83,7 @@ export class ConnectionTimeouts {
   /** Returns a timeout that has expired. Returns undefined if the connection may stay open. */
   check(now: number, activity: ConnectionActivity): ExpiredTimeout | undefined {
     this.#updateTimes(now, activity);
-    const { state, pendingSetup, unsentBytes, partialRequestBytes } = activity;
+    const { state, unsentBytes, partialRequestBytes } = activity;
     const { contendedTimeoutMs, maxIdleMs } = this.#limits;
     // Allow a client several minutes to read its responses, because most consumers do not read while their record handler runs. The timeout
     // is shorter if the unread responses block other clients.
@@ -99,8 +95,7 @@ export class ConnectionTimeouts {
     }
     if (activity.blockingMs >= contendedTimeoutMs)
       return { close: 'immediately', errorKind: 'slow', reason: 'keeps a request with long lists open while others wait for its memory' };
-    if (state === 'ending') return this.#checkEnding(unsentBytes > 0 && pendingSetup === undefined);
-    if (pendingSetup !== undefined) return this.#checkSetup(pendingSetup);
+    if (state === 'ending') return this.#checkEnding(unsentBytes > 0);
     if (partialRequestBytes !== undefined) return this.#checkPartialRequest(partialRequestBytes, activity.blocksRequests);
     return this.#since(this.#lastActiveAt) >= maxIdleMs ? { close: 'after responses', reason: 'is idle' } : undefined;
   }
@@ -118,19 +113,6 @@ export class ConnectionTimeouts {
     if (unsentBytes === 0 || unsentBytes < this.#previousUnsentBytes || this.hasDrained) this.#lastProgressAt = this.#ageMs;
     this.#previousUnsentBytes = unsentBytes;
     this.hasReceived = this.hasSent = this.hasDrained = false;
-  }
-
-  #checkSetup(step: SetupStep): ExpiredTimeout | undefined {
-    const { firstByteTimeoutMs, setupSilenceMs, setupTimeoutMs } = this.#limits;
-    const expire = (reason: string): ExpiredTimeout => ({ close: 'immediately', errorKind: step, reason });
-    if (step === 'first byte' && this.#ageMs >= firstByteTimeoutMs)
-      return expire(`sent nothing for ${firstByteTimeoutMs / 1000} s, but this listener requires TLS or a login`);
-    if (this.#ageMs >= setupTimeoutMs) return expire(`did not complete its ${step} within ${setupTimeoutMs / 1000} s`);
-    // Do not apply the inactivity timeout during a TLS handshake, because the handshake bytes are not visible to this class.
-    if (step === 'TLS handshake') this.#lastActiveAt = this.#ageMs;
-    if (this.#since(this.#lastActiveAt) >= setupSilenceMs)
-      return expire(`has not logged in, and sent nothing for ${setupSilenceMs / 1000} s`);
-    return undefined;
   }
 
   #checkEnding(mayReadOn: boolean): ExpiredTimeout | undefined {

@@ -1,14 +1,9 @@
 import type { Address } from '#platform';
-import { type Admission, pausedSocketBytes } from './admission.ts';
+import type { Admission } from './admission.ts';
 import { type ClientConnection, type HttpSocket, signalOnClose } from './client-connection.ts';
 import { type ListenerSecurity, requiresLogin } from './listener-security.ts';
 import { type LiveLogin, permanentLogin } from './live-login.ts';
 import type { MemoryAccount } from './memory-account.ts';
-
-/** Number of copies of a request or response that are in memory: one as bytes, and one as text or ciphertext. */
-const copies = 2;
-/** Memory of the HTTP parser and its last request, on an idle connection. */
-const idleBytes = 8 * 1024;
 
 const connections = new WeakMap<object, HttpConnection>();
 
@@ -35,8 +30,7 @@ export class HttpConnection {
   #requestCount = 0;
   /** Memory of the requests in progress, without their bodies. */
   #headBytes = 0;
-  /** Size of the request bodies and of any incomplete headers that the parser has received. */
-  #parsedBytes = 0;
+  #onAdmitted: (() => void) | undefined;
   readonly #waiting: MemoryAccount;
   /** The share of `#waiting` that has been charged for the requests in progress. */
   #charge: { readonly share: MemoryAccount; readonly bytes: number } | undefined;
@@ -52,13 +46,12 @@ export class HttpConnection {
     this.#login = this.ownLogin;
     this.#socket = socket;
     this.#admission = admission;
-    admission.connection = this;
     connections.set(socket, this);
   }
 
   /** The user who has logged in last. Undefined while the connection is unauthenticated. */
   get user(): string | undefined {
-    return this.#admission.isAuthenticated ? this.#login?.principal.name : undefined;
+    return this.#admission.isAdmitted ? this.#login?.principal.name : undefined;
   }
 
   /** Aborts when the connection is closed. */
@@ -71,19 +64,36 @@ export class HttpConnection {
     return this.#charge?.share.isFull === true;
   }
 
+  /** See {@link Admission.keepPlaceUntil}. */
+  keepPlaceUntil(login: Promise<unknown>): void {
+    this.#admission.keepPlaceUntil(login);
+  }
+
   /** Called for each request with a valid login. Returns false if this connection would exceed the listener's connection limit. */
   logIn(login: LiveLogin): boolean {
     this.#login = login;
-    const hasPlace = this.#admission.takePlace();
+    const isAdmitted = this.#admission.admitOrRefuse();
     if (this.#charge === undefined) this.#chargeUser();
-    return hasPlace;
+    if (isAdmitted) this.#onAdmitted?.();
+    this.#onAdmitted = undefined;
+    return isAdmitted;
+  }
+
+  /**
+   * Closes the connection after this response, unless its request logs in. Otherwise, a browser or a load balancer would hold a place for
+   * logins while it is idle.
+   */
+  closeUnlessLoggedIn(response: { shouldKeepAlive: boolean }): void {
+    if (this.user !== undefined) return;
+    const { shouldKeepAlive } = response;
+    response.shouldKeepAlive = false;
+    this.#onAdmitted = () => (response.shouldKeepAlive = shouldKeepAlive);
   }
 
   /** Called when the head of a request was parsed. @param bytes the memory of the request without its body */
   startRequest(bytes: number): void {
     this.#requestCount += 1;
     this.#headBytes += bytes;
-    this.#admission.advance();
     this.#chargeUser();
   }
 
@@ -91,31 +101,17 @@ export class HttpConnection {
   endRequest(bytes: number): void {
     this.#requestCount -= 1;
     this.#headBytes -= bytes;
-    this.#admission.endWithoutLogin();
     this.#chargeUser();
-    this.count();
   }
 
   /**
-   * Counts the memory of an unauthenticated connection, including the buffers of its socket. This may close the connection.
-   * @param parsedBytes the size of the bodies of the requests in progress, and of an incomplete head
-   */
-  count(parsedBytes = this.#parsedBytes): void {
-    this.#parsedBytes = parsedBytes;
-    if (!this.#admission.isAuthenticated) this.#hold();
-  }
-
-  /**
-   * Checks whether the connection's login is still valid. Called once per second. If the login has ended, for example because its user was
-   * removed, the connection becomes unauthenticated again.
+   * Called once per second. Closes a connection that has had no valid login for too long, for example because its user was removed. The
+   * time that the broker needs for a response does not count, because a probe may wait for minutes.
    */
   check(): void {
-    this.#admission.checkProgress(this.#requestCount === 0 || this.#socket.writableLength > 0);
-    if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#hold();
-  }
-
-  destroy(): void {
-    this.#socket.destroy();
+    if (this.#login === undefined || this.#login.whyInvalid() !== undefined) this.#admission.endLogin();
+    if (this.#requestCount > 0 && this.#socket.writableLength === 0) return;
+    if (!this.#admission.checkDeadline('login')) this.#socket.destroy();
   }
 
   #chargeUser(): void {
@@ -123,13 +119,5 @@ export class HttpConnection {
     const { user } = this;
     this.#charge = user === undefined || this.#headBytes === 0 ? undefined : { share: this.#waiting.shareOf(user), bytes: this.#headBytes };
     this.#charge?.share.add(this.#charge.bytes);
-  }
-
-  #hold(): void {
-    const { readableLength, writableLength } = this.#socket;
-    // A socket is also paused for a moment before its first request, while it is passed to the HTTP server.
-    const isHeldBack = this.#requestCount > 0 && this.#socket.isPaused();
-    const unreadBytes = Math.max(readableLength, isHeldBack ? pausedSocketBytes : 0);
-    this.#admission.holdUnauthenticated(unreadBytes + (this.#headBytes || idleBytes) + copies * (this.#parsedBytes + writableLength));
   }
 }

@@ -18,10 +18,11 @@ export {
 } from './listener-security.ts';
 export type { ListenerTls } from './listener-tls.ts';
 export { checkLogin, expiringLogin, type LiveLogin, permanentLogin } from './live-login.ts';
+export { smallLoginFrameBytes } from './login-memory.ts';
 export { MemoryAccount } from './memory-account.ts';
 export { MemoryBudget, requestObjectBytes } from './memory-budget.ts';
 export { type AddressError, addressErrorOf, type Peer, unknownHostAdvice } from './peer.ts';
 export { anonymous, brokerIdOf, brokerPrincipal, isAnonymous, type Principal } from './principal.ts';
 export { RequestCounts } from './request-counts.ts';
 export type { RequestHold } from './request-hold.ts';
-export type { SaslClient, SaslExchange } from './sasl-login.ts';
+export type { SaslChannel, SaslClient, SaslExchange } from './sasl-login.ts';

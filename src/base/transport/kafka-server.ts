@@ -2,18 +2,21 @@ import { type Address, type Clock, type Connection, type Listener, type Logger, 
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import { type Admission, ListenerPlaces } from './admission.ts';
+import { AddressShares, type Admission, type ListenerAdmission } from './admission.ts';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
 import { HttpConnection } from './http-connection.ts';
 import { type ConnectionLimits, defaultLimits, type ServerLimits } from './limits.ts';
 import { type ListenerSecurity, plaintextListener } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
+import { placeBytesOf } from './login-memory.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import type { RequestHold } from './request-hold.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
+/** A listener accepts this many connections without a login, even if other connections have used up the file descriptors for clients. */
+const minLoginDescriptors = 64;
 /**
  * The APIs that a login needs. They are allowed even above the connection limit, because the login may show that the client is a broker.
  */
@@ -110,19 +113,25 @@ export class KafkaServer {
     this.#errorLogLimiter = new LogLimiter(options.clock);
     this.#limits = { ...defaultLimits, ...options.limits };
     const memory = options.memory ?? new MemoryBudget(defaultMemoryBytes);
-    const places = new ListenerPlaces({
-      clock: options.clock,
-      budget: memory.unauthenticated,
+    const freeDescriptors = () =>
+      (options.network.connectionLimit ?? Number.POSITIVE_INFINITY) - this.#countWithOthers(admission.admittedCount);
+    const admission: ListenerAdmission = {
+      logins: memory.logins,
+      placeBytes: placeBytesOf({ ...this.#limits, asksForCertificates: options.tls?.server.asksForCertificates ?? false }),
+      loginTimeoutMs: this.#limits.loginTimeoutMs,
+      admittedCount: 0,
+      descriptors: new AddressShares(() => Math.max(minLoginDescriptors, freeDescriptors())),
       exceededLimit: (count) => this.#exceededLimit(count),
       onRefused: (remote, reason) => this.#countRefusal(remote, reason),
-    });
+      onLate: (remote, step, reason) => this.#logClientError(step, remote, `${reason}; closing the connection`),
+    };
     this.#owner = {
       listener: options.listener ?? plaintextListener,
       tls: options.tls,
       allowsPlaintext: options.allowsPlaintext ?? false,
       limits: this.#limits,
       memory,
-      places,
+      admission,
       clock: options.clock,
       log: options.log,
       supportsHttp: options.onHttp !== undefined,
@@ -164,7 +173,7 @@ export class KafkaServer {
     return this.#options.tls?.certificateExpiresAt;
   }
 
-  /** Number of connections that were refused or evicted because of a limit of connections. */
+  /** Number of connections that were refused because of a limit of connections. */
   get refusedConnections(): number {
     return this.#refusedCount;
   }
@@ -202,7 +211,7 @@ export class KafkaServer {
   #accept(connection: Connection): void {
     this.#options.clock.scheduler.pollAgain();
     const host = connection.remote.host;
-    if (this.#closing !== undefined || !this.#makeRoomFor(connection.remote)) {
+    if (this.#closing !== undefined || !this.#allowsAddress(connection.remote)) {
       connection.onClose(() => {});
       connection.destroy();
       return;
@@ -215,17 +224,12 @@ export class KafkaServer {
     if (delay !== undefined) this.#delay(accepted, delay);
   }
 
-  /**
-   * Checks `max.connections.per.ip`. At this limit, evicts an unauthenticated connection from the same address to make room for the new
-   * connection.
-   */
-  #makeRoomFor(remote: Address): boolean {
+  /** Checks `max.connections.per.ip`. */
+  #allowsAddress(remote: Address): boolean {
     const { host } = remote;
     const count = this.#perIp.get(host) ?? 0;
     if (count < (this.#limits.maxConnectionsByIp.get(host) ?? this.#limits.maxConnectionsPerIp)) return true;
-    const reason = `${count} connections from ${host} are open, the limit of max.connections.per.ip`;
-    if (this.#owner.places.evictFrom(host, reason)) return true;
-    this.#countRefusal(remote, reason);
+    this.#countRefusal(remote, `${count} connections from ${host} are open, the limit of max.connections.per.ip`);
     return false;
   }
 
@@ -243,18 +247,22 @@ export class KafkaServer {
     const { maxConnections, maxListenerConnections } = this.#limits;
     if (count > maxListenerConnections)
       return `${maxListenerConnections} connections are open, the limit of listener.name.${this.listener.name.toLowerCase()}.max.connections`;
-    const others = this.#options.otherServers?.() ?? [];
-    const openCount = others.reduce((sum, other) => sum + other.#owner.places.takenCount, count);
+    const openCount = this.#countWithOthers(count);
     if (openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
     if (openCount > connectionLimit)
       return `${connectionLimit} connections are open, the limit that the number of open files allows (ulimit -n)`;
     return undefined;
   }
 
+  /** Adds the admitted connections of the listeners that share `max.connections` with this one. */
+  #countWithOthers(count: number): number {
+    return (this.#options.otherServers?.() ?? []).reduce((sum, other) => sum + other.#owner.admission.admittedCount, count);
+  }
+
   #handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise {
     const { admission } = connection;
-    const needsPlace = !admission.hasPlace && admission.isAuthenticated && !loginApis.has(frame.readInt16BE(0));
-    return needsPlace && !admission.takePlace() ? 'close' : this.#options.onRequest(frame, connection, hold);
+    const isAboveLimit = !admission.isAdmitted && connection.isAuthenticated && !loginApis.has(frame.readInt16BE(0));
+    return isAboveLimit && !admission.admitOrRefuse() ? 'close' : this.#options.onRequest(frame, connection, hold);
   }
 
   #countRefusal(remote: Address, reason: string): void {
@@ -271,7 +279,6 @@ export class KafkaServer {
       this.#httpConnections.delete(connection);
       this.#releaseConnection(admission, remote);
     });
-    connection.count();
     this.#options.onHttp?.(socket);
   }
 
@@ -298,6 +305,5 @@ export class KafkaServer {
     const now = this.#options.clock.monotonic();
     for (const connection of [...this.#connections]) connection.checkTimeouts(now);
     for (const connection of this.#httpConnections) connection.check();
-    this.#owner.memory.unauthenticated.startLogins();
   }
 }

@@ -1,8 +1,10 @@
+import { smallLoginFrameBytes } from './login-memory.ts';
+
 /** Limits of a KafkaServer for its client connections. */
 export interface ServerLimits {
   /** Maximum number of requests per connection that are handled at the same time. */
   readonly maxRequestsInProgress: number;
-  /** sasl.server.max.receive.size: maximum request size while a login is pending. */
+  /** Maximum request size while a login is pending. It adds to the memory of each place for a login. */
   readonly maxLoginFrameBytes: number;
   /** socket.request.max.bytes: maximum request size. */
   readonly maxFrameBytes: number;
@@ -12,12 +14,11 @@ export interface ServerLimits {
   adviseMemory(frameBytes: number): string;
   /** Maximum number of response bytes that a client has not received yet. Above this limit, the client's next requests must wait. */
   readonly maxPendingBytes: number;
-  /** Maximum time until a new connection sends its first byte, on a listener that requires TLS or a login. */
-  readonly firstByteTimeoutMs: number;
-  /** Maximum time for a client to send the next message of its login. */
-  readonly setupSilenceMs: number;
-  /** Maximum time for the TLS handshake and the login together. By default, Java and librdkafka give up after the same time. */
-  readonly setupTimeoutMs: number;
+  /**
+   * Maximum time for the TLS handshake and the login together. By default, Java and librdkafka give up after the same time. Before that, a
+   * connection may wait as long for a place.
+   */
+  readonly loginTimeoutMs: number;
   /** Maximum time between the bytes of an incomplete request. */
   readonly frameTimeoutMs: number;
   /** Minimum rate at which a client must send a request that is still incomplete after `frameTimeoutMs`. */
@@ -50,14 +51,12 @@ export type ConnectionLimits = Pick<
 /** Default limits. If Kafka has the same limit, the default is also the same. */
 export const defaultLimits: ServerLimits = {
   maxRequestsInProgress: 5,
-  maxLoginFrameBytes: 512 * 1024,
+  maxLoginFrameBytes: smallLoginFrameBytes,
   maxFrameBytes: 100 * 1024 * 1024,
   maxAffordableBytes: Number.POSITIVE_INFINITY,
   adviseMemory: () => 'raise memory.max.bytes',
   maxPendingBytes: 1024 * 1024,
-  firstByteTimeoutMs: 5_000,
-  setupSilenceMs: 10_000,
-  setupTimeoutMs: 30_000,
+  loginTimeoutMs: 30_000,
   frameTimeoutMs: 60_000,
   minFrameBytesPerSecond: 4 * 1024,
   contendedTimeoutMs: 20_000,

@@ -18,6 +18,17 @@ test('a client that does not log in within 30 s is disconnected, even if it send
   expect(lines[0]).toContain('did not complete its login within 30 s');
 });
 
+test('a stall of the broker does not count towards the deadline of a login', async () => {
+  const { network, clock } = await startServer({ listener, onRequest: () => null });
+  const peer = network.accept();
+  peer.receive(requestFrame(1));
+
+  clock.stall(3_600_000);
+  await clock.advance(1_000);
+
+  expect(peer.isClosed).toBe(false);
+});
+
 test('a client that has logged in stays connected', async () => {
   const { network, clock } = await startServer({
     listener,
@@ -51,9 +62,9 @@ test('a SASL listener logs a warning and closes a connection that stays silent o
   const { network, clock, lines } = await startServer({ listener });
   const [silent, large] = [network.accept(), network.accept()];
 
-  large.receive(largeRequestFrame(600_000));
-  await clock.advance(5_000);
+  large.receive(largeRequestFrame(8_193));
+  await clock.advance(30_000);
 
   expect([silent.isClosed, large.isClosed]).toEqual([true, true]);
-  expect(lines).toEqual([expect.stringContaining('sasl.server.max.receive.size'), expect.stringContaining('sent nothing for 5 s')]);
+  expect(lines).toEqual([expect.stringContaining('sasl.server.max.receive.size'), expect.stringContaining('sent nothing for 30 s')]);
 });

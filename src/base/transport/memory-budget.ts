@@ -1,5 +1,5 @@
 import type { Scheduler } from '#platform';
-import { UnauthenticatedBudget } from './admission.ts';
+import { LoginPlaces } from './admission.ts';
 import { MemoryAccount, sharesPerAccount } from './memory-account.ts';
 import { UnreadResponses } from './unread-responses.ts';
 
@@ -10,9 +10,7 @@ export const smallRequestBytes = 64 * 1024;
 export const requestObjectBytes = 4 * 1024;
 
 const defaultDecompressionBytes = 80 * 1024 * 1024;
-
-/** Minimum memory budget for unauthenticated connections. It is enough for 32 concurrent TLS handshakes, or 54 logins. */
-const minUnauthenticatedBytes = 8 * 1024 * 1024;
+const defaultLoginBytes = 128 * 1024 * 1024;
 
 /** One user's shares of the memory accounts that the Kafka protocol uses. */
 export type UserMemory = Pick<MemoryBudget, 'requests' | 'incomplete' | 'decoded' | 'waiting' | 'responses'>;
@@ -49,8 +47,8 @@ export class MemoryBudget {
   readonly unread: UnreadResponses;
   /** Bodies of HTTP requests and responses. */
   readonly http: MemoryAccount;
-  /** The memory budget for Kafka and HTTP connections that have not logged in. These connections use none of the other accounts. */
-  readonly unauthenticated: UnauthenticatedBudget;
+  /** Memory for Kafka and HTTP connections that have not logged in. These connections use none of the other accounts. */
+  readonly logins: LoginPlaces;
   /**
    * Memory for decompression and recompression. It is a separate account, because the request already holds memory in `requests`, and must
    * not wait for that account again.
@@ -61,7 +59,12 @@ export class MemoryBudget {
    * @param userBytes `queued.max.request.bytes`: the memory of one user for Kafka requests, Kafka responses and HTTP together
    * @param scheduler see {@link MemoryAccount}
    */
-  constructor(userBytes: number, scheduler?: Scheduler, decompressionBytes = Math.max(userBytes, defaultDecompressionBytes)) {
+  constructor(
+    userBytes: number,
+    scheduler?: Scheduler,
+    decompressionBytes = Math.max(userBytes, defaultDecompressionBytes),
+    loginBytes = defaultLoginBytes,
+  ) {
     const accountOf = (part: number) => new MemoryAccount(userBytes * part * sharesPerAccount, scheduler);
     this.requests = accountOf(1 / 2);
     this.incomplete = accountOf(1 / 8);
@@ -70,7 +73,7 @@ export class MemoryBudget {
     this.responses = accountOf(1 / 4);
     this.unread = new UnreadResponses(userBytes / 2);
     this.http = accountOf(1 / 4);
-    this.unauthenticated = new UnauthenticatedBudget(Math.max(userBytes / 2, minUnauthenticatedBytes));
+    this.logins = new LoginPlaces(loginBytes);
     this.decompression = new MemoryAccount(decompressionBytes, scheduler);
   }
 

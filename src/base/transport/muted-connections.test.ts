@@ -110,7 +110,7 @@ test('a new connection above a rate limit is accepted later', async () => {
   const { network, clock, requests } = await startServer({
     delayOf: () => ({ delayMs: 300 }),
     listener: { name: 'CLIENTS', protocol: 'SASL_PLAINTEXT' },
-    limits: { firstByteTimeoutMs: 100 },
+    limits: { loginTimeoutMs: 100 },
   });
   const peer = network.accept();
   peer.receive(requestFrame(1));

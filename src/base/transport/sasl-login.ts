@@ -1,4 +1,4 @@
-import type { Address } from '#platform';
+import type { Address, Connection } from '#platform';
 import { type Api, decodeResponse, type ErrorName, KafkaError, type RequestInput } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
@@ -13,8 +13,13 @@ export interface SaslClient {
    * without waiting for the SaslHandshake response, which saves a round trip. Default: false.
    */
   readonly isInterBroker?: boolean;
-  /** Starts an exchange of SASL messages on a connection to this broker. @param usesTls default: false */
-  start(broker: Address, usesTls?: boolean): SaslExchange;
+  /** Starts an exchange of SASL messages on a connection to this broker. @param channel default: without TLS */
+  start(broker: Address, channel?: SaslChannel): SaslExchange;
+}
+
+/** The connection of a login. */
+export interface SaslChannel extends Pick<Connection, 'channelBinding'> {
+  readonly usesTls: boolean;
 }
 
 /** The SASL messages of one login. */
@@ -30,7 +35,7 @@ export interface SaslExchange {
 export interface SaslLoginOptions {
   readonly client: SaslClient;
   readonly broker: Address;
-  readonly usesTls: boolean;
+  readonly channel: SaslChannel;
   /** Latest SaslAuthenticate version that client and broker support. */
   readonly authenticateVersion: number;
   send<A extends Api>(api: A, version: number, request: RequestInput<A>): void;
@@ -47,7 +52,7 @@ export class SaslLogin {
 
   constructor(options: SaslLoginOptions) {
     this.#options = options;
-    this.#exchange = options.client.start(options.broker, options.usesTls);
+    this.#exchange = options.client.start(options.broker, options.channel);
     const { mechanism, isInterBroker } = options.client;
     options.send(saslHandshake, handshakeVersion, { mechanism });
     if (isInterBroker) this.#continue(undefined);

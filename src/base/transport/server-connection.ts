@@ -1,14 +1,15 @@
 import type { Address, Clock, Connection, Logger, PeerCertificate, Timer } from '#platform';
 import { OversizedRequest, ProtocolError } from '#protocol';
-import { Admission, certificateExpansion, type ListenerPlaces, pausedSocketBytes } from './admission.ts';
+import { Admission, type ListenerAdmission, type SetupStep } from './admission.ts';
 import { type ClientConnection, type HttpSocket, type RawResponse, type ResponseOrPromise, signalOnClose } from './client-connection.ts';
-import { type ConnectionState, ConnectionTimeouts, type SetupStep } from './connection-timeouts.ts';
+import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
 import { DecodedMemory } from './decoded-memory.ts';
 import { FrameError, FrameSplitter } from './frame-splitter.ts';
 import type { ServerLimits } from './limits.ts';
 import { type ListenerSecurity, requiresLogin, usesTls } from './listener-security.ts';
 import type { ListenerTls } from './listener-tls.ts';
 import { certificateLogin, type LiveLogin } from './live-login.ts';
+import { pausedSocketBytes } from './login-memory.ts';
 import { type MemoryBudget, requestObjectBytes, smallRequestBytes, type UserMemory } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
 import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
@@ -21,14 +22,7 @@ import type { SlowReader } from './unread-responses.ts';
 
 /** Minimum size of a request header: API key, API version and correlation id. */
 const minRequestBytes = 8;
-/**
- * Number of copies of a SASL message that stay in memory until the login ends. SCRAM keeps the client's first message and the server's
- * response to that message.
- */
-const copiesOfLoginMessage = 2;
-/**
- * A connection that waits before its login keeps reading up to this many bytes. Otherwise, its socket would hold bytes that nobody counts.
- */
+/** A connection that waits is read up to this many bytes. Reading shows when its client has given up, and what its socket holds. */
 const maxBytesBeforePause = 32 * 1024;
 
 /** Callbacks and limits of the {@link KafkaServer} that accepted a connection. */
@@ -40,7 +34,7 @@ export interface ServerConnectionOwner {
   readonly allowsPlaintext: boolean;
   readonly limits: ServerLimits;
   readonly memory: MemoryBudget;
-  readonly places: ListenerPlaces;
+  readonly admission: ListenerAdmission;
   readonly clock: Clock;
   readonly log: Logger;
   handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise;
@@ -87,9 +81,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   readonly #splitter: FrameSplitter;
   #tls: 'none' | 'handshake' | 'complete' = 'none';
   #state: ConnectionState = 'sniffing';
-  /** The first bytes of a connection that waits, because it is muted, or because there is no room for its login. */
+  /** The first bytes of a connection that waits, because it is muted, or because no place for its login is free. */
   #firstBytes: Buffer | undefined;
-  #isQueued = false;
   #hasLoggedIn = false;
   readonly #responses: ResponseQueue;
   readonly #timeouts: ConnectionTimeouts;
@@ -116,8 +109,6 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #deferred: { readonly frame: Buffer; readonly hold: HeldRequest } | undefined;
   /** A request that is too large for the broker's memory. It is set while the remaining bytes of that request arrive. */
   #oversized: { readonly request: OversizedRequest; missingBytes: number } | undefined;
-  /** Size of all requests before the login. */
-  #loginRequestBytes = 0;
   /** The timer that unmutes the connection; undefined unless it is muted. */
   #unmuteTimer: Timer | undefined;
   #mutedUntil = 0;
@@ -137,7 +128,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#connection = connection;
     this.#owner = owner;
     this.#limits = owner.limits;
-    this.admission = new Admission(this, owner.places);
+    this.admission = new Admission(connection.remote, owner.admission);
     this.#responses = new ResponseQueue(() => this.#memory.responses);
     this.#timeouts = new ConnectionTimeouts(owner.limits, now);
     this.#splitter = new FrameSplitter({
@@ -165,7 +156,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
    * during this call.
    */
   start(): void {
-    this.#updateAdmission();
+    this.#tryAdmit();
+    if (!this.admission.isAdmitted && !this.admission.wait()) this.destroy();
     this.#connection.onData((bytes) => this.#receive(bytes));
   }
 
@@ -176,7 +168,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   set hasLoggedIn(hasLoggedIn: boolean) {
     this.#hasLoggedIn = hasLoggedIn;
     this.#splitter.maxFrameBytes = this.#maxFrameBytes();
-    this.#updateAdmission();
+    this.#tryAdmit();
   }
 
   /**
@@ -192,23 +184,22 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   /**
-   * Returns the setup step that the client must still complete, such as the TLS handshake or the login. Until then, the connection counts
-   * as unauthenticated.
+   * Returns the setup step that the client must still complete, such as the TLS handshake or the login. Undefined if there is none.
    */
   #pendingSetup(): SetupStep | undefined {
-    if (this.#tls === 'handshake' || (this.#isQueued && this.admission.transport !== 'plain')) return 'TLS handshake';
+    if (this.#tls === 'handshake') return 'TLS handshake';
     if (this.#tls === 'complete' || this.#state !== 'sniffing') return this.#awaitsLogin() ? 'login' : undefined;
     const acceptsAnyone = usesTls(this.listener) ? this.#owner.allowsPlaintext : !requiresLogin(this.listener);
     return acceptsAnyone ? undefined : 'first byte';
   }
 
-  #updateAdmission(): void {
-    if (this.closed) return;
-    if (this.#pendingSetup() === undefined) this.admission.authenticate(this.#isBroker);
-    else {
-      const receivedBytes = (this.#firstBytes?.length ?? 0) + this.#splitter.allocatedBytes + (this.#paused ? pausedSocketBytes : 0);
-      this.admission.holdUnauthenticated(receivedBytes + copiesOfLoginMessage * this.#loginRequestBytes + this.#connection.pendingBytes);
-    }
+  /** Whether the client has completed its handshake and its login, as far as the listener requires them. */
+  get isAuthenticated(): boolean {
+    return this.#pendingSetup() === undefined;
+  }
+
+  #tryAdmit(): void {
+    if (!this.closed && this.isAuthenticated) this.admission.tryAdmit(this.#isBroker);
   }
 
   #maxFrameBytes(): number {
@@ -223,6 +214,10 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   get peerCertificate(): PeerCertificate | undefined {
     return this.#connection.peerCertificate;
+  }
+
+  get channelBinding(): Buffer | undefined {
+    return this.#connection.channelBinding;
   }
 
   get sendsFiles(): boolean {
@@ -303,14 +298,16 @@ export class ServerConnection implements ClientConnection, SlowReader {
   /** Closes the connection if one of its timeouts has expired. Called once per second. */
   checkTimeouts(now: number): void {
     this.#request?.reconsider();
-    this.admission.checkProgress(this.#responses.waitingCount === 0 && !this.#waitsForTurn && !this.#isQueued);
+    const isMuted = this.#unmuteTimer !== undefined;
+    if (!isMuted && !this.admission.checkDeadline(this.#pendingSetup())) return void this.destroy();
+    // The deadline may have admitted a connection that was waiting above max.connections.
+    this.#handleFirstBytes();
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;
     if (this.#unsentBytes > 0) this.#countUnsentBytes(pendingBytes - pendingFileBytes);
     const isReceivingRequest = this.#splitter.hasPartialFrame && !this.#paused && !this.#isAtLimit() && !this.#isEnding;
     const expired = this.#timeouts.check(now, {
       state: this.#state,
-      pendingSetup: this.#pendingSetup(),
-      isMuted: this.#unmuteTimer !== undefined || this.#isQueued,
+      isMuted,
       requestsInProgress: this.#responses.waitingCount,
       unsentBytes: pendingBytes,
       blocksResponses: this.#unsentBytes > 0 && this.#memory.responses.waitingCount > 0,
@@ -328,7 +325,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   #isAtLimit(): boolean {
     const { waitingCount } = this.#responses;
-    if (waitingCount > 0 && !this.admission.isAuthenticated) return true;
+    if (waitingCount > 0 && this.#awaitsLogin()) return true;
     return (
       this.#hasUnreadResponses ||
       this.#unmuteTimer !== undefined ||
@@ -340,8 +337,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
   }
 
   #admit(frameBytes: number, receivedBytes: number): boolean {
-    // Do not reserve memory for a small request, or before the client has logged in. Until the login, requests count against the budget for
-    // unauthenticated connections.
+    // Do not reserve memory for a small request, or before the client has logged in. Until then, the place of the login covers its
+    // requests.
     if (frameBytes <= smallRequestBytes || this.#awaitsLogin()) return true;
     return (this.#request ??= new RequestMemory(this.#memory, () => this.#process())).admit(frameBytes, receivedBytes);
   }
@@ -386,32 +383,22 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #handleFirstBytes(): void {
     const bytes = this.#firstBytes;
     if (bytes === undefined || bytes.length === 0 || this.#isEnding || this.#state !== 'sniffing') return;
+    const { admission } = this;
     const protocol = detectProtocol(bytes[0]!);
-    if (this.#unmuteTimer !== undefined || !this.#hasRoomForLogin(protocol)) {
+    const isMuted = this.#unmuteTimer !== undefined;
+    this.#tryAdmit();
+    if (!isMuted) admission.requestPlace(() => this.#handleFirstBytes());
+    const mustWait = isMuted || admission.isWaiting;
+    // Start handshakes in turns, because each needs a millisecond or more.
+    if (!mustWait && protocol === 'tls' && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
+    if (mustWait || this.#waitsForTurn) {
       this.#setPaused(bytes.length > maxBytesBeforePause);
-      this.#updateAdmission();
+      if (admission.isWaiting && !admission.wait(this.#paused ? pausedSocketBytes : bytes.length)) this.destroy();
       return;
     }
     this.#firstBytes = undefined;
     this.#startProtocol(protocol, bytes);
     this.#receiveFrames(bytes);
-  }
-
-  /** Reserves the memory for the handshake or the login, if the connection needs one. Returns false if the connection must wait. */
-  #hasRoomForLogin(protocol: WireProtocol): boolean {
-    if (this.#isQueued) return false;
-    if (this.#tls !== 'none' || this.admission.isLoggingIn) return true;
-    const startsTls = protocol === 'tls' && this.#owner.tls !== undefined;
-    if (!startsTls && (usesTls(this.listener) || !requiresLogin(this.listener))) return true;
-    if (startsTls) this.admission.transport = 'TLS handshake';
-    this.#isQueued = !this.admission.startLogin(this.#firstBytes!.length, () => {
-      const start = () => {
-        this.#isQueued = false;
-        this.#handleFirstBytes();
-      };
-      if (this.#owner.clock.scheduler.admit(start)) start();
-    });
-    return !this.#isQueued;
   }
 
   #startProtocol(protocol: WireProtocol, bytes: Buffer): void {
@@ -451,14 +438,9 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#tls = 'handshake';
     const onSecure = () => {
       this.#tls = 'complete';
-      this.admission.transport = 'TLS';
-      this.admission.certificateBytes = certificateExpansion * (this.#connection.untrustedCertificateBytes ?? 0);
-      this.admission.advance();
       if (!this.#identifyByCertificate()) return this.destroy();
       this.#setPaused(false);
-      this.#updateAdmission();
-      // The login needs less memory than the handshake, so another login may fit now.
-      this.#owner.memory.unauthenticated.startLogins();
+      this.#tryAdmit();
     };
     if (!this.#isEnding && !this.#connection.startTls(tls.server, bytes, onSecure)) this.destroy();
   }
@@ -512,14 +494,12 @@ export class ServerConnection implements ClientConnection, SlowReader {
     const isDone = this.#responses.waitingCount === 0 && (this.#isEnding || (this.#peerEnded && !this.#isAtLimit() && !this.#waitsForTurn));
     if (this.#responses.hasEnded || isDone) this.#end();
     else this.#setPaused(this.#mustPause());
-    if (!this.admission.isAuthenticated) this.#updateAdmission();
   }
 
   /** Whether to stop reading, because received bytes cannot be handled yet. */
   #mustPause(): boolean {
     const { bufferedBytes } = this.#splitter;
-    const maxBytes = this.admission.isAuthenticated ? 0 : maxBytesBeforePause;
-    return (this.#isAtLimit() && bufferedBytes > maxBytes) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
+    return (this.#isAtLimit() && bufferedBytes > 0) || (this.#waitsForTurn && bufferedBytes > smallRequestBytes);
   }
 
   /**
@@ -545,7 +525,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
 
   readonly #continue = (): void => {
     this.#waitsForTurn = false;
-    this.#process();
+    if (this.#state === 'sniffing') this.#handleFirstBytes();
+    else this.#process();
   };
 
   #nextFrame(): Buffer | undefined {
@@ -558,7 +539,9 @@ export class ServerConnection implements ClientConnection, SlowReader {
         return undefined;
       }
       this.#isEnding = true;
-      const setting = this.#awaitsLogin() ? 'sasl.server.max.receive.size, before the login' : 'socket.request.max.bytes';
+      const setting = this.#awaitsLogin()
+        ? 'before the login. Only with OAUTHBEARER can sasl.server.max.receive.size allow more'
+        : 'socket.request.max.bytes';
       const limit = error.size > this.#splitter.maxFrameBytes ? ` (${setting})` : '';
       this.#owner.logClientError('frame', this, `sent an ${error.message}${limit}; closing the connection`);
       return undefined;
@@ -598,10 +581,6 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#deferred = undefined;
     this.#timeouts.endRequest();
     const isBeforeLogin = this.#awaitsLogin();
-    if (isBeforeLogin) {
-      this.#loginRequestBytes += frame.length;
-      this.admission.advance();
-    }
     let response: ResponseOrPromise;
     try {
       response = this.#owner.handleRequest(frame, this, hold);
@@ -613,6 +592,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
       return;
     }
     if (!isBeforeLogin) this.#charge(hold, frame, response instanceof Promise);
+    else if (response instanceof Promise) this.admission.keepPlaceUntil(response);
     if (response instanceof Promise) {
       const queued = this.#responses.addRequest();
       const complete = (settled: RawResponse) => {
@@ -700,7 +680,6 @@ export class ServerConnection implements ClientConnection, SlowReader {
     // Keep reading, to detect when the client closes the connection.
     this.#setPaused(false);
     this.#connection.end();
-    this.admission.endWithoutLogin();
   }
 
   #handleClose(error: Error | undefined): void {

@@ -44,6 +44,12 @@ export class FakeClock implements Clock {
 
   async nextTurn(): Promise<void> {}
 
+  /** Advances the time like a blocked event loop: the timers run late, and a repeated one only once. */
+  stall(ms: number): void {
+    this.#now += ms;
+    for (const timer of this.#timers) timer.at = Math.max(timer.at, this.#now);
+  }
+
   /** Advances the time and runs expired timers in order. Runs pending promise callbacks after each timer. */
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms;

@@ -225,7 +225,7 @@ test('a SASL_SSL listener that allows plaintext requires a login on TLS connecti
 });
 
 test('a client that does not complete its TLS handshake in time is disconnected, even if it keeps sending', async () => {
-  const { port, kafka } = await startServer({}, { limits: { setupTimeoutMs: 500 } });
+  const { port, kafka } = await startServer({}, { limits: { loginTimeoutMs: 500 } });
   // The start of a TLS record of 16 KiB.
   const socket = net.connect(port, '127.0.0.1', () => socket.write(Buffer.from([0x16, 3, 1, 0x3f, 0xff, 1, 0, 0x3f, 0xfb])));
   socket.on('error', () => {});

@@ -125,7 +125,8 @@ test('clients that pretend to be a broker do not delay the authentication of the
   expect(new Set(await world.finish(Promise.all(attempts)))).toEqual(
     new Set([expect.stringContaining('has not opened the connection: host-1:9092 leads to another process')]),
   );
-  expect(first.accepted() - began).toBeLessThan(6);
+  // One call-back asks for 150 secrets.
+  expect(first.accepted() - began).toBeLessThan(20);
 });
 
 test('a client that cannot listen on its asserted address is rejected', async () => {

@@ -95,6 +95,7 @@ export interface RequiredLogin {
 
 /**
  * Authenticates other brokers of the cluster. A connecting broker asserts an id and an address. The listener decides what proves them:
+ * - In a cluster with its own CA, a signature with the key of the broker's certificate.
  * - With `ssl.client.auth`, the certificate of a broker.
  * - With SASL, the login of a broker.
  * - On a listener without logins, a call-back. This broker connects to the asserted address, and asks whether the secret was
@@ -215,12 +216,12 @@ export class BrokerAuthenticator {
    * @throws KafkaError SASL_AUTHENTICATION_FAILED if the cluster has its own CA and a TLS connection lacks such a certificate. Nothing else
    * can prove the identity in that case
    */
-  #hasBrokerCertificate({ brokerId }: AssertedIdentity, connection: ClientConnection): boolean {
+  #hasBrokerCertificate({ brokerId, proof }: AssertedIdentity, connection: ClientConnection): boolean {
     const { certificateUser, listener, peerCertificate } = connection;
     const { certificates, credentials, superUsers } = this.#options;
     if (!usesTls(listener)) return false;
     if (certificates !== undefined) {
-      certificates.acceptBroker(brokerId, connection);
+      certificates.acceptBroker(brokerId, proof, connection);
       return true;
     }
     if (peerCertificate === undefined || !isForServers(peerCertificate)) return false;

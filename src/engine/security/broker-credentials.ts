@@ -1,8 +1,9 @@
 import type { Address, Random } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
-import type { SaslClient, SaslExchange } from '#transport';
+import type { SaslChannel, SaslClient, SaslExchange } from '#transport';
 import type { BrokerLogin } from './broker-login.ts';
 import { decodeLoginRequest, encodeBrokerMessage, hashSecret } from './broker-messages.ts';
+import type { CertificateProof } from './certificates/certificate-proof.ts';
 
 const secretBytes = 32;
 
@@ -16,6 +17,8 @@ export interface BrokerCredentialsOptions {
    * false.
    */
   readonly expectsLogin?: boolean;
+  /** Proves on a TLS connection that this broker has a certificate of the cluster's own CA. Default: the cluster has no CA. */
+  readonly prove?: ((channelBinding: Buffer) => CertificateProof) | undefined;
 }
 
 /**
@@ -53,11 +56,11 @@ export class BrokerCredentials implements SaslClient {
     return this.#advertised!;
   }
 
-  start(broker: Address, usesTls = false): SaslExchange {
+  start(broker: Address, { usesTls, channelBinding }: SaslChannel = { usesTls: false }): SaslExchange {
     let login: SaslExchange | undefined;
     return {
       next: (challenge) => {
-        if (challenge === undefined) return this.#identityFor(broker);
+        if (challenge === undefined) return this.#identityFor(broker, channelBinding);
         if (login !== undefined) return login.next(challenge);
         login = this.#requestedLogin(challenge, broker, usesTls)?.sasl.start(broker);
         return login?.next(undefined);
@@ -81,8 +84,8 @@ export class BrokerCredentials implements SaslClient {
     return secret !== undefined && hashSecret(secret) === secretHash;
   }
 
-  #identityFor(broker: Address): Buffer {
-    const { brokerId, random } = this.#options;
+  #identityFor(broker: Address, channelBinding: Buffer | undefined): Buffer {
+    const { brokerId, random, prove } = this.#options;
     let secret = this.#secrets.get(keyOf(broker));
     if (secret === undefined) {
       secret = random.bytes(secretBytes).toString('base64url');
@@ -90,7 +93,8 @@ export class BrokerCredentials implements SaslClient {
       this.#receivers.set(hashSecret(secret), broker);
     }
     const logins = Object.fromEntries(Array.from(this.logins, ([listener, { sasl }]) => [listener, sasl.mechanism]));
-    return encodeBrokerMessage({ brokerId, address: this.advertised, listensOn: this.#listensOn!, secret, logins });
+    const proof = channelBinding && prove?.(channelBinding);
+    return encodeBrokerMessage({ brokerId, address: this.advertised, listensOn: this.#listensOn!, secret, logins, proof });
   }
 
   /**

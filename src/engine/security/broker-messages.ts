@@ -3,6 +3,7 @@ import type { Address } from '#platform';
 import { brokerMechanism, KafkaError } from '#protocol';
 import { tryParseJson } from '#text';
 import type { JoinRequest, JoinResponse } from './certificates/admission.ts';
+import type { CertificateProof } from './certificates/certificate-proof.ts';
 
 /** Maximum number of listeners in an asserted identity. The parsed identity stays in memory until its login ends. */
 const maxListeners = 100;
@@ -21,6 +22,8 @@ export interface AssertedIdentity extends BrokerName {
   readonly listensOn: Address;
   /** The SASL mechanism with which the connecting broker can log in, by listener name. */
   readonly logins: Readonly<Record<string, string>>;
+  /** Set on a TLS connection, if the cluster has its own CA. */
+  readonly proof?: CertificateProof | undefined;
 }
 
 /** Response to an asserted identity: asks the connecting broker to prove its identity with a login. The login messages follow. */
@@ -70,6 +73,7 @@ export function decodeBrokerMessage(bytes: Buffer): AssertedIdentity | IdentityQ
     address,
     listensOn = address,
     logins = {},
+    proof,
   } = parseObject(bytes);
   if (isTextArray(secretHashes) && isBrokerName(receiver)) return { secretHashes, receiver };
   if (typeof joinToken === 'string' && typeof publicKey === 'string' && isTextArray(hosts)) {
@@ -80,7 +84,7 @@ export function decodeBrokerMessage(bytes: Buffer): AssertedIdentity | IdentityQ
     throw invalidMessage();
   if (Object.keys(logins).length > maxListeners) throw invalidMessage();
   const copyOf = ({ host, port }: Address) => ({ host, port });
-  return { brokerId, secret, address: copyOf(address), listensOn: copyOf(listensOn), logins };
+  return { brokerId, secret, address: copyOf(address), listensOn: copyOf(listensOn), logins, proof: readProof(proof) };
 }
 
 /** @throws KafkaError SASL_AUTHENTICATION_FAILED */
@@ -111,6 +115,11 @@ function parseObject(bytes: Buffer): Record<string, unknown> {
   const parsed = tryParseJson(bytes.toString());
   if (typeof parsed === 'object' && parsed !== null) return parsed as Record<string, unknown>;
   throw invalidMessage();
+}
+
+function readProof(value: unknown): CertificateProof | undefined {
+  const { certificate, signature } = (value ?? {}) as Partial<Record<keyof CertificateProof, unknown>>;
+  return typeof certificate === 'string' && typeof signature === 'string' ? { certificate, signature } : undefined;
 }
 
 function isBrokerId(value: unknown): value is number {

@@ -7,7 +7,8 @@ import type { BrokerCredentials } from './broker-credentials.ts';
 import { decodeIdentityAnswer, encodeBrokerMessage, type IdentityAnswer } from './broker-messages.ts';
 
 const questionTimeoutMs = 3_000;
-const maxHashesPerQuestion = 1_000;
+/** A call-back comes before any login, so it must fit into a request of 8 KiB. */
+const maxHashesPerQuestion = 150;
 
 /**
  * The result of a call-back. `answer` is undefined if no broker accepts call-backs at the address, or if the broker did not respond in

@@ -76,8 +76,10 @@ function accepts({ publicKey }: X509Certificate, files: SecurityFiles): boolean 
 /** A connection with a request that waits forever, so that it does not end after its responses. */
 function connectionOf(files: SecurityFiles) {
   const callbacks: (() => void)[] = [];
+  const channelBinding = Buffer.alloc(32);
   return {
-    peerCertificate: { x509: files.chain()[0] },
+    channelBinding,
+    proof: new ClusterCertificates({ clock: new NodeClock(), files, brokerId: 0, hosts: () => [] }).prove(channelBinding),
     onClose: (callback: () => void) => callbacks.push(callback),
     closeAfterResponses: vi.fn(),
     destroy: vi.fn(() => {
@@ -122,7 +124,8 @@ test.each<{ key: KeyPlace; holders: number[] }>([
 test('a rotation closes the connections of a removed broker, rejects its certificate, and changes the ticket secret', async () => {
   const cluster = await TestCluster.create('all brokers');
   const [first, , removed] = cluster.files as [SecurityFiles, SecurityFiles, SecurityFiles];
-  const accept = (connection: object) => cluster.brokers.get(1)!.acceptBroker(3, connection as ClientConnection);
+  const accept = (connection: ReturnType<typeof connectionOf>) =>
+    cluster.brokers.get(1)!.acceptBroker(3, connection.proof, connection as unknown as ClientConnection);
   const open = connectionOf(removed);
   accept(open);
 

@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { connect } from 'node:tls';
 import { type ClientTls, NetworkError, NodeClock, NodeNetwork, SystemRandom, silentLogger } from '#platform';
 import { batchesIn, brokerMechanism, KafkaError } from '#protocol';
 import { fetch } from '#protocol/apis/fetch.ts';
@@ -8,6 +6,7 @@ import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { BrokerCredentials, createKey } from '#security';
 import { encodeBrokerMessage } from '#security/broker-messages.ts';
+import { createProof } from '#security/certificates/certificate-proof.ts';
 import { BrokerClient, type SaslClient } from '#transport';
 import { brokerIds, type SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
 
@@ -31,8 +30,6 @@ export class Intruder {
   readonly #joinToken: string;
   readonly #keyStores: ReadonlyMap<number, string>;
   readonly #oldCa: string;
-  /** TLS sessions with the certificate of the removed broker, by the broker that has created them. */
-  readonly #sessions = new Map<number, Buffer>();
 
   /** @param invitation the output of `join-token` */
   constructor(cluster: SecureCluster, invitation: string) {
@@ -53,7 +50,6 @@ export class Intruder {
         results.set(`the certificate of broker ${id} at broker ${target}`, await works(login));
         client.close();
       }
-      results.set(`a TLS session of broker ${removedId} at broker ${target}`, await this.#resumeSession(target));
     }
     return results;
   }
@@ -107,31 +103,16 @@ export class Intruder {
     }
   }
 
-  /** Whether a broker resumes the session of the first call. A resumed session has the certificate without a new check. */
-  async #resumeSession(target: number): Promise<boolean> {
-    const options = { ...this.#cluster.address(target), ca: this.#ca };
-    if (!this.#sessions.has(target)) {
-      const socket = connect({ ...options, cert: this.#keyStores.get(removedId), key: this.#keyStores.get(removedId) });
-      this.#sessions.set(target, (await once(socket, 'session'))[0]);
-      socket.destroy();
-    }
-    const socket = connect({ ...options, session: this.#sessions.get(target) });
-    await once(socket, 'secureConnect');
-    const isResumed = socket.isSessionReused();
-    socket.destroy();
-    return isResumed;
-  }
-
   /** The old and the current CA, so that only the broker can reject a connection. */
   get #ca(): string {
     return this.#oldCa + this.#cluster.securityFile(1, 'ca.pem');
   }
 
   #connectAs(brokerId: number): BrokerClient {
-    const credentials = new BrokerCredentials({ brokerId, random: new SystemRandom() });
+    const prove = (channelBinding: Buffer) => createProof(this.#keyStores.get(brokerId)!, channelBinding);
+    const credentials = new BrokerCredentials({ brokerId, random: new SystemRandom(), prove });
     credentials.advertise(this.#cluster.address(brokerId));
-    const keyStore = this.#keyStores.get(brokerId)!;
-    return createClient({ ca: this.#ca, cert: keyStore, key: keyStore }, credentials);
+    return createClient({ ca: this.#ca }, credentials);
   }
 }
 

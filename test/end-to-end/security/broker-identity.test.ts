@@ -171,8 +171,8 @@ test('a broker sends the credentials for a TLS listener only over TLS connection
   credentials.advertise({ host, port: 1 });
   const loginRequest = Buffer.from('{"listener":"BROKERS"}');
 
-  expect(String(credentials.start({ host, port: 2 }, true).next(loginRequest))).toContain('secret');
-  expect(() => credentials.start({ host, port: 2 }, false).next(loginRequest)).toThrow('only over TLS');
+  expect(String(credentials.start({ host, port: 2 }, { usesTls: true }).next(loginRequest))).toContain('secret');
+  expect(() => credentials.start({ host, port: 2 }).next(loginRequest)).toThrow('only over TLS');
 });
 
 test('a broker logs in again when its session expires, and a session that is not renewed ends', async () => {

@@ -126,7 +126,7 @@ test("brokers form a cluster while an attacker at their address poses as a broke
     const logins = new Map([['PLAINTEXT', { sasl: plainClient('broker', password) }]]);
     const credentials = new BrokerCredentials({ brokerId: 2, random: nodePlatform().random, logins });
     credentials.advertise({ host, port: second });
-    return trySasl({ port: first }, credentials.mechanism, credentials.start({ host, port: first }, false));
+    return trySasl({ port: first }, credentials.mechanism, credentials.start({ host, port: first }));
   };
   await attack(300, (password, connection) =>
     connection % 2 === 0 ? tryAsBroker(password) : tryPlain({ port: first, user: 'broker', password }),

@@ -147,6 +147,10 @@ export class ProcessConnection extends ConnectionEvents implements Connection {
     return this.#inner?.peerCertificate;
   }
 
+  get channelBinding(): Buffer | undefined {
+    return this.#inner?.channelBinding;
+  }
+
   /** Starts a simulated network partition, or ends it and delivers all data and events that were held back. */
   setCut(isCut: boolean): void {
     if (this.#isClosed || isCut === this.#isCut) return;

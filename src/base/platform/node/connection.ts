@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { isError } from '#util';
 import { ConnectionEvents } from '../connection-events.ts';
 import type { FileRange } from '../disk.ts';
@@ -20,7 +21,6 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   readonly lookup: HostLookup | undefined;
   readonly sendsFiles = true;
   peerCertificate: PeerCertificate | undefined;
-  untrustedCertificateBytes = 0;
   /** The current socket. {@link startTls} replaces it with the TLS socket. */
   #socket: Socket;
   /** Direction and address of the connection, for error messages. */
@@ -60,6 +60,12 @@ export class NodeConnection extends ConnectionEvents implements Connection {
 
   get local(): Address {
     return { host: withoutIpv4Prefix(this.#socket.localAddress), port: this.#socket.localPort ?? 0 };
+  }
+
+  get channelBinding(): Buffer | undefined {
+    const socket = this.#socket as Partial<TLSSocket>;
+    const isSecure = !this.#destroyed && socket.getFinished?.() !== undefined && socket.getPeerFinished?.() !== undefined;
+    return isSecure ? socket.exportKeyingMaterial?.(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)) : undefined;
   }
 
   get pendingBytes(): number {
@@ -139,8 +145,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   startTls(server: TlsServer, unread: Buffer, onSecure?: () => void): boolean {
     const socket = this.#release(unread);
     server.accept(socket, {
-      onSecure: (secured, certificate, untrustedBytes) => {
-        this.untrustedCertificateBytes = untrustedBytes;
+      onSecure: (secured, certificate) => {
         this.peerCertificate = certificate;
         this.#socket = secured;
         this.#listen(secured);

@@ -14,11 +14,8 @@ const sizeCheckIntervalMs = 100;
 
 /** A TLS handshake that a {@link TlsServer} performs. */
 export interface Handshake {
-  /**
-   * @param certificate the verified certificate of the client; undefined if it has none
-   * @param untrustedBytes upper bound for the size of the client's certificates, if they are not trusted. Otherwise 0
-   */
-  onSecure(socket: tls.TLSSocket, certificate: PeerCertificate | undefined, untrustedBytes: number): void;
+  /** @param certificate the verified certificate of the client; undefined if it has none */
+  onSecure(socket: tls.TLSSocket, certificate: PeerCertificate | undefined): void;
   /** Called once if the handshake fails or the client disconnects. The socket is closed. */
   onFailed(error: NetworkError): void;
 }
@@ -28,12 +25,15 @@ export interface Handshake {
  * open.
  */
 export class TlsServer {
+  /** Whether clients may send certificates. OpenSSL parses and verifies all of them, even if they are not trusted. */
+  readonly asksForCertificates: boolean;
   /** Handshakes in progress, by the socket of the connection. */
   readonly #handshakes = new WeakMap<object, Handshake>();
   #server: tls.Server;
 
   /** @throws if the certificate, the key or the ciphers are not valid */
   constructor(settings: ServerTls) {
+    this.asksForCertificates = settings.clientAuth !== 'none';
     this.#server = this.#createServer(settings);
   }
 
@@ -68,12 +68,10 @@ export class TlsServer {
       socket.disableRenegotiation();
       const handshake = this.#takeHandshake(socket);
       const x509 = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
-      if (x509 === undefined) {
-        handshake?.onSecure(socket, undefined, 0);
-      } else if (!socket.authorized && clientAuth === 'optional') {
-        handshake?.onSecure(socket, undefined, parentOf(socket).bytesRead);
+      if (x509 === undefined || (!socket.authorized && clientAuth === 'optional')) {
+        handshake?.onSecure(socket, undefined);
       } else if (socket.authorized) {
-        handshake?.onSecure(socket, { distinguishedName: subjectOf(x509.raw), x509 }, 0);
+        handshake?.onSecure(socket, { distinguishedName: subjectOf(x509.raw), x509 });
       } else {
         handshake?.onFailed(explainFailure(socket, undefined));
         socket.destroy();

@@ -63,7 +63,12 @@ export async function openParts(options: BrokerOptions, receiver: BrokerReceiver
   const settings = readStartupSettings(configs, platform.memoryBytes);
   Identity.check(platform.disk, config.directory, config.nodeId);
   const incarnationId = platform.random.uuid();
-  const memory = new MemoryBudget(settings.memory.requestBytes, platform.clock.scheduler, settings.memory.decompressionBytes);
+  const memory = new MemoryBudget(
+    settings.memory.requestBytes,
+    platform.clock.scheduler,
+    settings.memory.decompressionBytes,
+    settings.memory.loginBytes,
+  );
   const logDirectory = await openLogDirectory(
     { ...platform, log: log.child({ part: 'storage' }) },
     config,
@@ -76,7 +81,7 @@ export async function openParts(options: BrokerOptions, receiver: BrokerReceiver
     const { clock, random, network } = platform;
     const rejoinRequest = await followRejoinRequest(platform.disk, logDirectory, random, log);
     const identity = await Identity.load(platform.disk, config.directory, config.nodeId, random);
-    const credentials = createBrokerCredentials(platform, config, configs);
+    const credentials = createBrokerCredentials(platform, config, configs, options.certificates);
     const transport = { ...platform, log: log.child({ part: 'transport' }) };
     const tlsChoices = await loadInterBrokerTls(transport, config, options.certificates, configs, () => credentials.advertised);
     const client = new BrokerClient({
@@ -100,6 +105,7 @@ export async function openParts(options: BrokerOptions, receiver: BrokerReceiver
       disk: platform.settingsDisk ?? platform.disk,
       configs,
       certificates: options.certificates,
+      brokerLogins: credentials.logins,
       clock,
       log: transport.log,
       limits: settings.limits,

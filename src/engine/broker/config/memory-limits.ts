@@ -10,6 +10,7 @@ const assumedMemoryBytes = 1024 * MiB;
 const idleBytes = 128 * MiB;
 const minRequestBytes = 16 * MiB;
 const maxRequestBytes = 256 * MiB;
+const minLoginBytes = 12 * MiB;
 const maxTailCacheBytes = 64 * MiB;
 /** Maximum memory for groups and transactions. It is enough for two million committed offsets. */
 const maxCoordinatorBytes = 512 * MiB;
@@ -53,6 +54,8 @@ export interface MemoryLimits {
   /** Memory that one user may occupy with requests and responses, including those of the HTTP API. */
   readonly requestBytes: number;
   readonly decompressionBytes: number;
+  /** Memory for the logins in progress. */
+  readonly loginBytes: number;
   readonly largestRequest: LargestRequest;
   /**
    * Size of the cache for the latest record batches, and maximum number of producer states. Above that number, the states of idle producers
@@ -84,6 +87,7 @@ export function readMemoryLimits(configs: EffectiveConfigs, availableBytes: numb
   return {
     requestBytes,
     decompressionBytes: Math.max(requestBytes, onSmallBroker, Math.min((totalBytes - idleBytes) / 2, otherwise)),
+    loginBytes: Math.max(minLoginBytes, (totalBytes - idleBytes) / 6),
     largestRequest: largestRequestOf(totalBytes),
     storage: {
       tailCacheBytes: Math.min(totalBytes / 16, defaultRequestBytes / 2, maxTailCacheBytes),

@@ -72,10 +72,16 @@ export const saslConfigs = [
     rule: atLeast(0),
     ...perListener,
   }),
-  defineConfig('sasl.server.max.receive.size', 'int', 524_288, 'Maximum size of a request before the login.', {
-    substitution: positiveIn(1_024),
-    ...perListener,
-  }),
+  defineConfig(
+    'sasl.server.max.receive.size',
+    'int',
+    65_536,
+    'Maximum size of a request before the login, on a listener with OAUTHBEARER. Other listeners accept at most 8 KiB. A larger value leaves fewer places for logins.',
+    {
+      substitution: positiveIn(1_024),
+      ...perListener,
+    },
+  ),
   defineConfig(
     'sasl.oauthbearer.jwks.endpoint.url',
     'string',

@@ -1,19 +1,22 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { memoryDisk, SimulatedWorld, silentLogger } from '#platform';
+import { memoryDisk, NodeClock, SimulatedWorld, silentLogger } from '#platform';
 import type { ClientConnection } from '#transport';
 import { BrokerAuthenticator } from '../broker-authenticator.ts';
 import { BrokerCredentials } from '../broker-credentials.ts';
 import { decodeJoinResponse, encodeBrokerMessage } from '../broker-messages.ts';
 import { Admission, type JoinRequest } from './admission.ts';
+import { createProof } from './certificate-proof.ts';
 import { ClusterCertificates } from './cluster-certificates.ts';
 import { createJoinToken } from './join-token.ts';
 import { createKey, parseCertificates } from './keys.ts';
 import { brokerDistinguishedName, brokerIdIn } from './names.ts';
 import { SecurityFiles } from './security-files.ts';
 
-const { clock, network, random } = new SimulatedWorld({ seed: 1 }).node('host-1').platform;
+const { network, random } = new SimulatedWorld({ seed: 1 }).node('host-1').platform;
+/** The real time, because a proof needs a certificate that is valid now. */
+const clock = new NodeClock();
 const address = { host: 'host-1', port: 9092 };
-const { publicKey } = createKey();
+const { publicKey, privateKey } = createKey();
 const audit = { join: vi.fn(), failedJoin: vi.fn() };
 let files: SecurityFiles;
 let authenticator: BrokerAuthenticator;
@@ -59,15 +62,24 @@ beforeEach(async () => {
   startBroker();
 });
 
-/** A connection of a client whose certificate the TLS server has verified. */
-function connect(chain?: string, protocol = 'SASL_SSL'): ClientConnection {
-  const peerCertificate = chain && { distinguishedName: brokerDistinguishedName, x509: parseCertificates(chain)[0] };
+const channelBinding = Buffer.alloc(32);
+
+function connect(protocol = 'SASL_SSL'): ClientConnection {
   const listener = { name: 'SASL_SSL', protocol };
-  return { remote: { host: 'client', port: 1 }, listener, peerCertificate, onClose() {} } as unknown as ClientConnection;
+  return { remote: { host: 'client', port: 1 }, listener, channelBinding, onClose() {} } as unknown as ClientConnection;
 }
 
-async function assertIdentity(brokerId: number, connection: ClientConnection) {
-  const message = encodeBrokerMessage({ logins: { SASL_SSL: 'PLAIN' }, brokerId, address, listensOn: address, secret: 'x'.repeat(43) });
+/** @param keyStore the key and the certificate with which the client proves the identity */
+async function assertIdentity(brokerId: number, keyStore?: string) {
+  const [connection, proof] = [connect(), keyStore === undefined ? undefined : createProof(keyStore, channelBinding)];
+  const message = encodeBrokerMessage({
+    logins: { SASL_SSL: 'PLAIN' },
+    brokerId,
+    address,
+    listensOn: address,
+    secret: 'x'.repeat(43),
+    proof,
+  });
   await authenticator.authenticate(message, connection);
   return connection.principal;
 }
@@ -100,15 +112,15 @@ test('after a broker has joined with the highest possible id, new brokers get th
 test('a certificate proves only the broker id for which it was issued', async () => {
   const { chain } = await join(createToken());
 
-  expect(await assertIdentity(5, connect(chain))).toEqual({ type: 'Broker', name: '5' });
-  await expect(assertIdentity(4, connect(chain))).rejects.toThrow('its certificate belongs to broker 5');
+  expect(await assertIdentity(5, privateKey + chain)).toEqual({ type: 'Broker', name: '5' });
+  await expect(assertIdentity(4, privateKey + chain)).rejects.toThrow('its certificate belongs to broker 5');
 });
 
 test('neither the login of a super user nor the certificate of another CA proves an asserted identity', async () => {
   const foreign = (await createFiles()).find('keyStore');
 
-  await expect(assertIdentity(2, connect())).rejects.toThrow('it has no broker certificate of the current CA');
-  await expect(assertIdentity(1, connect(foreign))).rejects.toThrow('it has no broker certificate of the current CA');
+  await expect(assertIdentity(2)).rejects.toThrow('it has no broker certificate of the current CA');
+  await expect(assertIdentity(1, foreign)).rejects.toThrow('it has no broker certificate of the current CA');
 });
 
 test('a join token admits exactly its allowed number of brokers, even if they join concurrently or after a restart', async () => {
@@ -137,5 +149,5 @@ test.each<{ request: Partial<JoinRequest>; error: string }>([
 
 test('a token does not work after 30 minutes, or without TLS', async () => {
   await expect(join(createToken({ ageMs: 31 * 60_000 }))).rejects.toThrow('the join token has expired');
-  await expect(join(createToken(), {}, connect(undefined, 'PLAINTEXT'))).rejects.toThrow('does not admit others');
+  await expect(join(createToken(), {}, connect('PLAINTEXT'))).rejects.toThrow('does not admit others');
 });

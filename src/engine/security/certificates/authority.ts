@@ -50,7 +50,8 @@ interface Content {
 
 const keyAlgorithm = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 const signingAlgorithm = { name: 'ECDSA', hash: 'SHA-256' } as const;
-const maxHosts = 500;
+/** A broker sends its certificate before its login, so the certificate must fit into a request of 8 KiB. */
+const maxHostCharacters = 4_000;
 const dayMs = 86_400_000;
 const authorityValidityMs = 3650 * dayMs;
 const leafValidityMs = 365 * dayMs;
@@ -99,7 +100,10 @@ export function crossSign(old: KeyPair, successor: string, now: number): Promise
  */
 export async function issueBrokerCertificate(authority: KeyPair, request: CertificateRequest, now: number): Promise<string> {
   const { brokerId, hosts, publicKey, isPermanent = false } = request;
-  const problem = hosts.length > maxHosts ? `there are more than ${maxHosts}` : hosts.map(explainInvalidName).find(Boolean);
+  const problem =
+    hosts.join('  ').length > maxHostCharacters
+      ? `all names together exceed ${maxHostCharacters} characters`
+      : hosts.map(explainInvalidName).find(Boolean);
   if (problem !== undefined) throw new Error(`a name of the broker is not valid: ${problem}`);
   const names = new SubjectAlternativeNameExtension([
     ...(brokerId === undefined ? [] : [{ type: 'url', value: brokerUri(brokerId) } as const]),

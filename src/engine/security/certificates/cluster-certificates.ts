@@ -5,6 +5,7 @@ import type { alterCertificates, describeCertificates } from '#protocol/extensio
 import { anonymous, type ClientConnection } from '#transport';
 import { Semaphore } from '#util';
 import type { CertificateRequest } from './authority.ts';
+import { type CertificateProof, createProof, verifyProof } from './certificate-proof.ts';
 import { authorityIdOf, createKey, formatKey, type NewKey, parseCertificates, parseKeys } from './keys.ts';
 import { brokerIdIn } from './names.ts';
 import type { Authority, IssuedCertificate, SecurityFiles } from './security-files.ts';
@@ -48,14 +49,19 @@ export class ClusterCertificates {
     this.#listeners.push(listener);
   }
 
+  /** Creates the proof with which this broker authenticates on one TLS connection to another broker. */
+  prove(channelBinding: Buffer): CertificateProof {
+    return createProof(this.files.find('keyStore') ?? '', channelBinding);
+  }
+
   /**
    * Authenticates a connection as a broker by its certificate. The result is valid until the certificate's CA is retired. A login or an
    * entry in `super.users` is not enough.
    * @throws KafkaError SASL_AUTHENTICATION_FAILED unless a trusted CA issued the certificate for this broker id
    */
-  acceptBroker(brokerId: number, connection: ClientConnection): void {
-    const x509 = connection.peerCertificate?.x509;
-    const issuer = this.#authorities.find((authority) => x509?.verify(authority.x509.publicKey));
+  acceptBroker(brokerId: number, proof: CertificateProof | undefined, connection: ClientConnection): void {
+    const { channelBinding } = connection;
+    const { x509, issuer } = (proof && channelBinding && verifyProof(proof, channelBinding, this.#authorities)) ?? {};
     const owner = x509 && brokerIdIn(x509);
     if (issuer === undefined || owner === undefined)
       throw refusal(

@@ -29,6 +29,9 @@ import {
 } from './security-choice.ts';
 import { readSettings } from './settings.ts';
 
+/** A certificate must stay small, but a node of Kubernetes can have an address for each service. */
+const maxMachineAddresses = 50;
+
 const withoutAcls =
   'authorizer.class.name is empty, so this secure broker ignores ACLs. Every user can read, write and delete all data, and manage users. Remove the setting to use ACLs.';
 
@@ -194,7 +197,9 @@ function certificateHosts(
     advertisedHost,
     ...moreListeners.flatMap(({ advertised }) => (advertised === undefined ? [] : [advertised.host])),
     ...listenHosts.filter((host) => !wildcardAddresses.includes(host)),
-    ...(machine && listenHosts.some((host) => wildcardAddresses.includes(host)) ? [machine.hostName, ...reachableAddresses(machine)] : []),
+    ...(machine && listenHosts.some((host) => wildcardAddresses.includes(host))
+      ? [machine.hostName, ...reachableAddresses(machine).slice(0, maxMachineAddresses)]
+      : []),
   ];
   // Omit IPv6 addresses with a zone, such as fe80::1%eth0, because they are valid only on one machine.
   return [...new Set(all.map((host) => host.toLowerCase()))].filter(

@@ -197,7 +197,7 @@ async function waitUntilPassed(
   // Take no place if the answer is known, so that the probes of a load balancer never depend on the others.
   if (outcome === undefined) return;
   if (outcome instanceof HttpProblem && wait === undefined) throw outcome;
-  const place = waitingProbes?.enter(connectionOf(socket)!.remote.host);
+  const place = waitingProbes?.enter(connectionOf(socket)?.remote.host ?? '');
   try {
     for (; ; outcome = check()) {
       // Stop waiting for the check too, because it can take seconds.

@@ -29,12 +29,12 @@ export function checkHead({ url = '', headers, rawHeaders = [] }: RequestHead): 
     throw new HttpProblem(400, 'INVALID_REQUEST', `The Host header is longer than ${headLimits.hostLength} characters.`);
 }
 
-/** Returns the length of the URL and the headers, and the memory of the parsed request without its body. */
-export function measureHead({ url = '', rawHeaders }: RequestHead): { length: number; memoryBytes: number } {
+/** Returns the memory of a parsed request without its body, in bytes. */
+export function memoryOfHead({ url = '', rawHeaders }: RequestHead): number {
   let length = url.length;
   for (const text of rawHeaders) length += text.length;
   // Count the text twice, because the login and the query keep decoded copies.
-  return { length, memoryBytes: requestObjectBytes + 2 * length + partBytes * (rawHeaders.length / 2 + countParameters(url)) };
+  return requestObjectBytes + 2 * length + partBytes * (rawHeaders.length / 2 + countParameters(url));
 }
 
 /** Cuts a query after the first parameter that is too many. The router parses the query before {@link checkHead} refuses it. */

@@ -34,9 +34,10 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
   application.decorateRequest('login');
   application.addHook('onRequest', (request, _reply, done) => {
     const connection = connectionOf(request.socket);
-    const defaultLogin = connection === undefined || connection.ownLogin !== undefined ? anonymousLogin : missingLogin;
+    const isOpen = connection === undefined || connection.ownLogin !== undefined;
+    const defaultLogin = isOpen && !request.hasUnknownHost ? anonymousLogin : missingLogin;
     request.login = defaultLogin;
-    const rule = loginRuleOf(request);
+    const rule = request.hasUnknownHost ? 'ignored' : loginRuleOf(request);
     const reject = (error: unknown): void => {
       request.login = defaultLogin;
       // Serve a probe even if its login fails. It must also work while the broker cannot check passwords, or has no room for a connection.
@@ -63,7 +64,7 @@ export function authenticateRequests(application: FastifyInstance, logins: HttpL
     }
     try {
       const login = findLogin(request.headers, connection, logins, ticketExpiresAt !== undefined);
-      if (login instanceof Promise) login.then(identify, reject);
+      if (login instanceof Promise) connection.keepPlaceUntil(login.then(identify, reject));
       else identify(login);
     } catch (error) {
       reject(error);

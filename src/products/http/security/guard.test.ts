@@ -131,6 +131,19 @@ describe('HTTP requests from cross-site web pages', () => {
     expect(responses.map((each) => each.headers['access-control-allow-origin'])).toEqual([chrome.origin, undefined, undefined]);
   });
 
+  test('a probe works with any host name and with OPTIONS, but other routes and web pages do not', async () => {
+    const host = 'pool.example.org';
+
+    const responses = await Promise.all([
+      get('/readyz', { host }),
+      listener.inject({ method: 'OPTIONS', url: '/readyz', headers: { host } }),
+      get('/readyz', { host, origin: `http://${host}` }),
+      get('/v1/health', { host }),
+    ]);
+
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 403, 403]);
+  });
+
   test.each(['cross-site', 'same-site'])('a web page cannot embed an API response as an image (Sec-Fetch-Site: %s)', async (site) => {
     expect((await get('/list-topics', { 'sec-fetch-site': site, 'sec-fetch-mode': 'no-cors', 'sec-fetch-dest': 'image' })).statusCode).toBe(
       403,

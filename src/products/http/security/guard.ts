@@ -45,6 +45,11 @@ export class CrossSiteGuard {
     this.#hosts = new AllowedHosts(hosts, () => [...ownNames, ...brokerHosts()]);
   }
 
+  /** Whether the host names of a request are allowed. */
+  allowsHosts(headers: IncomingHttpHeaders): boolean {
+    return this.#findUnknownHost(headers) === undefined;
+  }
+
   /**
    * Checks the Host and Origin headers of a request.
    * @returns the allowed foreign origin, for which the response needs CORS headers; undefined for same-origin requests, and for clients
@@ -53,10 +58,8 @@ export class CrossSiteGuard {
    */
   checkOrigin(method: string, headers: IncomingHttpHeaders): string | undefined {
     const { host, origin } = headers;
-    if (host !== undefined) this.#checkHost(host);
-    // Check every host in X-Forwarded-Host, because a page can send its own value, to which the proxy appends the real host. The Origin
-    // check is not enough: after DNS rebinding, a GET request has no Origin header.
-    if (this.#checksForwardedHosts) for (const forwarded of forwardedHostsOf(headers)) this.#checkHost(forwarded);
+    const unknown = this.#findUnknownHost(headers);
+    if (unknown !== undefined) throw hostError(hostNameOf(unknown));
     const site = headers['sec-fetch-site'];
     if (origin === undefined && site === undefined) return undefined;
 
@@ -80,11 +83,18 @@ export class CrossSiteGuard {
     return isOwn && host !== undefined && this.#hosts.allows(hostNameOf(host));
   }
 
-  #checkHost(header: string): void {
-    if (this.#allowedHeaders.has(header)) return;
-    const name = hostNameOf(header);
-    if (!this.#hosts.allows(name)) throw hostError(name);
+  #findUnknownHost(headers: IncomingHttpHeaders): string | undefined {
+    if (headers.host !== undefined && !this.#allowsHost(headers.host)) return headers.host;
+    // Check every host in X-Forwarded-Host, because a page can send its own value, to which the proxy appends the real host. The Origin
+    // check is not enough: after DNS rebinding, a GET request has no Origin header.
+    return this.#checksForwardedHosts ? forwardedHostsOf(headers).find((forwarded) => !this.#allowsHost(forwarded)) : undefined;
+  }
+
+  #allowsHost(header: string): boolean {
+    if (this.#allowedHeaders.has(header)) return true;
+    if (!this.#hosts.allows(hostNameOf(header))) return false;
     if (this.#allowedHeaders.size < maxCachedHosts) this.#allowedHeaders.add(header);
+    return true;
   }
 
   #checkForeignOrigin(origin: string, host: string): void {

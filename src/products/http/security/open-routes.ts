@@ -9,7 +9,7 @@ import { HttpProblem } from '../errors/problem.ts';
 export type LoginRule = 'required' | 'optional' | 'ignored';
 
 /**
- * The only routes that work without a login, by path. All use GET. Their responses are prepared or small, and repeat nothing of the request.
+ * The only routes that work without a login, by path. All use GET, and probes also OPTIONS. Their responses are prepared or small, and repeat nothing of the request.
  * test/end-to-end/security/unauthenticated/memory.slow.test.ts needs an input for each of them.
  */
 export const openRoutes = {
@@ -27,8 +27,8 @@ export const openRoutes = {
 
 const rules: ReadonlyMap<string, (typeof openRoutes)[keyof typeof openRoutes]> = new Map(Object.entries(openRoutes));
 
-/** Limits of a request for an open route. The headers may include one more token of 12 KiB, which a login proxy adds. */
-export const openRequestLimits = { urlLength: 4 * 1024, headerBytes: 16 * 1024 };
+/** Maximum length of the URL of a request for an open route. */
+export const maxOpenUrlLength = 4 * 1024;
 
 export function isBrowser({ headers: { accept = '' } }: Pick<FastifyRequest, 'headers'>): boolean {
   return accept.includes('text/html');
@@ -40,10 +40,13 @@ export function loginRuleOf(request: Pick<FastifyRequest, 'route' | 'headers'>):
   return rule ?? 'required';
 }
 
-/** Checks that a request for an open route is small. Cookies and the Authorization header do not count. @throws HttpProblem 414, 431 */
-export function checkOpenRequest({ url, headers: { authorization: _, cookie: __, ...headers } }: FastifyRequest): void {
-  const { urlLength, headerBytes } = openRequestLimits;
-  if (url.length > urlLength) throw new HttpProblem(414, 'INVALID_REQUEST', `The URL is longer than ${urlLength} characters.`);
-  if (Object.entries(headers).flat(2).join('').length > headerBytes)
-    throw new HttpProblem(431, 'INVALID_REQUEST', `The headers are larger than ${headerBytes} bytes, without Authorization and Cookie.`);
+/** Whether a route is a probe of a load balancer or an orchestrator. */
+export function isProbe(route: { readonly path: string } | undefined): boolean {
+  return route !== undefined && rules.has(route.path) && /^\/(healthz|readyz)/.test(route.path);
+}
+
+/** Checks the URL of a request for an open route, because its parsed query takes far more memory than its text. @throws HttpProblem 414 */
+export function checkOpenRequest({ url }: FastifyRequest): void {
+  if (url.length > maxOpenUrlLength)
+    throw new HttpProblem(414, 'INVALID_REQUEST', `The URL is longer than ${maxOpenUrlLength} characters.`);
 }

@@ -12,6 +12,7 @@ import { checkResponses } from '../route/response-check.ts';
 import type { Route } from '../route/route.ts';
 import { InputValidator } from '../route/validate.ts';
 import { apiOfUrl, routes } from '../route-table.ts';
+import { isProbe } from '../security/open-routes.ts';
 import { type ApplicationOptions, addRequestHooks } from './request-hooks.ts';
 
 /** Maximum length of a topic or group name in a path. Longer ones get status 414. */
@@ -53,7 +54,8 @@ export async function buildApplication(
   await clock.scheduler.map(served, (route) => {
     const handler: Handler = (request, reply) => serve(route, contextOf(request, route, reply), validator, request, reply);
     application.route({
-      method: route.method,
+      // HAProxy probes with OPTIONS by default.
+      method: isProbe(route) ? [route.method, 'OPTIONS'] : route.method,
       url: toFastifyPath(route),
       config: { route },
       handler: describesCluster(route) ? limitResponses(handler, new PausedWorkLimit(clock.scheduler)) : handler,

@@ -168,7 +168,7 @@ test.each([
   { what: 'a response to an unknown Expect header', request: 'GET /healthz HTTP/1.1\r\nHost: localhost\r\nExpect: tea', status: 200 },
   { what: 'the error for an unknown path', request: 'GET /<script> HTTP/1.1\r\nHost: localhost', status: 404 },
   { what: 'the error for an invalid percent encoding', request: 'GET /%zz HTTP/1.1\r\nHost: localhost', status: 400 },
-  { what: 'the error for an unknown host', request: 'GET /healthz HTTP/1.1\r\nHost: ai', status: 403 },
+  { what: 'the error for an unknown host', request: 'GET /list-topics HTTP/1.1\r\nHost: ai', status: 403 },
   { what: 'the error for a missing Host header', request: 'GET /healthz HTTP/1.1', status: 400 },
   { what: 'the error for invalid HTTP', request: 'HELLO', status: 400 },
 ])('browsers must not guess the content type of $what', async ({ request, status }) => {

@@ -14,9 +14,9 @@ const headOf = (target: string, headers = '') => `${target} HTTP/1.1\r\nHost: lo
 const as = (login: string) => `Authorization: Basic ${btoa(login)}\r\n`;
 const consume = 'GET /consume?topic=test&partition=0&offset=0';
 
-/** Starts HTTP on a listener with logins, whose unauthenticated connections share 8 MiB. All users have the password "secret". */
+/** Starts HTTP on a listener with logins, with 32 places for logins. All users have the password "secret". */
 async function start(limits: Partial<ServerLimits> = {}) {
-  const memory = new MemoryBudget(16 * MiB);
+  const memory = new MemoryBudget(16 * MiB, undefined, undefined, 12 * MiB);
   const backend = new FakeBackend();
   backend.addTopic('test', 1);
   // The fake backend would answer a long poll at once.
@@ -51,6 +51,8 @@ async function start(limits: Partial<ServerLimits> = {}) {
     });
     const peer = network.accept({ host, port: 50_000 });
     peer.socket = Object.assign(socket, { setNoDelay() {}, setTimeout() {} }) as unknown as HttpSocket;
+    // A real socket closes after its last response.
+    socket.once('finish', () => socket.destroy());
     // A real socket is paused too when it is passed on.
     socket.pause().push(text);
     peer.receive(Buffer.from(text));
@@ -65,15 +67,14 @@ async function start(limits: Partial<ServerLimits> = {}) {
 }
 
 test('before its login, a connection has only one request in progress, and its further requests are not parsed yet', async () => {
-  const { send, users, memory } = await start();
+  const { send, users } = await start();
   users.wait = new Promise(() => {});
   const text = headOf(consume, as('guest:wrong')).repeat(600);
 
-  send(text);
+  const { socket } = send(text);
 
   await expect.poll(() => users.checks).toHaveLength(1);
-  expect(memory.unauthenticated.usedBytes).toBeGreaterThan(text.length);
-  expect(memory.unauthenticated.usedBytes).toBeLessThan(160 * 1024);
+  expect(socket.readableLength).toBeGreaterThan(text.length - 1_000);
 });
 
 test('after its login, a connection has up to five requests in progress, and eventually gets all responses', async () => {
@@ -85,7 +86,7 @@ test('after its login, a connection has up to five requests in progress, and eve
 
   socket.push(headOf(consume, as('alice:secret')).repeat(200));
   await expect.poll(() => finish).toHaveLength(5);
-  expect(memory.unauthenticated.usedBytes).toBe(0);
+  expect(memory.logins.usedBytes).toBe(0);
   backend.intercept = async () => {};
   for (const each of finish) each();
 
@@ -105,11 +106,9 @@ test('a flood of unauthenticated pipelined requests stays in the memory budget a
   const requests = [headOf('GET /healthz'), headOf('GET /readyz'), headOf('GET /v1/topics', as('prometheus:secret')), ...ofProxy];
 
   expect(await statusOf(requests[0]!, { host: '10.0.0.1' })).toBe(200);
-  expect(memory.unauthenticated.usedBytes).toBeLessThanOrEqual(2 * memory.unauthenticated.limitBytes);
+  expect(memory.logins.usedBytes).toBeLessThanOrEqual(1.5 * memory.logins.limitBytes);
   slowChecks.resolve();
-  expect(new Set(await Promise.all(requests.map((text) => statusOf(text))))).toEqual(new Set([200]));
-  // The password checks of evicted connections must leave their queues.
-  expect(users.checks.some(({ aborted }) => aborted)).toBe(true);
+  expect(new Set(await Promise.all(requests.map((text) => statusOf(text, { host: '10.0.0.1' }))))).toEqual(new Set([200]));
 });
 
 test('unread responses to unauthenticated clients hold little memory, so a logged-in user can still get a large response', async () => {
@@ -117,9 +116,9 @@ test('unread responses to unauthenticated clients hold little memory, so a logge
   const message = JSON.stringify({ topic: 'test', partition: 0, message: 'x'.repeat(100_000) });
   await statusOf(headOf('POST /produce', `${as('alice:secret')}Content-Length: ${message.length}\r\n`) + message);
 
-  const readers = Array.from({ length: 100 }, () => send(headOf('GET /openapi.json'), { reads: false }));
+  const readers = Array.from({ length: 15 }, () => send(headOf('GET /openapi.json'), { reads: false }));
 
-  await expect.poll(() => readers.flatMap(({ statuses }) => statuses)).toHaveLength(100);
+  await expect.poll(() => readers.flatMap(({ statuses }) => statuses)).toHaveLength(15);
   expect(Math.max(...readers.map(({ socket }) => socket.writableLength))).toBeLessThan(20_000);
   expect(memory.http.usedBytes).toBe(0);
   expect(await statusOf(headOf(consume, as('alice:secret')))).toBe(200);
@@ -263,7 +262,14 @@ test('the requests that a user has in progress are charged until they end', asyn
 
 test.each([
   { status: 414, what: 'a long URL', head: headOf(`GET /healthz?${'a'.repeat(5_000)}`) },
-  { status: 431, what: 'large headers', head: headOf('GET /docs', `X-Padding: ${'a'.repeat(17_000)}\r\n`) },
+  {
+    status: 200,
+    what: 'three headers of 8 KiB from a login proxy',
+    head: headOf('GET /docs', `X-Token: ${'a'.repeat(8_192)}\r\n`.repeat(3)),
+  },
+  { status: 431, what: 'headers above 32 KiB', head: headOf('GET /docs', `X-Padding: ${'a'.repeat(33_000)}\r\n`) },
+  { status: 200, what: "HAProxy's method", head: 'OPTIONS /healthz HTTP/1.0\r\n\r\n' },
+  { status: 200, what: "a load balancer's own host name", head: 'GET /readyz HTTP/1.1\r\nHost: pool.example.org\r\n\r\n' },
   { status: 200, what: "a proxy's large token", head: headOf('GET /healthz', `Authorization: Bearer ${'a'.repeat(30_000)}\r\n`) },
   { status: 200, what: 'a wrong password', head: headOf('GET /readyz', as('alice:wrong')) },
   { status: 414, what: 'too many parameters', head: headOf(`GET /v1/topics?${'a&'.repeat(1_200)}`, as('alice:secret')) },
@@ -275,10 +281,31 @@ test.each([
   expect(await statusOf(head)).toBe(status);
 });
 
-test('a small request stays within the reservation of its login, also while its socket is passed to the HTTP server', async () => {
+test('a response without a login closes the connection and frees its place, but a response after a login does not', async () => {
   const { send, memory } = await start();
 
-  send(headOf('GET /healthz'));
+  const others = [headOf('GET /healthz'), headOf(consume), headOf(consume, as('alice:wrong')), headOf('GET /%')].map((head) => send(head));
+  const user = send(headOf('GET /list-topics', as('alice:secret')));
+  await expect.poll(() => user.statuses).toEqual([200]);
+  user.socket.push(headOf('GET /healthz'));
 
-  expect(memory.unauthenticated.usedBytes).toBeLessThan(50 * 1024);
+  await expect.poll(() => [user.statuses, others.every(({ socket }) => socket.destroyed)]).toEqual([[200, 200], true]);
+  expect([user.socket.destroyed, memory.logins.usedBytes]).toEqual([false, 0]);
+});
+
+test.each([
+  { what: 'an incomplete head', head: 'GET /healthz HTTP/1.1\r\n', reads: true, isClosed: true },
+  { what: 'an unread response', head: headOf('GET /openapi.json'), reads: false, isClosed: true },
+  { what: 'a request that waits for the broker', head: headOf(consume, as('alice:secret')), reads: true, isClosed: false },
+])('after 30 s without a login, a connection with $what is closed: $isClosed', async ({ head, reads, isClosed }) => {
+  const { send, users, clock } = await start();
+  users.wait = new Promise(() => {});
+  const { socket } = send(head, { reads });
+  await expect.poll(() => socket.readableLength === 0 && (reads || socket.writableLength > 0), { timeout: 10_000 }).toBe(true);
+
+  await clock.advance(29_000);
+  expect(socket.destroyed).toBe(false);
+  await clock.advance(1_000);
+
+  expect(socket.destroyed).toBe(isClosed);
 });

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { type Clock, joinUnreadParts } from '#platform';
 import { connectionOf, type HttpConnection, type MemoryAccount } from '#transport';
 import { rememberOrder } from '../request/connection-order.ts';
-import { measureHead } from '../request/request-head.ts';
+import { memoryOfHead } from '../request/request-head.ts';
 import { onResponseEnd } from '../request/response-end.ts';
 
 /** Maximum number of requests of a connection that are handled at the same time, as for Kafka connections. */
@@ -51,8 +51,6 @@ export class PipelinedRequests {
   #lastRequest: IncomingMessage | undefined;
   /** The response to the last request, until it was sent. */
   #lastResponse: ServerResponse | undefined;
-  /** Bytes that were parsed since the connection was last idle, without the heads of the requests that have started. */
-  #parsedBytes = 0;
   #isHeldBack = false;
   /**
    * Whether this object has paused the socket. It must never resume a socket that Node has paused, because Node crashes if its parser gets
@@ -127,8 +125,6 @@ export class PipelinedRequests {
       }
       const found = bytes.indexOf(endOfHeaders, start + minSliceBytes);
       const end = found < 0 ? bytes.length : found + endOfHeaders.length;
-      // Do not count body bytes that arrive after the response, because Node discards them.
-      if (!isBody || this.isBusy) this.#parsedBytes += end - start;
       parse(bytes.subarray(start, end));
       // Join the unread chunks of the body, because the parser creates a separate Buffer for each chunk.
       if (request !== undefined) joinUnreadParts(request);
@@ -136,7 +132,6 @@ export class PipelinedRequests {
       start = end;
       if (isBody && !request.complete && start === bytes.length && socket.readableLength === 0) this.#askForTurn();
     }
-    this.#connection?.count(this.#parsedBytes);
   }
 
   /**
@@ -170,14 +165,10 @@ export class PipelinedRequests {
   #start(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connection;
     this.#inProgress.push(response);
-    const { length, memoryBytes } = measureHead(request);
-    this.#parsedBytes = Math.max(0, this.#parsedBytes - length);
+    const memoryBytes = memoryOfHead(request);
+    connection?.closeUnlessLoggedIn(response);
     connection?.startRequest(memoryBytes);
     onResponseEnd(response, () => this.#end(response, memoryBytes));
-    // Wait one tick before counting the memory of the response. If the client is reading, the operating system has accepted the whole
-    // response by then.
-    if (connection !== undefined && connection.user === undefined)
-      response.once('prefinish', () => void this.#options.clock.nextTurn().then(() => connection.count()));
     this.#options.handle(request, response);
   }
 
@@ -212,10 +203,10 @@ export class PipelinedRequests {
     if (this.#lastResponse === response) {
       this.#lastResponse = undefined;
       if (this.#lastRequest?.complete) this.#lastRequest = undefined;
-      this.#connection?.count((this.#parsedBytes = 0));
     }
     this.#connection?.endRequest(headBytes);
-    if (this.#socket.destroyed) return;
+    // Start no further request on a connection that closes, because its response would never be sent.
+    if (this.#socket.destroyed || !response.shouldKeepAlive) return;
     while (this.#waiting.length > 0 && this.#hasRoom()) this.#start(...this.#waiting.shift()!);
     this.#resumeReading();
   }

@@ -16,6 +16,7 @@ import { acceptTickets } from '../security/accept-tickets.ts';
 import { auditLogins, type HttpAudit } from '../security/audit-logins.ts';
 import { authenticateRequests, type HttpLogins } from '../security/authentication.ts';
 import { type CrossSiteGuard, checkContentType } from '../security/guard.ts';
+import { isProbe } from '../security/open-routes.ts';
 import type { Tickets } from '../security/tickets.ts';
 import type { ClientQuota } from './client-quota.ts';
 import type { HttpLatencies } from './http-latencies.ts';
@@ -54,6 +55,11 @@ declare module 'fastify' {
     /** The route that matches this request. Undefined for an unknown path or method. */
     route: Route | undefined;
     api: Api;
+    /**
+     * True for a probe with a host name that is not allowed. Load balancers send such probes, but so could a web page after DNS rebinding.
+     * So the probe is served without any rights.
+     */
+    hasUnknownHost: boolean;
     /** Set once the request has passed the quota check. */
     quota: ClientQuota | undefined;
   }
@@ -67,7 +73,7 @@ declare module 'fastify' {
 export function addRequestHooks(application: FastifyInstance, options: ApplicationOptions, apiOfUrl: (url: string) => Api): void {
   const { clock, times, gate, logins, tickets, isReadOnly } = options;
   const checkOrigin = createOriginCheck(options);
-  application.decorateRequest('route').decorateRequest('api').decorateRequest('quota');
+  application.decorateRequest('route').decorateRequest('api').decorateRequest('quota').decorateRequest('hasUnknownHost', false);
   application.addHook('onRequest', (request, _reply, done) => {
     request.route = request.routeOptions.config.route;
     request.api = request.route?.api ?? apiOfUrl(request.url);
@@ -88,7 +94,8 @@ export function addRequestHooks(application: FastifyInstance, options: Applicati
       checkHead(request.raw);
       if (headers.host === undefined && httpVersionMinor > 0) throw missingHostError();
       if (bypassesLogins(request, options)) throw controllerListenerError();
-      foreignOrigin = checkOrigin(request, reply);
+      request.hasUnknownHost = isProbe(request.route) && headers.origin === undefined && !options.guard.allowsHosts(headers);
+      foreignOrigin = request.hasUnknownHost ? undefined : checkOrigin(request, reply);
       // Set the CORS headers now. Without them, the browser would hide all later errors from the page.
       if (foreignOrigin !== undefined) reply.headers(corsHeaders(foreignOrigin, api));
       checkContentType(method, headers, api.browserBodies);

@@ -1,6 +1,6 @@
 /** What a client without a login can make a broker hold: the largest and the most expanding inputs that the broker accepts in each state. */
 import { headLimits } from '#http/request/request-head.ts';
-import { openRequestLimits } from '#http/security/open-routes.ts';
+import { maxOpenUrlLength } from '#http/security/open-routes.ts';
 import { brokerMechanism, encodeRequest } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
@@ -33,25 +33,34 @@ function login(mechanism: string, message: string): Buffer {
 }
 
 const versions = Buffer.concat(encodeRequest(apiVersions, 0, header, {}));
-const longName = 'x'.repeat(32_000);
 const identity = { brokerId: 2, secret: 's'.repeat(32), address: { host: 'localhost', port: 1 } };
 const loginsOf = (count: number) => Object.fromEntries(repeat(count, (name) => name).map((name) => [name, name]));
 
-export const kafkaInputs: Readonly<Record<string, Buffer>> = {
-  'a request that is almost complete': login('PLAIN', 'x'.repeat(500 * KiB)).subarray(0, -1),
-  'ApiVersions with long names': Buffer.concat(
-    encodeRequest(apiVersions, 3, { ...header, clientId: longName }, { clientSoftwareName: longName, clientSoftwareVersion: longName }),
-  ),
-  'a wrong password': login('PLAIN', '\0guest\0wrong'),
-  'a wrong password with requests behind it': Buffer.concat([login('PLAIN', '\0guest\0wrong'), ...Array(30_000).fill(versions)]),
-  'a password of 15 KiB': login('PLAIN', `\0guest\0${invalidText(15 * KiB)}`),
-  'a password of 500 KiB': login('PLAIN', `\0guest\0${invalidText(500 * KiB)}`),
-  'a long SCRAM user': login('SCRAM-SHA-512', `n,,n=${invalidText(500 * KiB)},r=${'r'.repeat(1_000)}`),
-  'a long SCRAM nonce': login('SCRAM-SHA-512', `n,,n=guest,r=${invalidText(500 * KiB)}`),
-  'many SCRAM extensions': login('SCRAM-SHA-512', `n,,n=guest,r=nonce${',a=b'.repeat(120 * KiB)}`),
-  'a token of 500 KiB': login('OAUTHBEARER', `n,,\x01auth=Bearer ${'x'.repeat(500 * KiB)}\x01\x01`),
-  'a broker with many logins': login(brokerMechanism, JSON.stringify({ ...identity, logins: { ...loginsOf(35_000), TLS: 'PLAIN' } })),
-};
+/** An ApiVersions request that gets an error, so that the broker remembers the client. */
+const invalidVersions = Buffer.concat(encodeRequest(apiVersions, 3, header, { clientSoftwareName: '!', clientSoftwareVersion: '!' }));
+
+/** @param maxBytes the largest request that the listener accepts before the login */
+export function kafkaInputs(maxBytes: number): Readonly<Record<string, Buffer>> {
+  const length = maxBytes - 100;
+  const longName = 'x'.repeat(length / 3);
+  const inputs = {
+    'a request that is almost complete': login('PLAIN', 'x'.repeat(length)).subarray(0, -1),
+    'ApiVersions with long names': Buffer.concat(
+      encodeRequest(apiVersions, 3, { ...header, clientId: longName }, { clientSoftwareName: longName, clientSoftwareVersion: longName }),
+    ),
+    'a long password': login('PLAIN', `\0guest\0${invalidText(length)}`),
+    'a long password with requests behind it': Buffer.concat([
+      login('PLAIN', `\0guest\0${invalidText(length)}`),
+      ...Array(30_000).fill(versions),
+    ]),
+    'a long SCRAM user': login('SCRAM-SHA-512', `n,,n==2C${invalidText(length - 1_000)},r=${'r'.repeat(1_000)}`),
+    'a long SCRAM nonce': login('SCRAM-SHA-512', `n,,n=guest,r=${invalidText(length)}`),
+    'many SCRAM extensions': login('SCRAM-SHA-512', `n,,n=guest,r=nonce${',a=b'.repeat(length / 4)}`),
+    'a long token': login('OAUTHBEARER', `n,,\x01auth=Bearer ${'x'.repeat(length)}\x01\x01`),
+    'a broker with many logins': login(brokerMechanism, JSON.stringify({ ...identity, logins: loginsOf(100) })),
+  };
+  return Object.fromEntries(Object.entries(inputs).map(([name, bytes]) => [name, Buffer.concat([invalidVersions, bytes])]));
+}
 
 /** The head of a request with the most headers, and a cookie that fills it. */
 function head(target: string, headers: readonly string[] = []): string {
@@ -73,6 +82,9 @@ export const httpInputs: Readonly<Record<string, Buffer>> = {
   'a wrong password with the most parameters': bytesOf(
     `GET /v1/topics?${queryOf(headLimits.queryParameters)} HTTP/1.1\r\nHost: localhost\r\n${wrongLogin}\r\n\r\n`,
   ),
+  'a wrong password with the most parameters and headers, and a body': bytesOf(
+    head(`POST /produce?${queryOf(headLimits.queryParameters)}`, [wrongLogin, 'Content-Length: 4000000']) + 'x'.repeat(600 * KiB),
+  ),
   'a long wrong password': bytesOf(
     `GET /v1/topics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic ${btoa(`guest:${invalidText(23 * KiB)}`)}\r\n\r\n`,
   ),
@@ -84,7 +96,7 @@ export const httpInputs: Readonly<Record<string, Buffer>> = {
 
 /** The largest request for an open route, a few times in a row. @param count enough for the responses to fill the kernel's buffers */
 function open(path: string, { query = '', headers = [] as string[], count = 3 } = {}): Buffer {
-  const url = `${path}?${query}&${queryOf(headLimits.queryParameters)}`.slice(0, openRequestLimits.urlLength);
+  const url = `${path}?${query}&${queryOf(headLimits.queryParameters)}`.slice(0, maxOpenUrlLength);
   const forwarded = [`X-Forwarded-Host: ${'h'.repeat(8_000)}`, `X-Forwarded-Prefix: /${'p'.repeat(490)}`];
   return bytesOf(head(`GET ${url}`, [...forwarded, ...headers]).repeat(count));
 }

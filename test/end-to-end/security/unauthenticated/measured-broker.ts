@@ -1,12 +1,14 @@
 /**
  * A broker that reports its memory to the parent process. Run it with --expose-gc. The first argument is JSON with its settings. It sends its
- * ports when it is ready, a {@link Measurement} for the message `measure`, and the charged bytes for any other message.
+ * ports when it is ready, a {@link Measurement} for the message `measure`, the number of closed connections in its memory
+ * for `retained`, and the charged bytes for any other message.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Broker } from '#broker';
 import { createHttpListener } from '#http';
 import { memoryDisk, nodePlatform } from '#platform';
 import { requireKoffi } from '#platform/node/optimizations/libc.ts';
+import { countRetainedConnections } from '../../../support/closed-connections.ts';
 import { freePorts } from '../../../support/ports.ts';
 
 export interface Measurement {
@@ -23,17 +25,20 @@ const fields = ['arena', 'ordblks', 'smblks', 'hblks', 'hblkhd', 'usmblks', 'fsm
 const statistics = koffi.struct('mallinfo2', Object.fromEntries(fields.map((name) => [name, 'size_t'])));
 const mallinfo = koffi.load(null).func('mallinfo2', statistics, []);
 
-const [tls, plain] = (await freePorts(2)) as [number, number];
+const names = ['CERTIFICATES', 'TLS', 'TOKENS', 'PLAIN'] as const;
+export type Ports = Record<(typeof names)[number], number>;
+const numbers = await freePorts(names.length);
+const ports = Object.fromEntries(names.map((name, index) => [name, numbers[index]])) as Ports;
 const platform = { ...nodePlatform(), disk: memoryDisk() };
 const hosts = ['127.0.0.1'];
 const broker = await Broker.start({
   platform,
   config: {
     nodeId: 1,
-    port: tls,
+    port: ports[names[0]],
     hosts,
-    listenerName: 'TLS',
-    moreListeners: [{ name: 'PLAIN', hosts, port: plain, advertised: { host: hosts[0]!, port: plain } }],
+    listenerName: names[0],
+    moreListeners: names.slice(1).map((name) => ({ name, hosts, port: ports[name], advertised: { host: hosts[0]!, port: ports[name] } })),
     peers: [],
     directory: '/data',
     properties: new Map(Object.entries(JSON.parse(process.argv[2]!))),
@@ -42,7 +47,7 @@ const broker = await Broker.start({
 });
 await broker.whenReady(60_000);
 
-const budget = broker.telemetry.services.memory.unauthenticated;
+const budget = broker.telemetry.services.memory.logins;
 
 async function measure(): Promise<Measurement> {
   // Collect twice, because Node frees native objects only after their JavaScript objects are gone.
@@ -54,6 +59,7 @@ async function measure(): Promise<Measurement> {
   return { retainedBytes, chargedBytes: budget.usedBytes };
 }
 
-process.on('message', async (message) => process.send!(message === 'measure' ? await measure() : budget.usedBytes));
+const answers: Readonly<Record<string, () => unknown>> = { measure, retained: countRetainedConnections, charged: () => budget.usedBytes };
+process.on('message', async (message: string) => process.send!(await answers[message]!()));
 process.on('disconnect', () => process.exit());
-process.send!({ tls, plain });
+process.send!(ports);

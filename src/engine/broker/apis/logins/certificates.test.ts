@@ -11,14 +11,14 @@ const { publicKey } = createKey();
 
 /** Broker 1 in the middle of a rotation, with the keys of both CAs. Broker 2 has connected with a certificate of the old one. */
 async function contextOf(principal: Principal, protocol: string | undefined) {
-  const files = new SecurityFiles({ disk: memoryDisk(), clock: { now: () => 0 }, dataDirectory: '/data' });
+  const files = new SecurityFiles({ disk: memoryDisk(), clock: new NodeClock(), dataDirectory: '/data' });
   await files.createAuthority();
   await files.renewCertificate(2, []);
   await files.createAuthority();
   const certificates = new ClusterCertificates({ clock: new NodeClock(), files, brokerId: 1, hosts: () => [] });
-  const peerCertificate = { x509: files.chain()[0] };
-  const connection = { listener: { protocol }, peerCertificate, onClose() {} } as unknown as ClientConnection;
-  certificates.acceptBroker(2, connection);
+  const channelBinding = Buffer.alloc(32);
+  const connection = { listener: { protocol }, channelBinding, onClose() {} } as unknown as ClientConnection;
+  certificates.acceptBroker(2, certificates.prove(channelBinding), connection);
   const caller = new Caller({ principal, clientId: null, ...(protocol && { connection }) }, openAuthorizer);
   const [old, next] = files.authorities().map(({ id }) => id) as [string, string];
   return {

@@ -19,6 +19,8 @@ export interface ListenerCertificatesOptions {
   readonly disk: Disk;
   /** Notifies the listener immediately when certificate files change. Without this option, the listener notices a change within 5 s. */
   readonly certificates?: Pick<ClusterCertificates, 'onChange'> | undefined;
+  /** Whether other brokers need their client certificates to prove their identity on this listener. Default: false. */
+  readonly needsBrokerCertificates?: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -120,14 +122,15 @@ function settingReader({ configs, listener }: ListenerCertificatesOptions): Sett
 
 /**
  * Whether a listener requires client certificates. As in Kafka, a per-listener `ssl.client.auth` applies to any listener, but the
- * broker-wide value applies only to SSL listeners. The default is `optional`, because brokers authenticate to each other with client
- * certificates.
+ * broker-wide value applies only to SSL listeners. Otherwise, the listener asks for certificates only if brokers need them. A stranger
+ * can send a chain that takes half a second to verify.
  */
-function clientAuthOf({ configs, listener }: ListenerCertificatesOptions): ClientAuth {
+function clientAuthOf({ configs, listener, needsBrokerCertificates }: ListenerCertificatesOptions): ClientAuth {
   const own = configs.ofListener(listener.name).own('ssl.client.auth');
   if (own !== undefined) return own;
   const general = configs.broker(emptyImage, 'ssl.client.auth');
-  return listener.protocol === 'SSL' && general !== 'none' ? general : 'optional';
+  if (listener.protocol === 'SSL') return general;
+  return needsBrokerCertificates ? 'optional' : 'none';
 }
 
 /** Expiry of the first certificate, in milliseconds since 1970. */

@@ -1,6 +1,6 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import { splitList } from '#text';
-import { KafkaServer, type KafkaServerOptions, type ListenerSecurity } from '#transport';
+import { KafkaServer, type KafkaServerOptions, type ListenerSecurity, smallLoginFrameBytes } from '#transport';
 import { type BrokerConfig, defaultAdvertisedHost, defaultListenerName, type Endpoint, loopbackHosts } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import { readConnectionLimits } from '../../config/settings.ts';
@@ -63,7 +63,18 @@ export function advertisedEndpoints(config: BrokerConfig, port: number): [Endpoi
 }
 
 type SharedOptions = Omit<KafkaServerOptions, 'hosts' | 'port' | 'listener' | 'tls'> &
-  Pick<ListenerCertificatesOptions, 'configs' | 'disk' | 'certificates'>;
+  Pick<ListenerCertificatesOptions, 'configs' | 'disk' | 'certificates'> & {
+    /** The listeners for which this broker has a login, by name. Default: none. */
+    readonly brokerLogins?: ReadonlyMap<string, unknown>;
+  };
+
+/** Only an access token needs a large request before the login. Even then, the memory for logins must have room for several. */
+function maxLoginFrameBytesOf(name: string, { configs, memory }: SharedOptions): number {
+  const own = configs.ofListener(name);
+  const acceptsTokens = own.get('sasl.enabled.mechanisms').includes('OAUTHBEARER');
+  const affordableBytes = Math.floor((memory?.logins.limitBytes ?? Number.POSITIVE_INFINITY) / 64);
+  return Math.min(own.get('sasl.server.max.receive.size'), acceptsTokens ? affordableBytes : smallLoginFrameBytes);
+}
 
 /** Opens all listeners. If a listener cannot be opened, closes the listeners that are already open, and throws. */
 export async function openListeners(config: BrokerConfig, options: SharedOptions): Promise<KafkaServer[]> {
@@ -75,11 +86,13 @@ export async function openListeners(config: BrokerConfig, options: SharedOptions
   try {
     for (const { name, hosts, port } of listenersOf(config)) {
       const listener = listenerSecurityOf(name, config.properties);
-      const tls = await ListenerCertificates.load({ ...options, listener });
+      const hasOtherProof = options.certificates !== undefined || options.brokerLogins?.has(name) === true;
+      const needsBrokerCertificates = listener.protocol === 'SASL_SSL' && ofBrokers.includes(name) && !hasOtherProof;
+      const tls = await ListenerCertificates.load({ ...options, listener, needsBrokerCertificates });
       const limits = {
         ...options.limits,
         ...readConnectionLimits(options.configs, emptyImage, name),
-        maxLoginFrameBytes: options.configs.ofListener(name).get('sasl.server.max.receive.size'),
+        maxLoginFrameBytes: maxLoginFrameBytesOf(name, options),
       };
       // The connection limit of an inter-broker or controller listener ignores the connections of other listeners, as in Apache Kafka.
       const otherServers = () => (ofBrokers.includes(name) ? [] : servers.filter((other) => other.listener !== listener));

@@ -1,7 +1,7 @@
 import type { EffectiveConfigs } from '#metadata';
 import type { Platform } from '#platform';
 import { KafkaError } from '#protocol';
-import { BrokerCredentials, type BrokerLogin, readBrokerLogin } from '#security';
+import { BrokerCredentials, type BrokerLogin, type ClusterCertificates, readBrokerLogin } from '#security';
 import { usesSasl, usesTls } from '#transport';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
@@ -12,7 +12,12 @@ import { brokerListenerNames } from '../listeners/listeners.ts';
  * Creates the credentials with which this broker authenticates to other brokers.
  * @throws KafkaError INVALID_CONFIG if the broker has peers, but no login for a SASL_PLAINTEXT listener that brokers use
  */
-export function createBrokerCredentials(platform: Platform, config: BrokerConfig, configs: EffectiveConfigs): BrokerCredentials {
+export function createBrokerCredentials(
+  platform: Platform,
+  config: BrokerConfig,
+  configs: EffectiveConfigs,
+  certificates?: ClusterCertificates,
+): BrokerCredentials {
   const { clock, disk, settingsDisk = disk } = platform;
   const random = platform.random.fork('credentials');
   const listeners = brokerListenerNames(config).map((name) => listenerSecurityOf(name, config.properties));
@@ -39,5 +44,5 @@ export function createBrokerCredentials(platform: Platform, config: BrokerConfig
     }
   }
   const expectsLogin = listeners.every(({ protocol }) => protocol === 'SASL_PLAINTEXT');
-  return new BrokerCredentials({ brokerId: config.nodeId, random, logins, expectsLogin });
+  return new BrokerCredentials({ brokerId: config.nodeId, random, logins, expectsLogin, prove: certificates?.prove.bind(certificates) });
 }
