@@ -188,12 +188,12 @@ test('decompress rejects an LZ4 block that is larger than the maximum block size
 
 describe.each([
   { place: 'a tiny block', count: 0, sizeId: 4 },
-  { place: 'a block that suits lz4_flex (RUSTSEC-2026-0041)', count: 100, sizeId: 4 },
+  { place: 'a block of many sequences (RUSTSEC-2026-0041)', count: 100, sizeId: 4 },
   { place: 'a frame of 4 MiB blocks', count: 100, sizeId: 7 },
 ])('a crafted LZ4 match in $place does not leak previously decompressed data', ({ count, sizeId }) => {
   /** The size of the output before the crafted match. */
   const position = 5 + 4 * count;
-  // The library copies short and long matches in different ways.
+  // The decoder copies short and long matches in different ways.
   const lengths = [4, 18, 19, 64, 5000, 60_000];
 
   /** Fills all buffers with `text`. Then decompresses a run of "a", a crafted match, and a run of "b". */
