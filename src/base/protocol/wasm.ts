@@ -8,8 +8,9 @@ import { readWasmCode } from '#platform/node/wasm-code.ts';
 type BlockCodec = 'lz4' | 'snappy';
 /**
  * Names of the exported codec functions. Each returns 64 bits: the output's address in the upper half, and its length in the lower half.
+ * `lz4_decompress` is left out on purpose, because it can leak earlier output (RUSTSEC-2026-0041).
  */
-type CodecName = `${BlockCodec}_${'compress' | 'decompress'}`;
+type CodecName = `${BlockCodec}_compress` | 'snappy_decompress';
 
 interface Instance extends Record<CodecName, (address: number, length: number) => bigint> {
   readonly memory: { readonly buffer: ArrayBuffer };
@@ -43,18 +44,18 @@ let isAvailable = 'WebAssembly' in globalThis;
 
 /** Compresses bytes, which must not be empty, to a raw snappy block or an LZ4 frame. */
 export function wasmCompress(codec: BlockCodec, bytes: Uint8Array): Buffer {
-  return runCodec(`${codec}_compress`, [bytes], (output) => Buffer.from(output));
+  return runCodec(`${codec}_compress`, bytes, (output) => Buffer.from(output));
 }
 
 /**
- * Concatenates `parts`, and decompresses the result into `target`. The caller must check the size of the output first, because the
+ * Decompresses a raw snappy block into `target`. The caller must check the size of the output first, because the
  * WebAssembly module does not limit it.
  * @returns the size of the output; undefined if the input is malformed, or if this process cannot run WebAssembly
  */
-export function wasmDecompress(codec: BlockCodec, parts: readonly Uint8Array[], target: Buffer): number | undefined {
+export function wasmDecompressSnappy(block: Uint8Array, target: Buffer): number | undefined {
   if (!isAvailable) return undefined;
   try {
-    return runCodec(`${codec}_decompress`, parts, (output) => output.copy(target));
+    return runCodec('snappy_decompress', block, (output) => output.copy(target));
   } catch (error) {
     if (current === undefined && (error as Error).name === 'RangeError') isAvailable = false;
     else if (!(error instanceof WebAssembly.RuntimeError)) throw error;
@@ -65,7 +66,7 @@ export function wasmDecompress(codec: BlockCodec, parts: readonly Uint8Array[], 
 
 /** Computes the CRC-32C where the native package is missing. */
 export function wasmCrc32c(bytes: Uint8Array): number {
-  return withInput([bytes], (instance, address, length) => instance.crc32c(address, length) >>> 0);
+  return withInput(bytes, (instance, address, length) => instance.crc32c(address, length) >>> 0);
 }
 
 /** Memory size of the current instance. The memory of an instance never shrinks. */
@@ -77,8 +78,8 @@ export function wasmMemoryBytes(): number {
  * Runs a codec of the WebAssembly module.
  * @param copy called with the output of the codec. The output is valid only during this call
  */
-function runCodec<Result>(name: CodecName, parts: readonly Uint8Array[], copy: (output: Buffer) => Result): Result {
-  return withInput(parts, (instance, address, length) => {
+function runCodec<Result>(name: CodecName, input: Uint8Array, copy: (output: Buffer) => Result): Result {
+  return withInput(input, (instance, address, length) => {
     const output = instance[name](address, length);
     const [outputAddress, outputLength] = [Number(output >> 32n), Number(BigInt.asUintN(32, output))];
     const result = copy(Buffer.from(instance.memory.buffer, outputAddress, outputLength));
@@ -87,17 +88,12 @@ function runCodec<Result>(name: CodecName, parts: readonly Uint8Array[], copy: (
   });
 }
 
-function withInput<Result>(parts: readonly Uint8Array[], run: (instance: Instance, address: number, length: number) => Result): Result {
+function withInput<Result>(input: Uint8Array, run: (instance: Instance, address: number, length: number) => Result): Result {
   compiled ??= new WebAssembly.Module(readWasmCode());
   const instance = (current ??= new WebAssembly.Instance(compiled).exports);
-  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const { length } = input;
   const address = instance.alloc(length);
-  const memory = new Uint8Array(instance.memory.buffer);
-  let at = address;
-  for (const part of parts) {
-    memory.set(part, at);
-    at += part.length;
-  }
+  new Uint8Array(instance.memory.buffer).set(input, address);
   const result = run(instance, address, length);
   instance.dealloc(address, length);
   return result;

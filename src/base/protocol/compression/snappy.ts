@@ -1,4 +1,4 @@
-import { wasmCompress, wasmDecompress } from '../wasm.ts';
+import { wasmCompress, wasmDecompressSnappy } from '../wasm.ts';
 import { MalformedDataError } from './failures.ts';
 import { type Chunks, chunkBytes, type DecoderOutput, type Format, noBytes } from './format.ts';
 
@@ -88,7 +88,7 @@ function* decompressBlock(bytes: Buffer, from: number, to: number, output: Decod
     throw new MalformedDataError('snappy', `a snappy block of ${to - at} bytes cannot decompress to ${size} bytes`);
   const buffer = output.buffer(size);
   const suitsLibrary = size > 0 && Math.max(size, to - from) <= maxLibraryBytes;
-  if (suitsLibrary && wasmDecompress('snappy', [bytes.subarray(from, to)], buffer) === size) {
+  if (suitsLibrary && wasmDecompressSnappy(bytes.subarray(from, to), buffer) === size) {
     yield buffer.subarray(0, size);
     return;
   }
