@@ -26,7 +26,7 @@ const cachestatNumber = 451;
 
 /** The part of the package koffi that is used here. */
 interface Koffi {
-  load(library: null): { func(name: string, result: string, parameters: readonly string[]): (...values: unknown[]) => number };
+  load(library: string | null): { func(name: string, result: string, parameters: readonly string[]): (...values: unknown[]) => number };
   errno(): number;
 }
 
