@@ -7,6 +7,7 @@ import { StateMemory } from '#coordinators';
 import {
   type ControllerService,
   EffectiveConfigs,
+  emptyImage,
   encodeRecord,
   initialMetadataVersion,
   type MetadataImage,
@@ -32,7 +33,7 @@ import type { Raft } from '#raft';
 import type { LocalPartitions, Partition, ReplicaManager, ReplicationPeers, ValidatedBytes } from '#replication';
 import { appendTo, assumeValid } from '#replication/testing.ts';
 import type { SchemaCodecs } from '#schemas';
-import type { Authorizer } from '#security';
+import { type Authorizer, SuperUsers } from '#security';
 import { LogDirectory } from '#storage';
 import {
   anonymous,
@@ -248,7 +249,7 @@ export class TestBroker {
     this.catchUpGate.open();
     this.newTopics = new NewTopics({ clock, confirm: (names) => this.onConfirm(names) });
     const audit = createAuditLog(this.platform, { nodeId, configs, listeners: [loginListener] });
-    this.authorizer = createAuthorizer(configs, audit, image);
+    this.authorizer = createAuthorizer(configs, audit, image, new SuperUsers(configs.broker(emptyImage, 'super.users'), image));
     const problems = new ClientProblems(clock);
     const brokers = {
       selectMechanism: () => false,

@@ -44,7 +44,7 @@ export interface BrokerAuthenticatorOptions extends IdentityQuestionsOptions {
   /** Whether an SSL listener has `ssl.client.auth=none`, so that all its clients are anonymous. Default: false for all listeners. */
   ignoresCertificates?(listenerName: string): boolean;
   /** Principals such as `User:CN=kafka-1,O=Example`. Default: none. */
-  readonly superUsers?: ReadonlySet<string>;
+  readonly superUsers?: Pick<ReadonlySet<string>, 'has'>;
   /** Whether all users have full access, because there is no authorizer. Default: false. */
   readonly allowsAllUsers?: boolean;
   /** The addresses in `--peers`. */

@@ -47,6 +47,7 @@ export type { LoginSource } from './sasl/sasl-server.ts';
 export { readSaslSettings } from './sasl/sasl-settings.ts';
 export { createScramCredential, createScramUpsertion, hasOtherPassword } from './scram.ts';
 export { type DecidingRule, StandardAuthorizer } from './standard-authorizer.ts';
+export { formatLastingSuperUsers, recordedSuperUsers, SuperUsers, unconfirmedAdminKey, withoutUnconfirmedAdmin } from './super-users.ts';
 export { keyStoreVersions, readClientTls, type SettingReader } from './tls/key-stores.ts';
 export { parsePrincipalMapping } from './tls/principal-mapping.ts';
 export { explainTlsFault, readServerTls } from './tls/server-tls.ts';

@@ -22,7 +22,8 @@ function aclsOf(texts: readonly string[]): AclImage {
 
 function authorizer(texts: readonly string[], options: Partial<StandardAuthorizerOptions> = {}): StandardAuthorizer {
   const acls = aclsOf(texts);
-  return new StandardAuthorizer({ acls: () => acls, superUsers: new Set(['User:admin']), allowsWithoutAcls: false, ...options });
+  const superUsers = new Set(['User:admin']);
+  return new StandardAuthorizer({ acls: () => acls, superUsers: () => superUsers, allowsWithoutAcls: false, ...options });
 }
 
 describe('a decision of StandardAuthorizer', () => {

@@ -6,8 +6,8 @@ import type { Authorizer } from './authorizer.ts';
 
 export interface StandardAuthorizerOptions {
   acls(): Pick<AclImage, 'matching' | 'ofType'>;
-  /** Principals with full access, as in `User:admin`. */
-  readonly superUsers: ReadonlySet<string>;
+  /** Principals with full access, as in `User:admin`. A change must return another set. */
+  superUsers(): ReadonlySet<string>;
   /** Whether all clients may access resources that have no ACLs (allow.everyone.if.no.acl.found). */
   readonly allowsWithoutAcls: boolean;
   /** Called for each denied operation, except for checks that only filter a list. */
@@ -50,11 +50,12 @@ const maxCachedNameLength = 249;
 
 /**
  * Kafka's StandardAuthorizer: decides with the ACLs in the metadata log. A matching DENY wins over every ALLOW, and no pattern is more
- * specific than another. Decisions are cached until the ACLs change.
+ * specific than another. Decisions are cached until the ACLs or the super users change.
  */
 export class StandardAuthorizer implements Authorizer {
   readonly #options: StandardAuthorizerOptions;
   #acls: Pick<AclImage, 'matching' | 'ofType'>;
+  #superUsers: ReadonlySet<string>;
   #clients = new Map<string, ClientDecisions>();
   #cachedResources = 0;
   /**
@@ -66,6 +67,7 @@ export class StandardAuthorizer implements Authorizer {
   constructor(options: StandardAuthorizerOptions) {
     this.#options = options;
     this.#acls = options.acls();
+    this.#superUsers = options.superUsers();
   }
 
   may(
@@ -125,8 +127,11 @@ export class StandardAuthorizer implements Authorizer {
 
   #decisionsFor(principal: Principal, host: string): ClientDecisions {
     const acls = this.#options.acls();
-    if (acls !== this.#acls || this.#cachedResources > maxCachedResources || this.#clients.size > maxCachedResources) {
+    const superUsers = this.#options.superUsers();
+    const hasChanged = acls !== this.#acls || superUsers !== this.#superUsers;
+    if (hasChanged || this.#cachedResources > maxCachedResources || this.#clients.size > maxCachedResources) {
       this.#acls = acls;
+      this.#superUsers = superUsers;
       this.#clients = new Map();
       this.#cachedResources = 0;
       this.#last = undefined;
@@ -136,7 +141,7 @@ export class StandardAuthorizer implements Authorizer {
     const key = `${host} ${name}`;
     let decisions = this.#clients.get(key);
     if (decisions === undefined) {
-      const isSuperUser = this.#options.superUsers.has(name) || brokerIdOf(principal) !== undefined;
+      const isSuperUser = superUsers.has(name) || brokerIdOf(principal) !== undefined;
       decisions = new ClientDecisions(name, normalizeIpAddress(host), isSuperUser);
       this.#clients.set(key, decisions);
     }

@@ -5,7 +5,7 @@ import { KafkaError } from '#protocol';
 import { issueCertificate } from '#protocol/extensions/certificates.ts';
 import { type CertificateRequest, ClusterCertificates, type Credentials, type IssuedCertificate, type SecurityFiles } from '#security';
 import { clientProperties, updateClientSettings } from './client-settings.ts';
-import { createFirstAdmin } from './first-admin.ts';
+import { type AdminSettings, AdminSetup } from './first-admin.ts';
 
 const renewalCheckIntervalMs = 60_000;
 const existingAdmin =
@@ -27,14 +27,13 @@ export interface FirstAdmin {
 }
 
 /** The settings of a broker that concern its certificate. */
-export interface CertifiedBroker {
+export interface CertifiedBroker extends AdminSettings {
   readonly id: number;
   readonly peers: readonly Address[];
   readonly listenerName: string;
   readonly advertisedHost: string;
   /** The advertised port. Undefined if it equals the port that the broker listens on. */
   readonly advertisedPort: number | undefined;
-  readonly properties: ReadonlyMap<string, string>;
   /**
    * The hosts from the broker's settings, which the certificate must contain. Other addresses of the machine are optional, because they
    * change with each container.
@@ -49,12 +48,14 @@ export class BrokerCertificateFiles {
   readonly #certificates: ClusterCertificates;
   readonly #files: SecurityFiles;
   readonly #settings: CertifiedBroker;
+  readonly #admin: AdminSetup;
   #ticketSecret: string | undefined;
 
   /** @param hosts returns the names for the certificate */
   constructor(files: SecurityFiles, settings: CertifiedBroker, hosts: () => string[], { clock }: Platform) {
     this.#files = files;
     this.#settings = settings;
+    this.#admin = new AdminSetup(files, settings);
     this.#certificates = new ClusterCertificates({ clock, files, brokerId: settings.id, hosts });
     this.cluster = usesGeneratedKeyStore(settings, files) ? this.#certificates : undefined;
     this.#ticketSecret = files.find('ticketSecret');
@@ -76,7 +77,15 @@ export class BrokerCertificateFiles {
     return this.#files.find('newAdmin') !== undefined;
   }
 
-  /** Call this when the broker has opened its port. Resolves when the admin can log in. Returns the admin if this call has created it. */
+  /** The user in `super.users` whom this broker has not confirmed yet. */
+  get unconfirmedAdmin(): string | undefined {
+    return this.#admin.unconfirmed;
+  }
+
+  /**
+   * Call this when the broker has opened its port. Resolves when the admin can log in. Returns the admin if this call has created it.
+   * @throws InvalidInputError if the admin's name belongs to another user
+   */
   async handleStart(broker: Broker, platform: Platform): Promise<FirstAdmin | undefined> {
     void this.#keepRenewed(broker, platform);
     void this.#reportReplacedAuthority(broker, platform);
@@ -85,7 +94,7 @@ export class BrokerCertificateFiles {
     await this.#files.write('address', formatAddress(address));
     const isFirstVoter = () => this.#settings.id === Math.min(...broker.raft.voters.map(({ id }) => id));
     const isFirstStart = this.awaitsAdmin;
-    const admin = await createFirstAdmin(this.#files, broker, { ...platform, isFirstVoter });
+    const admin = await this.#admin.run(broker, { ...platform, isFirstVoter });
     if (admin === undefined) {
       if (isFirstStart && isFirstVoter() && this.#files.find('clientSettings') === undefined) platform.log.warn({}, existingAdmin);
       return undefined;

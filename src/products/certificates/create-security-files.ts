@@ -1,14 +1,16 @@
 import { type Disk, DiskError, type Environment, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
-import { ownFiles } from '#storage/format/own-files.ts';
 import { decodeText, parseProperties } from '#text';
 import { InvalidInputError, UserError } from '#util';
 import { credentialsIn } from './client-settings.ts';
 
 const passwordBytes = 18;
+export const defaultAdminName = 'admin';
 
 /** The first user of a cluster, before it is created. */
 export interface NewAdmin extends Credentials {
+  /** Whether the operator has given this broker the name in `KAFKA_LITE_ADMIN`. */
+  readonly isNamed?: boolean;
   /**
    * If true, the admin is created only if the cluster has no users. Set if the broker may be joining an existing cluster, which must not
    * get a second admin.
@@ -39,31 +41,48 @@ export async function createSecurityFiles(
       '--secure creates a new cluster, so it cannot be combined with --peers. Start the first broker without --peers, and the others with --join instead of --secure. To start all at the same time, set KAFKA_LITE_CA to the output of `kafka-lite-cluster cluster certificates`.',
     );
   const files = new SecurityFiles({ ...platform, dataDirectory: directory });
-  const given = readAdmin(environment, platform.disk) ?? credentialsIn((shared ?? files).find('clientSettings'));
-  if (given === undefined && shared === undefined) refuseDefaultAdminAfterRestore(files, platform.disk);
+  const named = readAdmin(environment, platform.disk);
+  const given = named ?? credentialsIn((shared ?? files).find('clientSettings'));
   const admin: NewAdmin = {
     ...(given ?? randomAdmin(platform)),
+    isNamed: named !== undefined,
     onlyIfNoUsers: isNewPeer,
     onlyOnFirstVoter: shared !== undefined && given === undefined,
   };
   // Only the first broker creates the admin. The directories of the other brokers contain the admin's name, but not the password.
   const superUsers = given === undefined ? parseProperties(shared?.find('settings') ?? '').get('super.users') : undefined;
   if (superUsers === undefined) await files.write('newAdmin', JSON.stringify(admin));
-  await files.write('settings', `super.users=${superUsers ?? `User:${admin.user}`}\n`);
+  // Keep a list that the operator has written into the shared directory. `cluster certificates` writes exactly one user.
+  const user = superUsers === undefined ? admin.user : /^User:([\w.@-]+)$/.exec(superUsers)?.[1];
+  await (user === undefined ? files.write('settings', `super.users=${superUsers}\n`) : files.proposeAdmin(user));
   await (shared === undefined ? files.createAuthority() : files.trust(shared.authorities()));
   return files;
 }
 
 /**
- * Backups contain the users, but not `super.users`. Falling back to the default name could make an ordinary user called `admin` a super
- * user.
- * @throws InvalidInputError if the data directory was restored from a secure cluster
+ * Replaces an unconfirmed admin with the user in `KAFKA_LITE_ADMIN`, or in a `client.properties` that the operator has put back. This is
+ * the way out for a broker that could not confirm its admin.
+ * @throws UserError
  */
-function refuseDefaultAdminAfterRestore(files: SecurityFiles, disk: Disk): void {
-  if (disk.stat(`${files.dataDirectory}/${ownFiles.restoredSecureCluster}`) === undefined) return;
-  throw new InvalidInputError(
-    `The data in ${files.dataDirectory} is from a backup, which does not say who the admin is. Copy the admin's old client.properties to ${files.path('clientSettings')}, or set KAFKA_LITE_ADMIN=NAME:PASSWORD. If the password is lost, choose a new name.`,
-  );
+export async function replaceUnconfirmedAdmin(files: SecurityFiles, disk: Disk, environment: Environment): Promise<void> {
+  const { unconfirmedAdmin } = files;
+  if (unconfirmedAdmin === undefined) return;
+  const named = readAdmin(environment, disk);
+  const given = named ?? credentialsIn(files.find('clientSettings'));
+  if (given === undefined) return;
+  const isSameName = given.user === unconfirmedAdmin;
+  const pending = readNewAdmin(files);
+  // Leave the admin to another broker if this broker never had the password, or has found that it must not create the user.
+  if (isSameName && pending === undefined) return;
+  const admin: NewAdmin = { ...given, isNamed: named !== undefined, onlyIfNoUsers: isSameName && pending?.onlyIfNoUsers === true };
+  await files.write('newAdmin', JSON.stringify(admin));
+  await files.proposeAdmin(admin.user);
+}
+
+/** Reads the admin that this broker must still create. */
+export function readNewAdmin(files: SecurityFiles): NewAdmin | undefined {
+  const text = files.find('newAdmin');
+  return text === undefined ? undefined : (JSON.parse(text) as NewAdmin);
 }
 
 /**
@@ -111,7 +130,7 @@ function explainUnusable([authority]: readonly Authority[], hasCertificate: bool
 /** The user `admin` with a random password. */
 export function randomAdmin({ random }: Pick<Platform, 'random'>): Credentials {
   // Only letters and digits, so that no shell and no option parser changes the password.
-  return { user: 'admin', password: random.bytes(passwordBytes).toString('hex') };
+  return { user: defaultAdminName, password: random.bytes(passwordBytes).toString('hex') };
 }
 
 /** Reads the first user from `KAFKA_LITE_ADMIN` or `KAFKA_LITE_ADMIN_FILE`; undefined if neither is set. @throws UserError */

@@ -4,10 +4,18 @@
  */
 export { BrokerCertificateFiles, type FirstAdmin } from './certificate-files.ts';
 export { credentialsIn, updateClientSettings } from './client-settings.ts';
-export { createSecurityFiles, openCertificates, openSecurityFiles, readAdmin, readFile } from './create-security-files.ts';
+export {
+  createSecurityFiles,
+  openCertificates,
+  openSecurityFiles,
+  readAdmin,
+  readFile,
+  replaceUnconfirmedAdmin,
+} from './create-security-files.ts';
 export { explainUnusedAdmin } from './first-admin.ts';
 export { type Invitation, type JoinOptions, joinCluster } from './join-cluster.ts';
 export { secureCluster } from './local-cluster.ts';
 export { needsToken, prepareCertificate } from './renewal.ts';
 export { Rotation } from './rotation.ts';
 export { createSharedDirectory, localNames, type PlannedBroker, renewBrokerDirectories } from './shared-directory.ts';
+export { updateRecordedSuperUsers } from './super-users-record.ts';

@@ -1,6 +1,6 @@
 import type { Environment, Platform } from '#platform';
 import type { SecurityFiles } from '#security';
-import { createSecurityFiles, openSecurityFiles } from './create-security-files.ts';
+import { createSecurityFiles, openSecurityFiles, replaceUnconfirmedAdmin } from './create-security-files.ts';
 
 /**
  * Gives all brokers of `up` the same CA. A cluster that was once started with `--secure` stays secure. This also applies to brokers that
@@ -17,6 +17,9 @@ export async function secureCluster(
   let secure = all.find((files) => files.exists);
   if (secure === undefined && !wantsSecurity) return undefined;
   secure ??= await createSecurityFiles({ directory: directories[0]!, hasPeers: false }, platform, environment);
+  await replaceUnconfirmedAdmin(secure, platform.disk, environment);
+  const admin = secure.unconfirmedAdmin;
+  for (const files of all) if (admin !== undefined && (files.unconfirmedAdmin ?? admin) !== admin) await files.proposeAdmin(admin);
   // All brokers run as the same user, so each could read the key of the CA anyway.
   for (const files of all.filter(({ exists }) => !exists)) {
     await files.write('settings', secure.find('settings') ?? '');

@@ -2,7 +2,7 @@ import type { Environment, Platform } from '#platform';
 import { createKey, namesIn, SecurityFiles } from '#security';
 import { InvalidInputError, UserError } from '#util';
 import { clientProperties, credentialsIn, updateClientSettings } from './client-settings.ts';
-import { openCertificates, randomAdmin, readAdmin } from './create-security-files.ts';
+import { defaultAdminName, openCertificates, randomAdmin, readAdmin } from './create-security-files.ts';
 
 /** The host names and addresses that the certificate of every broker contains. */
 export const localNames = ['localhost', '127.0.0.1', '::1'];
@@ -89,7 +89,7 @@ async function writeBrokerFiles({ id, hosts: names }: PlannedBroker, root: Secur
   // Copy the list of former CAs. A broker that has missed a CA rotation looks for its own CA in this list.
   const former = root.find('formerAuthorities');
   if (former !== undefined) await files.write('formerAuthorities', former);
-  await files.write('settings', `super.users=User:${credentialsIn(root.find('clientSettings'))?.user ?? 'admin'}\n`);
+  await files.write('settings', `super.users=User:${credentialsIn(root.find('clientSettings'))?.user ?? defaultAdminName}\n`);
   await updateClientSettings(files);
   if (files.explainRenewal(id, hosts) !== undefined) {
     const { privateKey, publicKey } = createKey();

@@ -73,7 +73,7 @@ test('the configs that the cluster writes for itself are private', () => {
   const own = [...brokerConfigs.keys()].filter((name) => /^cluster\.(init|goal)\./.test(name));
 
   expect(privateConfigs.map(({ name }) => name).sort()).toEqual(
-    [...own, 'bucket.ownership', 'restore.in.progress', 'schema.registry.managed'].sort(),
+    [...own, 'bucket.ownership', 'cluster.super.users', 'restore.in.progress', 'schema.registry.managed'].sort(),
   );
 });
 

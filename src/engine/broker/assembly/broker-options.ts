@@ -30,6 +30,8 @@ export interface BrokerOptions {
   readonly addressNow?: (address: Address) => Address;
   /** If true, the broker is not ready and makes its clients wait until `admitClients` is called. */
   readonly awaitsInit?: boolean;
+  /** Returns a user in `super.users` who has full access only if the metadata lists that user as a super user. */
+  readonly unconfirmedAdmin?: (() => string | undefined) | undefined;
   /** While this returns true, the broker does not log why it is not ready, because the `up` command prints the reason. */
   readonly isStartReported?: (() => boolean) | undefined;
   /** Called when this broker must stop, because its disk failed or it detected corrupt state. */

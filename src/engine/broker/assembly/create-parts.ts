@@ -4,7 +4,7 @@ import { ControllerService, emptyImage, MetadataLoader } from '#metadata';
 import { resolveBrokerMemory } from '#platform';
 import { awaitTopics } from '#protocol/extensions/await-topics.ts';
 import type { ReplicaManager } from '#replication';
-import type { Authorizer, BrokerAuthenticator, ClientLogins } from '#security';
+import { type Authorizer, type BrokerAuthenticator, type ClientLogins, SuperUsers } from '#security';
 import { createAuthorizer } from '../apis/logins/create-authorizer.ts';
 import { createClientLogins } from '../apis/logins/create-client-logins.ts';
 import { NewTopics } from '../apis/topics/new-topics.ts';
@@ -206,9 +206,10 @@ export function createAccess(
     controllerId: () => raft.leader.leaderId,
     addressOf: (brokerId, local) => addresses.of(brokerId, local),
   };
-  const authorizer = createAuthorizer(configs, audit, image);
+  const superUsers = new SuperUsers(configs.broker(emptyImage, 'super.users'), image, options.unconfirmedAdmin);
+  const authorizer = createAuthorizer(configs, audit, image, superUsers);
   const brokerAuthenticator = createBrokerAuthenticator(
-    { platform, config, certificates, audit, image, authorizer, catchUpGate, hasController: () => status.hasController },
+    { platform, config, certificates, audit, image, authorizer, superUsers, catchUpGate, hasController: () => status.hasController },
     opened,
   );
   const clientLogins = createClientLogins(

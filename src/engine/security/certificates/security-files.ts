@@ -2,6 +2,8 @@ import type { X509Certificate } from 'node:crypto';
 import { type Clock, type Disk, isIpAddress, readTextIfExists } from '#platform';
 import { KafkaError } from '#protocol';
 import { ownFiles } from '#storage/format/own-files.ts';
+import { parseProperties } from '#text';
+import { unconfirmedAdminKey } from '../super-users.ts';
 import type { CertificateRequest } from './authority.ts';
 import type { TokenIssuer } from './join-token.ts';
 import { authorityIdOf, createKey, deriveSecret, formatKey, parseCertificates, parseKeys } from './keys.ts';
@@ -289,6 +291,20 @@ export class SecurityFiles {
     ]);
   }
 
+  /** The admin in the generated `super.users`, until this broker has confirmed that the name belongs to no other user. */
+  get unconfirmedAdmin(): string | undefined {
+    return parseProperties(this.find('settings') ?? '').get(unconfirmedAdminKey);
+  }
+
+  /** Makes a user the only super user, as an unconfirmed admin. */
+  proposeAdmin(user: string): Promise<void> {
+    return this.#replaceSettings(['super.users', unconfirmedAdminKey], `super.users=User:${user}\n${unconfirmedAdminKey}=${user}\n`);
+  }
+
+  confirmAdmin(): Promise<void> {
+    return this.#replaceSettings([unconfirmedAdminKey], '');
+  }
+
   /** Returns the text of a file; undefined if it does not exist. */
   find(file: FileName): string | undefined {
     return readTextIfExists(this.#disk, this.path(file));
@@ -314,6 +330,12 @@ export class SecurityFiles {
     const { crossSign, mayCrossSign } = await import('./authority.ts');
     if (oldest.id === authorityId || oldest.key === undefined || !mayCrossSign(oldest.certificate)) return certificate;
     return crossSign({ certificate: oldest.certificate, key: oldest.key }, certificate, this.#clock.now());
+  }
+
+  #replaceSettings(names: readonly string[], added: string): Promise<void> {
+    const lines = (this.find('settings') ?? '').split('\n');
+    const kept = lines.filter((line) => line !== '' && !names.some((name) => parseProperties(line).has(name)));
+    return this.write('settings', `${kept.map((line) => `${line}\n`).join('')}${added}`);
   }
 
   #trustedIds(): string[] {

@@ -53,7 +53,7 @@ function decide(
   const entries = acls.map((acl, index) => ({ ...acl, id: String(index) }));
   const authorizer = new StandardAuthorizer({
     acls: () => ({ matching: () => entries, ofType: () => entries }),
-    superUsers: superUsers ?? new Set(),
+    superUsers: () => superUsers ?? new Set(),
     allowsWithoutAcls,
   });
   const principal = { type: 'User', name: toUserPrincipal(user).slice('User:'.length) };

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { Broker, type BucketOptions, RejoinError, rolesOf, threadHeapBytesOf } from '#broker';
 import { BucketError } from '#bucket';
-import type { BrokerCertificateFiles } from '#certificates';
+import { type BrokerCertificateFiles, updateRecordedSuperUsers } from '#certificates';
 import { expectBrokers, expectsCluster, reportHealth, runsInImage, saveBrokerAddress } from '#container/status.ts';
 import { createHttpListener } from '#http';
 import type { Description } from '#init';
@@ -34,7 +34,7 @@ import { KafkaError } from '#protocol';
 import { ClusterMismatchError } from '#raft';
 import { LogDirectoryError } from '#storage';
 import { connectToParent, containerMemoryPerBroker, quietAuditOutput, SupervisorConnection } from '#supervisor';
-import { isError, type UserError } from '#util';
+import { InvalidInputError, isError, type UserError } from '#util';
 import { CliError } from '../cli-error.ts';
 import { withDiskAdvice } from '../disk-advice.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
@@ -175,13 +175,19 @@ export function serveBroker(
           // Scripts send requests as soon as they see the "running" line, so wait until the broker is ready. Wait only 1.5 s, because the
           // other brokers may start later.
           let ready = init === undefined && (await broker.whenReady(readinessTimeoutMs));
+          if (certificates === undefined)
+            background(updateRecordedSuperUsers(broker, settings.properties), logger, 'record the super users');
+          const handleRefusal = (error: unknown) => {
+            if (!(error instanceof InvalidInputError)) throw error;
+            return broker.stop().finally(() => reject(error));
+          };
           const securing = certificates?.handleStart(broker, platform).then((admin) => {
             broker.status.awaitsAdmin = false;
             if (admin !== undefined && supervisor === undefined) announceAdmin(admin, platform.log);
             // With `up`, only one broker prints this warning, because all would print the same one.
             if (admin === undefined && (supervisor === undefined || settings.id === 1))
               background(warnIfAdminIsUnused(broker, process.env, platform.disk), logger, 'check KAFKA_LITE_ADMIN', 'warn');
-          });
+          }, handleRefusal);
           if (init !== undefined) {
             const { applyInit } = await import('./apply-init.ts');
             ready = await applyInit(broker, platform, { description: init, settings, securing }).catch((error: unknown) => {
@@ -192,7 +198,7 @@ export function serveBroker(
           }
           if (ready) await securing;
           // Print nothing if `up` started this broker, because `up` prints a single message when all of its brokers are ready.
-          if (supervisor !== undefined || isAnnounced) return;
+          if (supervisor !== undefined || isAnnounced || broker.status.state === 'stopping') return;
           isAnnounced = true;
           const { id } = settings;
           const { port } = broker;
@@ -258,6 +264,7 @@ function startBroker(
     platform,
     certificates: certificates?.cluster,
     bucket,
+    unconfirmedAdmin: () => certificates?.unconfirmedAdmin,
     awaitsInit: init !== undefined,
     isStartReported: () => supervisor?.reportsStart === true,
     config: {

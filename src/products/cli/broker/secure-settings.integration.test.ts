@@ -2,7 +2,6 @@ import { beforeEach, expect, test } from 'vitest';
 import { localNames, secureCluster } from '#certificates';
 import { memoryDisk, nodePlatform, type Platform, silentLogger } from '#platform';
 import { createJoinToken, createKey, formatJaasConfig, formatProperties, SecurityFiles } from '#security';
-import { ownFiles } from '#storage/format/own-files.ts';
 import { isolatedHost } from '../host-environment.ts';
 import type { BrokerFlags } from './options.ts';
 import { loadBrokerSettings } from './secure-settings.ts';
@@ -120,28 +119,22 @@ test('a secure broker warns at each start if its own settings turn off the autho
   expect(await notesOf({ secure: true })).toEqual([]);
 });
 
-async function markAsRestored(): Promise<SecurityFiles> {
-  platform.disk.makeDirectory('/data');
-  await platform.disk.replace(`/data/${ownFiles.restoredSecureCluster}`, Buffer.alloc(0));
-  return new SecurityFiles({ ...platform, dataDirectory: '/data' });
-}
-
-test('after a restore, the super user is the user in the old client.properties, and not whoever is called admin', async () => {
-  const files = await markAsRestored();
+test('the user in an old client.properties becomes the unconfirmed admin', async () => {
+  const files = new SecurityFiles({ ...platform, dataDirectory: '/data' });
   const login = formatJaasConfig('SCRAM-SHA-512', { username: 'root', password: 'secret' });
   await files.write('clientSettings', formatProperties({ 'sasl.jaas.config': login }));
 
   await start({ secure: true });
 
-  expect(files.find('settings')).toBe('super.users=User:root\n');
+  expect(files.find('settings')).toBe('super.users=User:root\nunconfirmed.admin=root\n');
 });
 
-test('after a restore, a secure broker does not start until someone names its admin', async () => {
-  const files = await markAsRestored();
+test('KAFKA_LITE_ADMIN replaces an unconfirmed admin, but not a confirmed one', async () => {
+  const files = await start({ secure: true });
 
-  await expect(start({ secure: true })).rejects.toThrow('does not say who the admin is');
-  await expect(secureCluster(['/data'], true, platform, {})).rejects.toThrow('does not say who the admin is');
-  await start({ secure: true }, { KAFKA_LITE_ADMIN: 'root:secret' });
+  await start({}, { KAFKA_LITE_ADMIN: 'root:secret' });
+  await files.confirmAdmin();
+  await start({}, { KAFKA_LITE_ADMIN: 'other:secret' });
 
   expect(files.find('settings')).toBe('super.users=User:root\n');
 });

@@ -5,12 +5,13 @@ import {
   needsToken,
   openSecurityFiles,
   prepareCertificate,
+  replaceUnconfirmedAdmin,
   updateClientSettings,
 } from '#certificates';
 import type { EnvironmentSettings } from '#container';
 import { type ConfigTexts, hasAuthorizer } from '#metadata';
 import { type Disk, formatAddress, type Platform, wildcardAddresses } from '#platform';
-import { explainInvalidName, SecurityFiles } from '#security';
+import { explainInvalidName, SecurityFiles, unconfirmedAdminKey } from '#security';
 import { checkFormatAndLock, readMetaProperties, UnknownFormatError } from '#storage';
 import { parseProperties, splitList } from '#text';
 import { checkDirectoryOwner, defaultBrokerDirectory, defaultDataDirectory, listDefaultDirectories } from '../data-directories.ts';
@@ -65,12 +66,13 @@ export async function loadBrokerSettings(
   const read = (own: SecurityFiles, saved: ConfigTexts = parseProperties(own.find('settings') ?? '')) =>
     readSecureFlags(
       { ...flags, ...choice, data: own.dataDirectory, admitsBrokers: true },
-      new Map([...own.brokerSettings(), ...saved]),
+      new Map([...own.brokerSettings(), ...[...saved].filter(([name]) => name !== unconfirmedAdminKey)]),
       platform,
       environment,
       host,
     );
   if (files !== undefined && hasJoined) {
+    await replaceUnconfirmedAdmin(files, platform.disk, host.environment);
     if (invitation !== undefined && needsToken(files, invitation, platform)) {
       const settings = read(files);
       const hosts = certificateHosts(settings, host);
@@ -103,9 +105,15 @@ export async function loadBrokerSettings(
   const hosts = () => certificateHosts(settings, host);
   await prepareCertificate(files, { id: settings.id, hosts: hosts() }, platform, host.environment);
   await updateClientSettings(files);
+  const hasOwnSuperUsers = readOwnSettings(flags, platform, environment).has('super.users');
   return {
     settings: hasAuthorizer(settings.properties) ? settings : { ...settings, notes: [...settings.notes, withoutAcls] },
-    certificates: new BrokerCertificateFiles(files, { ...settings, namedHosts: certificateHosts(settings) }, hosts, platform),
+    certificates: new BrokerCertificateFiles(
+      files,
+      { ...settings, hasOwnSuperUsers, namedHosts: certificateHosts(settings) },
+      hosts,
+      platform,
+    ),
   };
 }
 
@@ -142,15 +150,20 @@ function readSecureFlags(
  */
 function findDataDirectory(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
   if (flags.memory) return undefined;
-  const { properties } = readSettings(platform.disk, { file: flags.properties, flags: flags.config ?? [], environment });
+  const properties = readOwnSettings(flags, platform, environment);
   const configured = flags.data ?? splitList(properties.get('log.dirs') ?? properties.get('log.dir'))[0];
   if (configured !== undefined) return configured.trim();
   const id = readId(flags, platform, environment);
   return id === undefined ? findStoppedBroker(platform) : defaultBrokerDirectory(platform.disk, id);
 }
 
-function readId(flags: BrokerFlags, { disk }: Platform, environment: EnvironmentSettings): string | undefined {
-  const { properties } = readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment });
+/** Reads the user's settings, without the generated ones. */
+function readOwnSettings(flags: BrokerFlags, { disk }: Platform, environment: EnvironmentSettings): ConfigTexts {
+  return readSettings(disk, { file: flags.properties, flags: flags.config ?? [], environment }).properties;
+}
+
+function readId(flags: BrokerFlags, platform: Platform, environment: EnvironmentSettings): string | undefined {
+  const properties = readOwnSettings(flags, platform, environment);
   return flags.id ?? properties.get('node.id') ?? properties.get('broker.id');
 }
 

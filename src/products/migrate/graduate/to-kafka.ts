@@ -10,7 +10,8 @@ import {
   streamsVersionFeature,
 } from '#metadata';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
-import { formatProperties } from '#security';
+import { formatProperties, withoutUnconfirmedAdmin } from '#security';
+import { splitList } from '#text';
 import { UserError } from '#util';
 import { cancelGoals } from './cancel-goals.ts';
 import { chooseAddresses } from './choose-addresses.ts';
@@ -49,6 +50,12 @@ export async function prepareForKafka(
     const { security, directory } = brokers[index]!;
     await security?.moveFor('Apache Kafka');
     const settings = new Map([...settingsForKafka(disk, broker.directory, level), ...offsetsRetentionForKafka(image, broker.id)]);
+    // Apache Kafka would give an unconfirmed admin full access.
+    if (security?.unconfirmedAdmin !== undefined)
+      settings.set(
+        'super.users',
+        withoutUnconfirmedAdmin(splitList(settings.get('super.users'), ';'), security.unconfirmedAdmin, image).join(';'),
+      );
     const properties = kafkaProperties({
       broker,
       all: planned,

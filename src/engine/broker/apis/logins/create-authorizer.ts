@@ -1,7 +1,6 @@
 import { type EffectiveConfigs, emptyImage, type MetadataImage } from '#metadata';
 import type { Platform } from '#platform';
-import { AuditLog, type Authorizer, createAuditWriter, openAuthorizer, StandardAuthorizer } from '#security';
-import { splitList } from '#text';
+import { AuditLog, type Authorizer, createAuditWriter, openAuthorizer, StandardAuthorizer, type SuperUsers } from '#security';
 import type { ListenerSecurity } from '#transport';
 
 /** Creates the audit log. It writes to `audit.log.file` if that is set, otherwise to the broker's output. @throws DiskError */
@@ -15,12 +14,17 @@ export function createAuditLog(
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. It uses the ACLs in the latest metadata image. */
-export function createAuthorizer(configs: EffectiveConfigs, audit: AuditLog, image: () => MetadataImage): Authorizer {
+export function createAuthorizer(
+  configs: EffectiveConfigs,
+  audit: AuditLog,
+  image: () => MetadataImage,
+  superUsers: SuperUsers,
+): Authorizer {
   if (!configs.hasAuthorizer) return openAuthorizer;
   const read = configs.ofBroker(emptyImage);
   return new StandardAuthorizer({
     acls: () => image().acls,
-    superUsers: new Set(splitList(read('super.users'), ';')),
+    superUsers: () => superUsers.current(),
     allowsWithoutAcls: read('allow.everyone.if.no.acl.found'),
     onDenial: (denial) => audit.denial(denial),
   });

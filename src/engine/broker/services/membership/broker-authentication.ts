@@ -1,8 +1,7 @@
-import { emptyImage, type MetadataImage } from '#metadata';
+import type { MetadataImage } from '#metadata';
 import type { Address, Platform } from '#platform';
 import type { Raft } from '#raft';
-import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator, type ClusterCertificates } from '#security';
-import { splitList } from '#text';
+import { Admission, type AuditLog, type Authorizer, BrokerAuthenticator, type ClusterCertificates, type SuperUsers } from '#security';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { rolesOf } from '../../config/roles.ts';
 import type { CatchUpGate } from '../../requests/catch-up-gate.ts';
@@ -17,6 +16,7 @@ export interface BrokerAuthenticationOptions {
   readonly certificates: ClusterCertificates | undefined;
   readonly audit: AuditLog;
   readonly authorizer: Authorizer;
+  readonly superUsers: SuperUsers;
   readonly catchUpGate: Pick<CatchUpGate, 'isOpen'>;
   image(): MetadataImage;
   hasController(): boolean;
@@ -24,13 +24,12 @@ export interface BrokerAuthenticationOptions {
 
 /** Creates the authenticator of other brokers. It finds their addresses in the metadata, the voter set and `--peers`. */
 export function createBrokerAuthenticator(
-  { platform, config, certificates, audit, authorizer, catchUpGate, image, hasController }: BrokerAuthenticationOptions,
+  { platform, config, certificates, audit, authorizer, superUsers, catchUpGate, image, hasController }: BrokerAuthenticationOptions,
   { configs, credentials, log, raft, tlsChoices }: MembershipParts,
 ): BrokerAuthenticator {
   const { clock, network } = platform;
   const { nodeId: brokerId, peers } = config;
   const addressesOf = (id: number) => findBrokerAddresses(id, image(), raft);
-  const superUsers = splitList(configs.broker(emptyImage, 'super.users'), ';');
   const admission =
     certificates &&
     new Admission({
@@ -46,9 +45,7 @@ export function createBrokerAuthenticator(
         image()
           .brokers.all()
           .flatMap(({ id }) => interBrokerAddress(id, image()) ?? []),
-      // Omit ANONYMOUS from the super users that a joining broker copies. A broker with --insecure gives every client full access, and the
-      // joining broker must not inherit that.
-      settings: () => ({ 'super.users': superUsers.filter((name) => name !== 'User:ANONYMOUS').join(';') }),
+      settings: () => superUsers.settingsForJoin(),
     });
   const { hasAuthorizer } = configs;
   return new BrokerAuthenticator({
@@ -62,11 +59,11 @@ export function createBrokerAuthenticator(
     addressesOf,
     listeners: new Set(brokerListenerNames(config)),
     ignoresCertificates: (listener) => !identifiesClients(configs, listener),
-    superUsers: new Set(superUsers),
+    superUsers,
     allowsAllUsers: !hasAuthorizer,
     // Skip the address check if ANONYMOUS is a super user. An unauthenticated client then already has full access, and gains nothing by
     // posing as a broker.
-    requiresKnownAddress: hasAuthorizer && !superUsers.includes('User:ANONYMOUS'),
+    requiresKnownAddress: hasAuthorizer && !superUsers.has('User:ANONYMOUS'),
     needsNoCallBack: (claimedId, { principal, remote }) =>
       !rolesOf(config.properties).isBroker &&
       catchUpGate.isOpen &&
