@@ -3,11 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { addAcls, removeAcls, removeCredential, setPassword, toAclFilters } from '#admin';
 import { TestCluster } from '#broker/restore/testing.ts';
 import { RestorePoint } from '#bucket';
 import { createTopic } from '#client';
 import { startCluster } from '#embed';
 import { type ObjectStore, openObjectStore, SimulatedWorld } from '#platform';
+import type { Acl } from '#security';
 import { hasOwnNetwork } from '../testing.ts';
 import { runInProcess } from '../testing-in-process.ts';
 
@@ -196,3 +198,39 @@ test.runIf(hasOwnNetwork)(
     await expect(readOrders({ directory, host })).rejects.toThrow('is from a secure cluster');
   },
 );
+
+test('restore --at names the access that was revoked later, and the commands that revoke it again', async () => {
+  const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
+  const { random } = old.hosts[0]!.platform;
+  const set = (user: string, password: string) =>
+    setPassword(old.client, { user, password, mechanisms: ['SCRAM-SHA-256'], iterations: 4096, random });
+  const resource = { resourceType: 'topic', resourceName: 'orders-', patternType: 'prefixed' } as const;
+  const acl: Acl = { ...resource, principal: 'User:bob', host: '*', operation: 'read', permission: 'allow' };
+  const at = await old.run(async () => {
+    await old.start({ configs: { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' } });
+    for (const user of ['alice', 'bob', 'carol']) await set(user, 'first');
+    await addAcls(old.client, [acl]);
+    await old.wait(2000);
+    const time = new Date(old.client.clock.now());
+    await removeCredential(old.client, 'alice', 1);
+    await set('bob', 'second');
+    await removeAcls(old.client, toAclFilters({}, { withPatterns: false }));
+    await addAcls(old.client, [{ ...acl, permission: 'deny' }]);
+    await old.wait(2000);
+    await old.lose();
+    return time.toISOString();
+  });
+  const directory = mkdtempSync(join(root, 'test-'));
+  saveBucket(old, join(directory, 'bucket'));
+  const flags = [`--bucket=${pathToFileURL(join(directory, 'bucket')).href}`, `--data=${join(directory, 'data')}`];
+
+  const { errors } = await runInProcess(['restore', '--count=1', `--at=${at}`, ...flags]);
+
+  expect(errors.split('\n').filter((line) => line.startsWith('warning:'))).toEqual([
+    expect.stringMatching(/the user alice, who was removed later.* user remove alice /),
+    expect.stringMatching(/an old password of the user bob.* user add bob /),
+    expect.stringMatching(/removed later.* acl remove --user=bob --host='\*' --allow=read --topic='orders-\*' /),
+    expect.stringMatching(/added later.* acl add --user=bob --host='\*' --deny=read --topic='orders-\*' /),
+    expect.stringContaining('The backup cannot tell which access was revoked after'),
+  ]);
+});

@@ -80,7 +80,7 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
     `  ${start}`,
     ...(hasAccessRules
       ? [
-          'The cluster needs --secure or your own security settings. All passwords are as before. The backup has no certificates and no client.properties: see docs/operating/restore.md.',
+          'The cluster needs --secure or your own security settings. All passwords are as of the restore point. The backup has no certificates and no client.properties: see docs/operating/restore.md.',
         ]
       : []),
     explainTakeOver(head),

@@ -20,6 +20,7 @@ import { type Progress, progressBar } from '../common/progress.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printNotice } from '../print.ts';
 import { keepProcessAlive } from '../signals.ts';
+import { warnAboutRevokedAccess } from './revoked-access.ts';
 
 export const progressLineIntervalMs = 10_000;
 export const howToContinue = 'Run the same command again to continue.';
@@ -61,10 +62,11 @@ export async function restoreWithProgress(options: RestoreOptions): Promise<Rest
     const plan = await restoreDirectories({
       ...options,
       onPlan: async (planned) => {
-        const { point, bytes, notes } = planned;
+        const { point, bytes, notes, image } = planned;
         await options.onPlan?.(planned);
         printNotice(`Restoring ${describePoint(point)} from ${source.bucket.store.location}: ${formatBytes(bytes)}.`);
         for (const warning of await findWarnings(source, point, choice)) printNotice(`warning: ${warning}`);
+        for (const warning of await warnAboutRevokedAccess(source, point, image)) printNotice(`warning: ${warning}`);
         for (const note of point.isSecure ? [...notes, adminLogin] : notes) printNotice(`note: ${note}`);
         totalBytes = bytes;
         progress = await progressBar('Restoring', bytes, formatBytes, { lineIntervalMs: progressLineIntervalMs });
