@@ -7,6 +7,7 @@ import { mainFile } from '#cli/testing.ts';
 import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
 import { collectOutput } from './processes.ts';
+import type { Retained } from './report-closed-connections.ts';
 import { until } from './until.ts';
 
 interface BrokerProcess {
@@ -240,10 +241,17 @@ export class BrokerProcesses {
 
   async #describeRetainedConnections(id: number): Promise<string[]> {
     if (!this.isRunning(id)) return [];
-    const readCount = () => /^retained connections: (\d+)$/m.exec(this.stderr(id))?.[1];
+    const { connections } = await this.measureRetained(id);
+    return connections === 0 ? [] : [`broker ${id} keeps ${connections} closed connections in its memory`];
+  }
+
+  /** Asks a running broker what it keeps in memory. The broker must have loaded report-closed-connections.ts. */
+  async measureRetained(id: number): Promise<Retained> {
+    const readAll = () => this.stderr(id).match(/^\{"retained":.*$/gm) ?? [];
+    const { length } = readAll();
     process.kill(this.pid(id), 'SIGUSR2');
-    await until(() => readCount() !== undefined || !this.isRunning(id));
-    return readCount() === '0' ? [] : [`broker ${id} keeps ${readCount()} closed connections in its memory`];
+    await until(() => readAll().length > length);
+    return JSON.parse(readAll().at(-1)!).retained;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -7,7 +7,13 @@ import { runInNewContext } from 'node:vm';
 
 /** Each of the broker's objects for a connection refers to its TCP socket. So if the socket is gone, all of them are. */
 const sockets = new Set<WeakRef<Socket>>();
-subscribe('net.server.socket', (message) => sockets.add(new WeakRef((message as { socket: Socket }).socket)));
+const collected = new FinalizationRegistry<WeakRef<Socket>>((reference) => sockets.delete(reference));
+subscribe('net.server.socket', (message) => {
+  const { socket } = message as { socket: Socket };
+  const reference = new WeakRef(socket);
+  sockets.add(reference);
+  collected.register(socket, reference);
+});
 
 /** Counts the accepted connections that are closed, but still in memory. Gives the garbage collector up to `forMs` to free them. */
 export async function countRetainedConnections(forMs = 5_000): Promise<number> {
@@ -17,7 +23,6 @@ export async function countRetainedConnections(forMs = 5_000): Promise<number> {
   for (const end = performance.now() + forMs; ; ) {
     await sleep(20);
     collect();
-    for (const socket of sockets) if (socket.deref() === undefined) sockets.delete(socket);
     const count = [...sockets].filter((socket) => socket.deref()?.destroyed).length;
     if (count === 0 || performance.now() > end) return count;
   }

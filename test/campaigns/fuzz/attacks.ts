@@ -141,7 +141,11 @@ function joinWithLargeTopology(random: SeededRandom, number: number): Step[] {
 /** Announces large requests on many connections that never log in. */
 function staySilent(random: SeededRandom): Step[] {
   const request = random.chance(0.6)
-    ? { api: 'SaslAuthenticate', version: 1, body: { authBytes: special({ $: 'bytes', base64: 'AA==', count: 520_000 }) } }
+    ? {
+        api: 'SaslAuthenticate',
+        version: 1,
+        body: { authBytes: special({ $: 'bytes', base64: 'AA==', count: pick(random, [8_000, 520_000]) }) },
+      }
     : {
         ...generateValidHttpRequest(random, pick(random, routesWithBody), { topic: 'fuzz-1', group: 'group-1' }),
         body: special({ $: 'text', of: ' ', count: 1e6 }),

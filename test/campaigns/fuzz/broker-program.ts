@@ -1,16 +1,22 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { transformWithOxc } from 'vite';
 import { bundle, root } from '../../../packaging/bundle.ts';
 
-const monitorModules = ['event-loop-monitor', 'event-loop-watchdog', 'busiest-stack'];
+const monitorModules = [
+  'event-loop-monitor',
+  'event-loop-watchdog',
+  'busiest-stack',
+  '../../support/closed-connections',
+  '../../support/report-closed-connections',
+];
 
 /** The code that each broker runs. */
 export interface BrokerProgram {
   readonly mainFile: string;
-  /** URL of the module that measures the ticks. */
-  readonly monitor: string;
+  /** URLs of the modules that measure the ticks and the memory. */
+  readonly monitors: readonly string[];
 }
 
 /**
@@ -25,7 +31,8 @@ export async function buildBrokerProgram(): Promise<BrokerProgram> {
   for (const name of monitorModules) {
     const source = join(import.meta.dirname, `${name}.ts`);
     const { code } = await transformWithOxc(readFileSync(source, 'utf8'), source);
-    writeFileSync(join(directory, `${name}.mjs`), code.replaceAll(/\.ts(?=['"])/g, '.mjs'));
+    writeFileSync(join(directory, `${basename(name)}.mjs`), code.replaceAll(/\.ts(?=['"])/g, '.mjs'));
   }
-  return { mainFile: join(directory, 'main.js'), monitor: pathToFileURL(join(directory, 'event-loop-monitor.mjs')).href };
+  const monitors = ['event-loop-monitor.mjs', 'report-closed-connections.mjs'].map((name) => pathToFileURL(join(directory, name)).href);
+  return { mainFile: join(directory, 'main.js'), monitors };
 }

@@ -30,7 +30,7 @@ export function crowdWithoutLogin(random: SeededRandom): Step[] {
     get('/readyz/safe-to-stop', { cookie }, { wait: '60s' }),
     { api: 'ApiVersions', version: 3, body: { clientSoftwareName: 'fuzz', clientSoftwareVersion: '1' } },
     { api: 'SaslHandshake', version: 1, body: { mechanism: 'PLAIN' } },
-    { api: 'SaslAuthenticate', version: 1, body: { authBytes: bytes(500_000) } },
+    { api: 'SaslAuthenticate', version: 1, body: { authBytes: bytes(pick(random, [8_000, 500_000])) } },
   ]);
   return [{ ...request, user: 'unauthenticated', delivery: 'crowd' }];
 }

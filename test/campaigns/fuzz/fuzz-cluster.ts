@@ -118,7 +118,7 @@ export class FuzzCluster {
       program: options.program.mainFile,
       logsToFiles: true,
       launch: (id) => ({
-        nodeArgs: ['--import', options.program.monitor],
+        nodeArgs: options.program.monitors.flatMap((monitor) => ['--import', monitor]),
         env: {
           ...listenerEnvironment(cluster.port(id), loginPorts[id - 1]!, certificate),
           FUZZ_PROFILE: String(options.isProfiled),
@@ -202,6 +202,7 @@ export class FuzzCluster {
     await this.#bystanders?.stop();
     const problems = await this.#load.stop(!this.#isBroken && !this.#isAborted);
     this.#client.close();
+    if (!this.#isBroken && !this.#isAborted) await this.#printRetained('at the end');
     await this.#cluster.stop(options).catch(() => {}); // A broker that exited is already a failure.
     for (const cgroup of this.#cgroups.values()) cgroup?.remove();
     return problems.map((what) => ({ what, isFatal: true, suspects: [] }));
@@ -248,7 +249,17 @@ export class FuzzCluster {
           await this.#sender.send({ ...common, broker, ...request }, this.#cluster.port(broker));
       }),
     );
+    await this.#printRetained('at the start');
     this.#watch.check();
+  }
+
+  async #printRetained(when: string): Promise<void> {
+    if (process.platform === 'win32') return;
+    const all = await Promise.all(this.#cluster.ids.map((id) => this.#cluster.measureRetained(id)));
+    const [megabytes, connections] = [all.map((each) => each.megabytes), all.map((each) => each.connections)];
+    this.#options.print(
+      `After a garbage collection ${when}: ${megabytes.join(', ')} MiB; closed connections in memory: ${connections.join(', ')}`,
+    );
   }
 
   #reset(): Promise<void> {
