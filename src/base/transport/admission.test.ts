@@ -84,6 +84,16 @@ test('a login has its whole deadline, however long it has waited, and however ma
   expect(late.isDestroyed).toBe(true);
 });
 
+test('a waiting connection stays open while others fill the room for waiting', async () => {
+  const { startLogins, clock } = await startWithLogins();
+  const peers = await startLogins(500);
+  await startLogins(5_000, (index) => `10.1.0.${index % 20}`);
+
+  await clock.advance(29_000);
+
+  expect(countOpen(peers)).toBe(500);
+});
+
 test('a connection that gets no place within 30 s is refused, and the log names the setting', async () => {
   const { startLogins, clock, lines, server } = await startWithLogins();
   await startLogins(32, (index) => `10.1.0.${index}`);

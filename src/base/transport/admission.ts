@@ -152,7 +152,7 @@ export class Admission {
     this.#hasDescriptor ||= this.#listener.descriptors.tryTake(this.#source, 1);
     if (!this.#hasDescriptor) return this.#refuse('too many connections without a login are open (ulimit -n)');
     const moreBytes = waitingConnectionBytes + receivedBytes - this.#waitingBytes;
-    if (!this.#listener.logins.waitingRoom.tryTake(this.#source, moreBytes))
+    if (moreBytes > 0 && !this.#listener.logins.waitingRoom.tryTake(this.#source, moreBytes))
       return this.#refuse('too many connections wait for their login (memory.max.bytes)');
     this.#waitingBytes += moreBytes;
     return true;

@@ -367,7 +367,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #receive(bytes: Buffer): void {
     this.#timeouts.hasReceived = true;
     if (this.#state === 'sniffing') {
-      this.#firstBytes = this.#firstBytes === undefined ? bytes : Buffer.concat([this.#firstBytes, bytes]);
+      this.#firstBytes = this.#firstBytes === undefined ? bytes : joinOutsidePool(this.#firstBytes, bytes);
       this.#handleFirstBytes();
     } else this.#receiveFrames(bytes);
   }
@@ -705,4 +705,11 @@ export class ServerConnection implements ClientConnection, SlowReader {
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();
   }
+}
+
+/** Joins two buffers. A result of Buffer.concat could keep a whole block of Node's buffer pool in memory. */
+function joinOutsidePool(first: Buffer, second: Buffer): Buffer {
+  const joined = Buffer.allocUnsafeSlow(first.length + second.length);
+  second.copy(joined, first.copy(joined));
+  return joined;
 }
