@@ -1,5 +1,6 @@
 import type { Address, Clock, Connection, Logger, PeerCertificate, Timer } from '#platform';
 import { OversizedRequest, ProtocolError } from '#protocol';
+import { copyToKeep } from '#util';
 import { Admission, type ListenerAdmission, type SetupStep } from './admission.ts';
 import { type ClientConnection, type HttpSocket, type RawResponse, type ResponseOrPromise, signalOnClose } from './client-connection.ts';
 import { type ConnectionState, ConnectionTimeouts } from './connection-timeouts.ts';
@@ -367,7 +368,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
   #receive(bytes: Buffer): void {
     this.#timeouts.hasReceived = true;
     if (this.#state === 'sniffing') {
-      this.#firstBytes = this.#firstBytes === undefined ? bytes : joinOutsidePool(this.#firstBytes, bytes);
+      this.#firstBytes = this.#firstBytes === undefined ? bytes : copyToKeep(Buffer.concat([this.#firstBytes, bytes]));
       this.#handleFirstBytes();
     } else this.#receiveFrames(bytes);
   }
@@ -540,7 +541,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
       }
       this.#isEnding = true;
       const setting = this.#awaitsLogin()
-        ? 'before the login. Only with OAUTHBEARER can sasl.server.max.receive.size allow more'
+        ? 'before the login. For a large OAUTHBEARER token, raise sasl.server.max.receive.size'
         : 'socket.request.max.bytes';
       const limit = error.size > this.#splitter.maxFrameBytes ? ` (${setting})` : '';
       this.#owner.logClientError('frame', this, `sent an ${error.message}${limit}; closing the connection`);
@@ -705,11 +706,4 @@ export class ServerConnection implements ClientConnection, SlowReader {
     for (const callback of this.#closeCallbacks) callback();
     this.#closeCallbacks.clear();
   }
-}
-
-/** Joins two buffers. A result of Buffer.concat could keep a whole block of Node's buffer pool in memory. */
-function joinOutsidePool(first: Buffer, second: Buffer): Buffer {
-  const joined = Buffer.allocUnsafeSlow(first.length + second.length);
-  second.copy(joined, first.copy(joined));
-  return joined;
 }

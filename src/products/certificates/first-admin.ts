@@ -11,7 +11,7 @@ const confirmationPollMs = 200;
 /** How long a broker waits for another broker to confirm the admin before it warns. */
 const confirmationWarningMs = 10_000;
 const nameTheAdmin =
-  'Start every broker with KAFKA_LITE_ADMIN=NAME:PASSWORD. Use the current login of your admin, or a new name if you have no such login';
+  'Start every broker with KAFKA_LITE_ADMIN=NAME:PASSWORD. To make an existing user the admin, give the current password of that user. Otherwise, choose a new name';
 
 export interface AdminSettings {
   readonly properties: ConfigTexts;

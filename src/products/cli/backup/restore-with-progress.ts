@@ -25,8 +25,8 @@ import { warnAboutRevokedAccess } from './revoked-access.ts';
 export const progressLineIntervalMs = 10_000;
 export const howToContinue = 'Run the same command again to continue.';
 const adminLogin =
-  'This cluster is secure, and all users keep their passwords. Start it with KAFKA_LITE_ADMIN=NAME:PASSWORD, the login of your admin. ' +
-  'If the password is lost, choose a new name. Clients need the new ca.pem.';
+  'This cluster is secure, and all users keep their passwords. Start it with KAFKA_LITE_ADMIN=NAME:PASSWORD, the login of your admin at the restore point. ' +
+  'If you lack that password, choose a new name. That works only at the first start. Clients need the new ca.pem.';
 
 /**
  * Opens the backup for a restore, and calls `use` with it. Then closes the backup and its object store. By default, takes a lease on the

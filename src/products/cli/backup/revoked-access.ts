@@ -8,6 +8,9 @@ import { formatAclGroup, groupAcls } from '../access/acl-format.ts';
 
 type Access = Pick<MetadataImage, 'acls' | 'scramCredentials'>;
 
+const howToLogIn =
+  'Run these commands with --command-config set to the client.properties of the restored cluster. Change the password of the admin last.';
+
 /** Compares the users and ACLs of a restore point with those of the newest one. @returns one warning per line to print */
 export async function warnAboutRevokedAccess(source: RestoreSource, point: RestorePoint, restored: Access): Promise<string[]> {
   const hasAccessRules = point.isSecure || restored.scramCredentials.users().length > 0 || restored.acls.size > 0;
@@ -18,7 +21,9 @@ export async function warnAboutRevokedAccess(source: RestoreSource, point: Resto
     const newest = await source.findNewestCut();
     if (newest === undefined || newest.sequence <= point.sequence) return point.isFinal ? [] : [unknownAfter(point)];
     const { image } = await newest.readMetadata();
-    return [...compareUsers(restored, image), ...compareAcls(restored, image), ...(newest.isFinal ? [] : [unknownAfter(newest)])];
+    // List the users last, because a new password of the admin ends the login that the other commands use.
+    const changes = [...compareAcls(restored, image), ...compareUsers(restored, image)];
+    return [...changes, ...(changes.length > 0 && point.isSecure ? [howToLogIn] : []), ...(newest.isFinal ? [] : [unknownAfter(newest)])];
   } catch (error) {
     // Continue the restore, because damage in the newest point is a common reason to choose an earlier one.
     if (!(error instanceof BucketError || error instanceof DamagedBackupError || error instanceof ObjectStoreError)) throw error;
