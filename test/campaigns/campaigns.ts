@@ -23,6 +23,10 @@ export const campaigns: NamedPrograms = {
     summary: 'pause the disks of one, two and all brokers under acks=1, and check every record (needs Linux)',
     command: ['test/campaigns/paused-disks/main.ts'],
   },
+  reconnects: {
+    summary: 'restart a small secure broker under 300 clients, and measure when they are back (needs Linux)',
+    command: ['test/campaigns/reconnects/main.ts'],
+  },
   crash: {
     summary: 'kill all brokers at once under load, and check every acknowledged record',
     command: ['test/campaigns/crash/kill-all.ts'],

@@ -249,3 +249,17 @@ export async function createTlsSettings() {
   };
   return { ca: authority.cert, cert, key, properties };
 }
+
+/** Creates the options for Apache Kafka with SASL_SSL and SCRAM on its listener for clients. `security` is the login of its only user. */
+export async function createScramSettings() {
+  const tls = await createTlsSettings();
+  const security = { user: 'admin', password: 'admin-secret', ca: tls.ca };
+  const properties = {
+    ...tls.properties,
+    // PLAINTEXT is only the name of the listener for clients.
+    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,PLAINTEXT:SASL_SSL',
+    'sasl.enabled.mechanisms': 'SCRAM-SHA-512',
+    'listener.name.plaintext.scram-sha-512.sasl.jaas.config': 'org.apache.kafka.common.security.scram.ScramLoginModule required;',
+  };
+  return { security, properties, formatArgs: ['--add-scram', `SCRAM-SHA-512=[name=${security.user},password=${security.password}]`] };
+}

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { credentialsIn } from '#certificates';
 import { clientProperties } from '#certificates/client-settings.ts';
 import { BrokerProcesses } from '../../support/broker-processes.ts';
-import { createTlsSettings, KafkaProcesses } from '../../support/kafka-processes.ts';
+import { createScramSettings, KafkaProcesses } from '../../support/kafka-processes.ts';
 import { LoadClients } from '../../support/load/clients.ts';
 import { freePorts } from '../../support/ports.ts';
 import { brokerIds, SecureCluster, timeoutMs } from '../../support/secure-cluster.ts';
@@ -79,19 +79,11 @@ async function startSecure({ count }: Layout, cleanup: AsyncDisposableStack): Pr
 }
 
 async function startKafka({ count, isSecure }: Layout, cleanup: AsyncDisposableStack): Promise<Brokers> {
-  const { ca, properties } = await createTlsSettings();
-  const security = { user: 'admin', password: 'admin-secret', ca };
-  const secureListener = {
-    ...properties,
-    // PLAINTEXT is only the name of the listener for clients.
-    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,BROKERS:PLAINTEXT,PLAINTEXT:SASL_SSL',
-    'sasl.enabled.mechanisms': 'SCRAM-SHA-512',
-    'listener.name.plaintext.scram-sha-512.sasl.jaas.config': 'org.apache.kafka.common.security.scram.ScramLoginModule required;',
-  };
+  const { security, properties, formatArgs } = await createScramSettings();
   const kafka = await KafkaProcesses.start(count, {
     startMs: 300_000,
-    properties: { 'offsets.topic.replication.factor': count, ...(isSecure && secureListener) },
-    formatArgs: ['--add-scram', `SCRAM-SHA-512=[name=${security.user},password=${security.password}]`],
+    properties: { 'offsets.topic.replication.factor': count, ...(isSecure && properties) },
+    formatArgs,
   });
   cleanup.defer(() => kafka.stop());
   return { host: 'localhost', ports: kafka.ids.map((id) => kafka.portsOf(id).clients), ...(isSecure && { security }) };
