@@ -144,6 +144,8 @@ function createRecordingLogger(): { log: Logger; lines: string[] } {
 }
 
 export interface TestBrokerOptions {
+  /** Whether the broker has caught up with the metadata log. Default: true. */
+  readonly isCaughtUp?: boolean;
   readonly properties?: Readonly<Record<string, string>>;
   readonly clusterId?: string | undefined;
   readonly controller?: Partial<Record<keyof ControllerService, unknown>>;
@@ -246,7 +248,7 @@ export class TestBroker {
     this.controller = { isActive: true, ...options.controller } as unknown as ControllerService;
     this.quotas = new ClientQuotas({ clock, configs, network: {}, log: silentLogger });
     this.catchUpGate = new CatchUpGate(clock);
-    this.catchUpGate.open();
+    if (options.isCaughtUp ?? true) this.catchUpGate.open();
     this.newTopics = new NewTopics({ clock, confirm: (names) => this.onConfirm(names) });
     const audit = createAuditLog(this.platform, { nodeId, configs, listeners: [loginListener] });
     this.authorizer = createAuthorizer(configs, audit, image, new SuperUsers(configs.broker(emptyImage, 'super.users'), image));

@@ -43,6 +43,11 @@ export interface ClientLoginsOptions {
   readonly clock: Clock;
   readonly audit: Pick<AuditLog, 'login' | 'failedLogin'>;
   readonly brokers: Pick<BrokerAuthenticator, 'selectMechanism' | 'hasSelectedMechanism' | 'authenticate'>;
+  /**
+   * Waits a short time for the users in the metadata log. Undefined if this broker has them. Resolves with a reason if it still lacks them.
+   * @throws KafkaError BROKER_NOT_AVAILABLE if too many logins wait
+   */
+  readonly awaitUsers?: (source: LoginSource) => Promise<string | undefined> | undefined;
   /** The listeners on which clients must log in, by name. */
   readonly listeners: ReadonlyMap<string, Pick<LoginPolicy, keyof LoginPolicy>>;
 }
@@ -113,6 +118,21 @@ export class ClientLogins {
       'must log in again. Its session has expired: see connections.max.reauth.ms and the lifetime of its token',
     );
     return 'close';
+  }
+
+  /**
+   * Delays a SaslHandshake request until this broker can check passwords. Undefined if no delay is needed. This is the last step at which
+   * all clients retry after a closed connection. Later, kafkajs would take that for a wrong password.
+   * @throws KafkaError BROKER_NOT_AVAILABLE
+   */
+  prepareLogin(mechanism: string, connection: ClientConnection): Promise<void> | undefined {
+    const policy = usesSasl(connection.listener) ? this.#options.listeners.get(connection.listener.name) : undefined;
+    const usesPassword = mechanism !== 'OAUTHBEARER' && policy?.settings.mechanisms.some((name) => name === mechanism);
+    if (!usesPassword || this.#sessions.has(connection)) return undefined;
+    return this.#options.awaitUsers?.(connection)?.then((reason) => {
+      // Continue if the client may be a user from the settings. Such an admin can then reach a broker without a controller.
+      if (reason !== undefined && !policy!.hasStaticUsers(mechanism)) throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
+    });
   }
 
   /** Handles a SaslHandshake request, which selects the mechanism. */

@@ -68,6 +68,11 @@ export class LoginPolicy {
     });
   }
 
+  /** Whether the settings have a user who can log in with this mechanism, without the metadata log. */
+  hasStaticUsers(mechanism: string): boolean {
+    return this.#options.brokerLogin?.sasl.mechanism === mechanism || (mechanism === 'PLAIN' && this.settings.staticUsers.size > 0);
+  }
+
   /** Whether any enabled mechanism uses passwords. */
   get acceptsPasswords(): boolean {
     return this.settings.mechanisms.some((mechanism) => mechanism !== 'OAUTHBEARER');

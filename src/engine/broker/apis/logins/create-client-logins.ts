@@ -14,6 +14,12 @@ import { type ListenerSecurity, usesSasl } from '#transport';
 import type { CatchUpGate } from '../../requests/catch-up-gate.ts';
 import type { ClientProblems } from '../../requests/client-problems.ts';
 
+/**
+ * Maximum number of logins that wait for the users. Each holds a place for logins. The broker needs such places to get the users: for its
+ * connections to itself, and for those of brokers that have the same address as the clients.
+ */
+const maxWaitingLogins = 4;
+
 interface Services {
   /** The credentials with which this broker logs in to other brokers, by listener name. */
   readonly brokerLogins: ReadonlyMap<string, BrokerLogin>;
@@ -36,13 +42,25 @@ export function createClientLogins(
   { audit, problems, brokers, brokerLogins, catchUpGate, initGate, image }: Services,
 ): ClientLogins {
   const common = { clock, disk: settingsDisk, log, random: random.fork('logins') };
+  const explainMissingUsers = () => {
+    if (!catchUpGate.isOpen) return 'this broker has not read the users from the metadata log yet';
+    const awaitsFirstUsers = initGate?.isOpen === false && image().scramCredentials.users().length === 0;
+    return awaitsFirstUsers ? 'this broker has not created the first users yet' : undefined;
+  };
+  let waitingCount = 0;
+  const waitForUsers = async (source: LoginSource) => {
+    if (waitingCount >= maxWaitingLogins) throw new KafkaError('BROKER_NOT_AVAILABLE', explainMissingUsers());
+    waitingCount += 1;
+    const hasCaughtUp = catchUpGate.isOpen || (await catchUpGate.pass(source));
+    if (hasCaughtUp && explainMissingUsers() !== undefined) await initGate?.pass(source);
+    waitingCount -= 1;
+    return explainMissingUsers();
+  };
+  const awaitUsers = (source: LoginSource) => (explainMissingUsers() === undefined ? undefined : waitForUsers(source));
   // Wait for the credentials, because a broker that has not loaded the users yet must not reject valid passwords.
   const credentials = async (source: LoginSource) => {
-    if (!catchUpGate.isOpen && !(await catchUpGate.pass(source)))
-      throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not read the users from the metadata log yet');
-    const awaitsFirstUsers = () => initGate?.isOpen === false && image().scramCredentials.users().length === 0;
-    if (awaitsFirstUsers()) await initGate?.pass(source);
-    if (awaitsFirstUsers()) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this broker has not created the first users yet');
+    const reason = await awaitUsers(source);
+    if (reason !== undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
     return image().scramCredentials;
   };
   const listeners = servers.flatMap(({ listener }) => {
@@ -62,5 +80,5 @@ export function createClientLogins(
         problems.addRefusal({ host }, `failed to log in over HTTP${user === undefined ? '' : ` as ${user}`}: ${reason}`);
     },
   };
-  return new ClientLogins({ clock, audit: failures, brokers, listeners: new Map(listeners) });
+  return new ClientLogins({ clock, audit: failures, brokers, awaitUsers, listeners: new Map(listeners) });
 }

@@ -40,3 +40,24 @@ test('a client that sends a request before its login is disconnected', async () 
   expect(broker.dispatch(metadata, 12, { topics: null }, connect())).toBe('close');
   expect(broker.lines.at(-1)).toContain('Set security.protocol=SASL_PLAINTEXT in the client');
 });
+
+test('only four logins wait for a broker that has not caught up, and the others are closed at a step at which clients retry', async () => {
+  const broker = await TestBroker.start({ properties, isCaughtUp: false });
+
+  const handshakes = Array.from({ length: 6 }, () => broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect()));
+  expect(await Promise.all(handshakes.slice(4))).toEqual(['close', 'close']);
+  broker.catchUpGate.open();
+
+  expect(await Promise.all(handshakes.slice(0, 4))).not.toContain('close');
+});
+
+test('without a controller, a SCRAM login is closed at SaslHandshake, but a user from the settings can log in', async () => {
+  const broker = await TestBroker.start({ properties, isCaughtUp: false });
+  const client = connect();
+
+  const scram = broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect());
+  const plain = await broker.send(saslHandshake, 1, { mechanism: 'PLAIN' }, client);
+
+  expect([await scram, plain.errorCode]).toEqual(['close', 'NONE']);
+  expect((await broker.send(saslAuthenticate, 2, { authBytes: Buffer.from('\0alice\0secret') }, client)).errorCode).toBe('NONE');
+});

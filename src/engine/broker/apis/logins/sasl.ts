@@ -11,11 +11,17 @@ import type { LoginDependencies } from './dependencies.ts';
 export const saslHandlers = [
   handler(
     saslHandshake,
-    { versions: '0-1', access: 'anyone', beforeFormed: true },
-    ({ mechanism }, { apiVersion, caller: { connection } }, { clientLogins }: LoginDependencies) =>
-      connection === undefined
-        ? { errorCode: 'ILLEGAL_SASL_STATE' as const, mechanisms: [] }
-        : clientLogins.selectMechanism(mechanism, apiVersion, connection),
+    {
+      versions: '0-1',
+      access: 'anyone',
+      beforeFormed: true,
+      failed: (_request, { errorName }) => (errorName === 'BROKER_NOT_AVAILABLE' ? 'close' : { errorCode: errorName, mechanisms: [] }),
+    },
+    ({ mechanism }, { apiVersion, caller: { connection } }, { clientLogins }: LoginDependencies) => {
+      if (connection === undefined) return { errorCode: 'ILLEGAL_SASL_STATE' as const, mechanisms: [] };
+      const select = () => clientLogins.selectMechanism(mechanism, apiVersion, connection);
+      return clientLogins.prepareLogin(mechanism, connection)?.then(select) ?? select();
+    },
   ),
   handler(
     saslAuthenticate,
