@@ -53,6 +53,7 @@ export { containerMemoryBytes } from './node/container-memory.ts';
 export { descriptorLimits } from './node/descriptor-limits.ts';
 export { inspectDirectoryLock } from './node/directory-lock.ts';
 export { NodeDisk } from './node/disk.ts';
+export { elementsIn as derElementsIn } from './node/distinguished-name.ts';
 export { EventLoopIdleness } from './node/event-loop.ts';
 export { fetchText, type TextRequest, type TextResponse } from './node/fetch-text.ts';
 export { findPathOfOtherAccount } from './node/file-owner.ts';

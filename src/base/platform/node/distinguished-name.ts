@@ -92,8 +92,8 @@ function formatObjectId(bytes: Buffer): string {
   return [root, first - root * 40n, ...rest].join('.');
 }
 
-/** Splits a sequence of DER elements. OpenSSL has already parsed the certificate, so the lengths are valid. */
-function elementsIn(bytes: Buffer): Element[] {
+/** Splits a sequence of DER elements. An element with an invalid length is cut off, or throws a RangeError. */
+export function elementsIn(bytes: Buffer): Element[] {
   const elements: Element[] = [];
   for (let start = 0; start < bytes.length; ) {
     let length = bytes[start + 1]!;

@@ -1,7 +1,14 @@
-import { expect, test } from 'vitest';
+import { X509Certificate } from 'node:crypto';
+import { expect, test, vi } from 'vitest';
 import { certificateClock, memoryDisk } from '#platform';
 import { createProof, verifyProof } from './certificate-proof.ts';
 import { SecurityFiles } from './security-files.ts';
+
+vi.mock('node:crypto', async (importOriginal) => {
+  const original = await importOriginal<typeof import('node:crypto')>();
+  const parse = (input: string | Buffer) => new original.X509Certificate(input);
+  return { ...original, X509Certificate: vi.fn(parse) };
+});
 
 const [connection, otherConnection] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
 
@@ -30,6 +37,18 @@ test("a proof needs a certificate of a trusted CA, and that certificate's key", 
   ];
 
   expect(forged.map((each) => verifyProof(each, connection, authorities))).toEqual(Array(4).fill(undefined));
+});
+
+test('OpenSSL never parses a certificate that no trusted CA has signed, not even one that is hidden behind a signed one', async () => {
+  const [{ authorities, proof }, stranger] = await Promise.all([createBroker(), createBroker()]);
+  const hidden = `\n${new X509Certificate(Buffer.from(stranger.proof.certificate, 'base64'))}`;
+  const both = Buffer.concat([Buffer.from(proof.certificate, 'base64'), Buffer.from(hidden)]).toString('base64');
+  vi.mocked(X509Certificate).mockClear();
+
+  const results = [stranger.proof, { ...stranger.proof, certificate: both }].map((each) => verifyProof(each, connection, authorities));
+
+  expect(results).toEqual([undefined, undefined]);
+  expect(vi.mocked(X509Certificate).mock.calls).toEqual([[expect.stringContaining(proof.certificate)]]);
 });
 
 test.each([

@@ -3,7 +3,7 @@
  * every client for a certificate. OpenSSL then verifies each signature of an untrusted chain, and Node cannot stop it.
  */
 import { sign, verify, X509Certificate } from 'node:crypto';
-import { certificateClock } from '#platform';
+import { certificateClock, derElementsIn } from '#platform';
 import { parseCertificates, parseKeys } from './keys.ts';
 
 /** A certificate, and a signature of the TLS channel binding with its key. Both are in base64. */
@@ -15,6 +15,8 @@ export interface CertificateProof {
 /** Keeps the signature apart from all others with the same key, such as those of a TLS handshake. */
 const purpose = Buffer.from('KAFKA-LITE-BROKER proof\0');
 
+const noElement = { encoded: Buffer.alloc(0), content: Buffer.alloc(0) };
+
 /** @param keyStore the key and the certificate chain of this broker, as PEM */
 export function createProof(keyStore: string, channelBinding: Buffer): CertificateProof {
   const [[key], [x509]] = [parseKeys(keyStore), parseCertificates(keyStore)];
@@ -24,8 +26,7 @@ export function createProof(keyStore: string, channelBinding: Buffer): Certifica
 }
 
 /**
- * Returns the certificate and its CA, if one of the CAs has issued it, both are valid now, and its key has signed this connection. The CAs
- * come first, so a stranger's key is never used.
+ * Returns the certificate and its CA, if one of the CAs has issued it, both are valid now, and its key has signed this connection.
  */
 export function verifyProof<Authority extends { readonly x509: X509Certificate }>(
   { certificate, signature }: CertificateProof,
@@ -33,9 +34,14 @@ export function verifyProof<Authority extends { readonly x509: X509Certificate }
   authorities: readonly Authority[],
 ): { readonly x509: X509Certificate; readonly issuer: Authority } | undefined {
   try {
-    const x509 = new X509Certificate(Buffer.from(certificate, 'base64'));
-    const issuer = authorities.find((authority) => x509.verify(authority.x509.publicKey));
-    if (issuer === undefined || !isValidNow(x509) || !isValidNow(issuer.x509)) return undefined;
+    // Check the CA's signature before OpenSSL parses the certificate. Parsing a crafted key can take a second.
+    const [{ encoded, content } = noElement] = derElementsIn(Buffer.from(certificate, 'base64'));
+    const [signed = noElement, , bits = noElement] = derElementsIn(content);
+    const issuer = authorities.find(({ x509: { publicKey } }) => verify('sha256', signed.encoded, publicKey, bits.content.subarray(1)));
+    if (issuer === undefined) return undefined;
+    // Pass PEM, because Node would first search other input for a PEM block.
+    const x509 = new X509Certificate(`-----BEGIN CERTIFICATE-----\n${encoded.toString('base64')}\n-----END CERTIFICATE-----\n`);
+    if (!x509.verify(issuer.x509.publicKey) || !isValidNow(x509) || !isValidNow(issuer.x509)) return undefined;
     const isSigned = verify('sha256', Buffer.concat([purpose, channelBinding]), x509.publicKey, Buffer.from(signature, 'base64'));
     return isSigned ? { x509, issuer } : undefined;
   } catch {

@@ -123,7 +123,7 @@ function settingReader({ configs, listener }: ListenerCertificatesOptions): Sett
 /**
  * Whether a listener requires client certificates. As in Kafka, a per-listener `ssl.client.auth` applies to any listener, but the
  * broker-wide value applies only to SSL listeners. Otherwise, the listener asks for certificates only if brokers need them. A stranger
- * can send a chain that takes half a second to verify.
+ * can send a chain that blocks the event loop for seconds.
  */
 function clientAuthOf({ configs, listener, needsBrokerCertificates }: ListenerCertificatesOptions): ClientAuth {
   const own = configs.ofListener(listener.name).own('ssl.client.auth');
