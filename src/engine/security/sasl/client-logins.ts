@@ -82,6 +82,7 @@ export class ClientLogins {
   readonly #options: ClientLoginsOptions;
   readonly #logins = new WeakMap<ClientConnection, Login>();
   readonly #sessions = new WeakMap<ClientConnection, Session>();
+  readonly #prepared = new WeakSet<ClientConnection>();
   readonly #passwordSessions = new PasswordSessions();
   readonly #limiter: LoginLimiter;
   readonly #derivations: LoginSlots;
@@ -121,17 +122,17 @@ export class ClientLogins {
   }
 
   /**
-   * Delays a SaslHandshake request until this broker can check passwords. Undefined if no delay is needed. This is the last step at which
-   * all clients retry after a closed connection. Later, kafkajs would take that for a wrong password.
+   * Delays the first request of a client until this broker can check passwords. Undefined if no delay is needed. If the connection closes
+   * now, the client retries. Later in the login, kafkajs would take that for a wrong password, and librdkafka would report one.
    * @throws KafkaError BROKER_NOT_AVAILABLE
    */
-  prepareLogin(mechanism: string, connection: ClientConnection): Promise<void> | undefined {
+  prepareLogin(connection: ClientConnection): Promise<void> | undefined {
     const policy = usesSasl(connection.listener) ? this.#options.listeners.get(connection.listener.name) : undefined;
-    const usesPassword = mechanism !== 'OAUTHBEARER' && policy?.settings.mechanisms.some((name) => name === mechanism);
-    if (!usesPassword || this.#sessions.has(connection)) return undefined;
+    if (!policy?.acceptsPasswords || connection.hasLoggedIn || this.#prepared.has(connection)) return undefined;
+    this.#prepared.add(connection);
     return this.#options.awaitUsers?.(connection)?.then((reason) => {
       // Continue if the client may be a user from the settings. Such an admin can then reach a broker without a controller.
-      if (reason !== undefined && !policy!.hasStaticUsers(mechanism)) throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
+      if (reason !== undefined && !policy.hasStaticUsers) throw new KafkaError('BROKER_NOT_AVAILABLE', reason);
     });
   }
 

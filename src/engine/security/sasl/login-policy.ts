@@ -68,9 +68,9 @@ export class LoginPolicy {
     });
   }
 
-  /** Whether the settings have a user who can log in with this mechanism, without the metadata log. */
-  hasStaticUsers(mechanism: string): boolean {
-    return this.#options.brokerLogin?.sasl.mechanism === mechanism || (mechanism === 'PLAIN' && this.settings.staticUsers.size > 0);
+  /** Whether the settings have a user, who can log in without the metadata log. */
+  get hasStaticUsers(): boolean {
+    return this.#options.brokerLogin !== undefined || this.settings.staticUsers.size > 0;
   }
 
   /** Whether any enabled mechanism uses passwords. */

@@ -41,23 +41,28 @@ test('a client that sends a request before its login is disconnected', async () 
   expect(broker.lines.at(-1)).toContain('Set security.protocol=SASL_PLAINTEXT in the client');
 });
 
-test('only four logins wait for a broker that has not caught up, and the others are closed at a step at which clients retry', async () => {
+test('only four logins wait for a broker that has not caught up, others are closed at their first request, and brokers pass', async () => {
   const broker = await TestBroker.start({ properties, isCaughtUp: false });
 
-  const handshakes = Array.from({ length: 6 }, () => broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect()));
-  expect(await Promise.all(handshakes.slice(4))).toEqual(['close', 'close']);
-  broker.catchUpGate.open();
+  const greet = (includePrivateApis = false) =>
+    broker.dispatch(apiVersions, 3, { clientSoftwareName: 'a', clientSoftwareVersion: '1', includePrivateApis }, connect());
 
-  expect(await Promise.all(handshakes.slice(0, 4))).not.toContain('close');
+  const waiting = Array.from({ length: 4 }, () => greet());
+  const others = [greet(), broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect()), greet(true)];
+
+  expect(await Promise.all(others)).toEqual(['close', 'close', expect.any(Array)]);
+  broker.catchUpGate.open();
+  expect(await Promise.all(waiting)).not.toContain('close');
 });
 
-test('without a controller, a SCRAM login is closed at SaslHandshake, but a user from the settings can log in', async () => {
-  const broker = await TestBroker.start({ properties, isCaughtUp: false });
+test('without a controller, a login is closed at its first request, unless the settings have a user', async () => {
+  const [withoutUsers, withUser] = [
+    await TestBroker.start({ isCaughtUp: false }),
+    await TestBroker.start({ properties, isCaughtUp: false }),
+  ];
   const client = connect();
 
-  const scram = broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect());
-  const plain = await broker.send(saslHandshake, 1, { mechanism: 'PLAIN' }, client);
-
-  expect([await scram, plain.errorCode]).toEqual(['close', 'NONE']);
-  expect((await broker.send(saslAuthenticate, 2, { authBytes: Buffer.from('\0alice\0secret') }, client)).errorCode).toBe('NONE');
+  expect(await withoutUsers.done(withoutUsers.dispatch(saslHandshake, 1, { mechanism: 'PLAIN' }, connect()))).toBe('close');
+  await withUser.send(saslHandshake, 1, { mechanism: 'PLAIN' }, client);
+  expect((await withUser.send(saslAuthenticate, 2, { authBytes: Buffer.from('\0alice\0secret') }, client)).errorCode).toBe('NONE');
 });

@@ -1,3 +1,4 @@
+import { brokerMechanism } from '#protocol';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import { handler } from '../../requests/handler.ts';
@@ -20,7 +21,8 @@ export const saslHandlers = [
     ({ mechanism }, { apiVersion, caller: { connection } }, { clientLogins }: LoginDependencies) => {
       if (connection === undefined) return { errorCode: 'ILLEGAL_SASL_STATE' as const, mechanisms: [] };
       const select = () => clientLogins.selectMechanism(mechanism, apiVersion, connection);
-      return clientLogins.prepareLogin(mechanism, connection)?.then(select) ?? select();
+      const waiting = mechanism === brokerMechanism ? undefined : clientLogins.prepareLogin(connection);
+      return waiting?.then(select) ?? select();
     },
   ),
   handler(
