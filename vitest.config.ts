@@ -59,6 +59,7 @@ const projects: Project[] = [
       'simulator/preload-http-server.integration.test.ts',
       'src/engine/broker/apis/produce/batch-validator.integration.test.ts',
       'src/base/platform/node/optimizations/libc-fallback.integration.test.ts',
+      'src/engine/security/certificates/certificate-proof.integration.test.ts',
       'src/engine/security/sasl/password-verifier.integration.test.ts',
       'test/end-to-end/security/cves.test.ts',
     ],

@@ -158,6 +158,16 @@ test('the bytes that waiting connections send count towards their memory', async
   expect(countOpen(peers)).toBeLessThan(10);
 });
 
+test('an HTTP request for which there is no room to wait gets status 503', async () => {
+  const { network, startLogins } = await startWithLogins();
+  await startLogins(16);
+
+  const peers = Array.from({ length: 20 }, () => network.accept(from('10.0.0.9')));
+  for (const peer of peers) peer.receive(Buffer.from('POST /produce'.padEnd(60_000)));
+
+  expect([peers.at(-1)!.isEnded, String(Buffer.concat(peers.at(-1)!.writes))]).toEqual([true, expect.stringContaining('HTTP/1.1 503')]);
+});
+
 test('a closed connection keeps its place until the broker has stopped working on its login', async () => {
   const { startLogins, requests } = await startWithLogins();
   const peers = await startLogins(17);
@@ -182,10 +192,11 @@ test('all listeners of a broker share the places', async () => {
 });
 
 test('connections without a login leave file descriptors to other addresses', async () => {
-  const { network, logIn, lines } = await startWithLogins();
-  network.connectionLimit = 200;
+  const { network, logIn, lines, memory } = await startWithLogins();
+  const other = await startServer({ listener, memory });
+  network.connectionLimit = other.network.connectionLimit = 200;
 
-  const silent = Array.from({ length: 300 }, () => network.accept());
+  const silent = [network, other.network].flatMap((each) => Array.from({ length: 300 }, () => each.accept()));
 
   expect([countOpen(silent), (await logIn()).isServed]).toEqual([100, true]);
   expect(lines[0]).toContain('ulimit -n');

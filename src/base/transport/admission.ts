@@ -17,17 +17,12 @@ export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
  * Divides a capacity among client addresses. An address gets more only while it holds less than is free. So one address gets at most about
  * half, and n busy addresses leave 1/(n+1) to the others (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
  */
-export class AddressShares {
+class AddressShares {
   used = 0;
   readonly #held = new Map<string, number>();
-  readonly #capacity: () => number;
 
-  constructor(capacity: () => number) {
-    this.#capacity = capacity;
-  }
-
-  tryTake(source: string, amount: number): boolean {
-    const [held, free] = [this.#held.get(source) ?? 0, this.#capacity() - this.used];
+  tryTake(source: string, amount: number, capacity: number): boolean {
+    const [held, free] = [this.#held.get(source) ?? 0, capacity - this.used];
     if (amount > free || held >= free) return false;
     this.#held.set(source, held + amount);
     this.used += amount;
@@ -54,8 +49,12 @@ interface WaitingLogin {
 export class LoginPlaces {
   /** Memory of all places. The waiting connections may hold half as much again. */
   readonly limitBytes: number;
-  readonly places = new AddressShares(() => this.limitBytes);
-  readonly waitingRoom = new AddressShares(() => this.limitBytes / 2);
+  readonly places = new AddressShares();
+  readonly waitingRoom = new AddressShares();
+  /** The file descriptors of the connections that wait or log in. */
+  readonly descriptors = new AddressShares();
+  /** Number of all other connections. */
+  admittedCount = 0;
   /** The waiting logins by client address. The first address has the next turn. */
   readonly #queues = new Map<string, WaitingLogin[]>();
 
@@ -83,7 +82,7 @@ export class LoginPlaces {
     for (const [next, queue] of this.#queues) {
       // Start the newest login of an address. Otherwise, in a queue that is longer than the timeout of its clients, all of them would fail.
       const login = queue.at(-1)!;
-      if (!this.places.tryTake(next, login.placeBytes)) continue;
+      if (!this.places.tryTake(next, login.placeBytes, this.limitBytes)) continue;
       login.start();
       // Move the address to the end, where this loop visits it again.
       if (this.#queues.delete(next)) this.#queues.set(next, queue);
@@ -99,8 +98,8 @@ export interface ListenerAdmission {
   readonly loginTimeoutMs: number;
   /** Number of connections that count towards `max.connections`. */
   admittedCount: number;
-  /** The file descriptors of the other connections. */
-  readonly descriptors: AddressShares;
+  /** The file descriptors that the connections without a login may use, on all listeners together. */
+  freeDescriptors(): number;
   /** Describes the connection limit that this number of admitted connections exceeds. Returns undefined if it exceeds none. */
   exceededLimit(count: number): string | undefined;
   onRefused(remote: Address, reason: string): void;
@@ -149,10 +148,11 @@ export class Admission {
    */
   wait(receivedBytes = 0): boolean {
     if (this.#state === 'new') this.#enter('waiting');
-    this.#hasDescriptor ||= this.#listener.descriptors.tryTake(this.#source, 1);
+    const { logins, freeDescriptors } = this.#listener;
+    this.#hasDescriptor ||= logins.descriptors.tryTake(this.#source, 1, freeDescriptors());
     if (!this.#hasDescriptor) return this.#refuse('too many connections without a login are open (ulimit -n)');
     const moreBytes = waitingConnectionBytes + receivedBytes - this.#waitingBytes;
-    if (moreBytes > 0 && !this.#listener.logins.waitingRoom.tryTake(this.#source, moreBytes))
+    if (moreBytes > 0 && !logins.waitingRoom.tryTake(this.#source, moreBytes, logins.limitBytes / 2))
       return this.#refuse('too many connections wait for their login (memory.max.bytes)');
     this.#waitingBytes += moreBytes;
     return true;
@@ -166,7 +166,7 @@ export class Admission {
       this.#enter('logging in');
       queueMicrotask(onPlace);
     };
-    if (logins.places.tryTake(this.#source, placeBytes)) this.#enter('logging in');
+    if (logins.places.tryTake(this.#source, placeBytes, logins.limitBytes)) this.#enter('logging in');
     else logins.enqueue((this.#queued = { source: this.#source, placeBytes, start }));
   }
 
@@ -231,11 +231,11 @@ export class Admission {
     const { logins, placeBytes } = listener;
     this.#state = state;
     this.#ageMs = 0;
-    listener.admittedCount += Number(state === 'admitted') - Number(previous === 'admitted');
+    for (const counter of [listener, logins]) counter.admittedCount += Number(state === 'admitted') - Number(previous === 'admitted');
     if (this.#queued !== undefined) logins.dequeue(this.#queued);
     logins.waitingRoom.release(this.#source, this.#waitingBytes);
     [this.#queued, this.#waitingBytes] = [undefined, 0];
-    if (this.#hasDescriptor && state !== 'logging in') listener.descriptors.release(this.#source, 1);
+    if (this.#hasDescriptor && state !== 'logging in') logins.descriptors.release(this.#source, 1);
     this.#hasDescriptor &&= state === 'logging in';
     if (previous === 'logging in') logins.release(this.#source, placeBytes);
   }

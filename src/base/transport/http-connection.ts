@@ -22,6 +22,8 @@ export class HttpConnection {
   /** The login that applies to requests without a password or token. Undefined if the listener requires a password or token. */
   readonly ownLogin: LiveLogin | undefined;
   readonly explainClose: ClientConnection['explainClose'];
+  /** Number of places for logins on this listener. */
+  readonly placeCount: number;
   readonly #socket: HttpSocket;
   readonly #admission: Admission;
   /** The login of the most recent request. It can change, because a proxy sends the requests of many users on one connection. */
@@ -37,7 +39,12 @@ export class HttpConnection {
   #signal: AbortSignal | undefined;
 
   /** @param waiting the account for the requests in progress, after the login */
-  constructor(socket: HttpSocket, accepted: ClientConnection, admission: Admission, waiting: MemoryAccount) {
+  constructor(
+    socket: HttpSocket,
+    accepted: ClientConnection,
+    { admission, waiting, placeCount }: { admission: Admission; waiting: MemoryAccount; placeCount: number },
+  ) {
+    this.placeCount = placeCount;
     this.#waiting = waiting;
     this.remote = accepted.remote;
     this.listener = accepted.listener;

@@ -2,7 +2,7 @@ import { type Address, type Clock, type Connection, type Listener, type Logger, 
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
-import { AddressShares, type Admission, type ListenerAdmission } from './admission.ts';
+import type { Admission, ListenerAdmission } from './admission.ts';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
 import { HttpConnection } from './http-connection.ts';
@@ -15,7 +15,7 @@ import type { RequestHold } from './request-hold.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
 const defaultMemoryBytes = 256 * 1024 * 1024;
-/** A listener accepts this many connections without a login, even if other connections have used up the file descriptors for clients. */
+/** A broker accepts this many connections without a login, even if other connections have used up the file descriptors for clients. */
 const minLoginDescriptors = 64;
 /**
  * The APIs that a login needs. They are allowed even above the connection limit, because the login may show that the client is a broker.
@@ -113,14 +113,13 @@ export class KafkaServer {
     this.#errorLogLimiter = new LogLimiter(options.clock);
     this.#limits = { ...defaultLimits, ...options.limits };
     const memory = options.memory ?? new MemoryBudget(defaultMemoryBytes);
-    const freeDescriptors = () =>
-      (options.network.connectionLimit ?? Number.POSITIVE_INFINITY) - this.#countWithOthers(admission.admittedCount);
     const admission: ListenerAdmission = {
       logins: memory.logins,
       placeBytes: placeBytesOf({ ...this.#limits, asksForCertificates: options.tls?.server.asksForCertificates ?? false }),
       loginTimeoutMs: this.#limits.loginTimeoutMs,
       admittedCount: 0,
-      descriptors: new AddressShares(() => Math.max(minLoginDescriptors, freeDescriptors())),
+      freeDescriptors: () =>
+        Math.max(minLoginDescriptors, (options.network.connectionLimit ?? Number.POSITIVE_INFINITY) - memory.logins.admittedCount),
       exceededLimit: (count) => this.#exceededLimit(count),
       onRefused: (remote, reason) => this.#countRefusal(remote, reason),
       onLate: (remote, step, reason) => this.#logClientError(step, remote, `${reason}; closing the connection`),
@@ -247,16 +246,12 @@ export class KafkaServer {
     const { maxConnections, maxListenerConnections } = this.#limits;
     if (count > maxListenerConnections)
       return `${maxListenerConnections} connections are open, the limit of listener.name.${this.listener.name.toLowerCase()}.max.connections`;
-    const openCount = this.#countWithOthers(count);
+    const others = this.#options.otherServers?.() ?? [];
+    const openCount = others.reduce((sum, other) => sum + other.#owner.admission.admittedCount, count);
     if (openCount > maxConnections) return `${maxConnections} connections are open, the limit of max.connections`;
     if (openCount > connectionLimit)
       return `${connectionLimit} connections are open, the limit that the number of open files allows (ulimit -n)`;
     return undefined;
-  }
-
-  /** Adds the admitted connections of the listeners that share `max.connections` with this one. */
-  #countWithOthers(count: number): number {
-    return (this.#options.otherServers?.() ?? []).reduce((sum, other) => sum + other.#owner.admission.admittedCount, count);
   }
 
   #handleRequest(frame: Buffer, connection: ServerConnection, hold: RequestHold): ResponseOrPromise {
@@ -272,7 +267,9 @@ export class KafkaServer {
 
   #passToHttp(socket: HttpSocket, accepted: ServerConnection): void {
     const { admission, remote } = accepted;
-    const connection = new HttpConnection(socket, accepted, admission, this.#owner.memory.waiting);
+    const { memory } = this.#owner;
+    const placeCount = Math.floor(memory.logins.limitBytes / this.#owner.admission.placeBytes);
+    const connection = new HttpConnection(socket, accepted, { admission, waiting: memory.waiting, placeCount });
     this.#connections.delete(accepted);
     this.#httpConnections.add(connection);
     socket.once('close', () => {

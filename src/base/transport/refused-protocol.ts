@@ -23,3 +23,10 @@ const httpsText = 'This port uses TLS. Use https:// instead of http://.\n';
 export const httpsRequired = Buffer.from(
   `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${httpsText.length}\r\nConnection: close\r\n\r\n${httpsText}`,
 );
+
+const busyText = 'Too many connections wait for their login. Nothing was changed; retry later.\n';
+
+/** Response to an HTTP request without TLS that can neither log in nor wait. */
+export const tooManyLogins = Buffer.from(
+  `HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nContent-Length: ${busyText.length}\r\nRetry-After: 1\r\nConnection: close\r\n\r\n${busyText}`,
+);

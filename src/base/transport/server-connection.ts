@@ -13,7 +13,7 @@ import { certificateLogin, type LiveLogin } from './live-login.ts';
 import { pausedSocketBytes } from './login-memory.ts';
 import { type MemoryBudget, requestObjectBytes, smallRequestBytes, type UserMemory } from './memory-budget.ts';
 import { anonymous, brokerIdOf, type Principal } from './principal.ts';
-import { explainRefusedProtocol, httpsRequired, tlsRequired } from './refused-protocol.ts';
+import { explainRefusedProtocol, httpsRequired, tlsRequired, tooManyLogins } from './refused-protocol.ts';
 import type { RequestCounts } from './request-counts.ts';
 import { HeldRequest, type RequestHold } from './request-hold.ts';
 import { RequestMemory } from './request-memory.ts';
@@ -394,12 +394,19 @@ export class ServerConnection implements ClientConnection, SlowReader {
     if (!mustWait && protocol === 'tls' && !this.#waitsForTurn) this.#waitsForTurn = !this.#owner.clock.scheduler.admit(this.#continue);
     if (mustWait || this.#waitsForTurn) {
       this.#setPaused(bytes.length > maxBytesBeforePause);
-      if (admission.isWaiting && !admission.wait(this.#paused ? pausedSocketBytes : bytes.length)) this.destroy();
+      if (admission.isWaiting && !admission.wait(this.#paused ? pausedSocketBytes : bytes.length)) this.#refuseWaiting(protocol);
       return;
     }
     this.#firstBytes = undefined;
     this.#startProtocol(protocol, bytes);
     this.#receiveFrames(bytes);
+  }
+
+  /** Closes a connection for which there is no room to wait. An HTTP client gets status 503, because it would not retry after a reset. */
+  #refuseWaiting(protocol: WireProtocol): void {
+    if (protocol !== 'http') return void this.destroy();
+    this.#connection.write([tooManyLogins]);
+    this.#end();
   }
 
   #startProtocol(protocol: WireProtocol, bytes: Buffer): void {

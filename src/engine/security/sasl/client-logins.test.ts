@@ -48,6 +48,7 @@ function createLogins(changed: Partial<SaslSettings> = {}, brokers = noBrokers):
     settings: { ...settings, ...changed },
     createServer: (_mechanism: string, limits: LoginLimits) => new PlainServer({ limits, verify: verifyPassword }),
     acceptsPasswords: true,
+    hasStaticUsers: false,
     verifyPassword,
     validateToken: async () => undefined,
   };

@@ -13,7 +13,6 @@ import { originalApi } from '../route/apis.ts';
 import { notReadyError, type RouteContext, waitUntilReady } from '../route/context.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { nullable, oneOf, text } from '../route/schemas.ts';
-import { maxWaitingProbes } from './waiting-probes.ts';
 
 /**
  * How long a health probe waits for other brokers. Kubernetes times out a probe after 1 s by default. A broker that has not responded in
@@ -197,7 +196,8 @@ async function waitUntilPassed(
   // Take no place if the answer is known, so that the probes of a load balancer never depend on the others.
   if (outcome === undefined) return;
   if (outcome instanceof HttpProblem && wait === undefined) throw outcome;
-  const place = waitingProbes?.enter(connectionOf(socket)?.remote.host ?? '');
+  const connection = connectionOf(socket);
+  const place = waitingProbes?.enter(connection?.remote.host ?? '', connection?.placeCount);
   try {
     for (; ; outcome = check()) {
       // Stop waiting for the check too, because it can take seconds.
@@ -214,5 +214,5 @@ async function waitUntilPassed(
 }
 
 function tooManyProbesError(): HttpProblem {
-  return new HttpProblem(503, 'OVERLOADED', `More than ${maxWaitingProbes} probes without a login are waiting. Retry, or log in.`);
+  return new HttpProblem(503, 'OVERLOADED', 'Too many probes without a login are waiting. Retry, or log in.');
 }

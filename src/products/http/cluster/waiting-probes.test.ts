@@ -19,3 +19,11 @@ test('a probe that has left makes room for another', () => {
 
   expect(first.signal.aborted).toBe(false);
 });
+
+test('waiting probes hold at most a quarter of the places for logins', () => {
+  const probes = new WaitingProbes();
+
+  const waits = Array.from({ length: 16 }, (_, index) => probes.enter(`10.0.0.${index}`, 12));
+
+  expect(waits.filter(({ signal }) => !signal.aborted)).toHaveLength(3);
+});

@@ -18,10 +18,11 @@ export class WaitingProbes {
   /** The client address of each probe, oldest first. */
   readonly #sources = new Map<AbortController, string>();
 
-  enter(host: string): ProbeWait {
+  /** @param placeCount the places for logins. Each probe holds one for minutes, so the probes get at most a quarter of them */
+  enter(host: string, placeCount = Number.POSITIVE_INFINITY): ProbeWait {
     const own = new AbortController();
     this.#sources.set(own, networkOf(host));
-    if (this.#sources.size > maxWaitingProbes) {
+    if (this.#sources.size > Math.min(maxWaitingProbes, placeCount / 4)) {
       const groups = Map.groupBy(this.#sources.keys(), (probe) => this.#sources.get(probe));
       const [oldest] = groups.values().reduce((largest, group) => (group.length > largest.length ? group : largest));
       this.#sources.delete(oldest!);

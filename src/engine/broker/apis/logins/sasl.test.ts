@@ -50,9 +50,9 @@ test('only four logins wait for a broker that has not caught up, others are clos
   const waiting = Array.from({ length: 4 }, () => greet());
   const others = [greet(), broker.dispatch(saslHandshake, 1, { mechanism: 'SCRAM-SHA-512' }, connect()), greet(true)];
 
-  expect(await Promise.all(others)).toEqual(['close', 'close', expect.any(Array)]);
+  expect(await broker.done(Promise.all(others))).toEqual(['close', 'close', expect.any(Array)]);
   broker.catchUpGate.open();
-  expect(await Promise.all(waiting)).not.toContain('close');
+  expect(await broker.done(Promise.all(waiting))).not.toContain('close');
 });
 
 test('without a controller, a login is closed at its first request, unless the settings have a user', async () => {

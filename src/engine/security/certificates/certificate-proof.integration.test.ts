@@ -6,8 +6,7 @@ import { SecurityFiles } from './security-files.ts';
 
 vi.mock('node:crypto', async (importOriginal) => {
   const original = await importOriginal<typeof import('node:crypto')>();
-  const parse = (input: string | Buffer) => new original.X509Certificate(input);
-  return { ...original, X509Certificate: vi.fn(parse) };
+  return { ...original, X509Certificate: vi.fn(original.X509Certificate) };
 });
 
 const [connection, otherConnection] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
