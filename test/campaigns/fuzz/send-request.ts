@@ -32,6 +32,7 @@ const pieces = 200;
 const seriesLength = 300;
 const maxSeriesBytes = 10_000_000;
 const silentConnections = 250;
+const strangerAddresses = 4;
 /** A crowd has this many connections, and fewer if its request is large. Without a login it has more: only their number is limited. */
 const crowd = { unauthenticated: 400, users: 60, maxBytes: 100_000_000, bytesOfConnection: 200_000, durationMs: 2_000 };
 /** Loading the trusted certificates for each connection would take milliseconds. */
@@ -104,7 +105,7 @@ export class RequestSender {
   /** Opens many connections that send the start of a request. A large request of a user who has logged in must not wait for them. */
   async #sendSilently(request: FuzzRequest, bytes: Buffer, port: number): Promise<Outcome> {
     this.close();
-    const sockets = await Promise.all(Array.from({ length: silentConnections }, () => open(request, port)));
+    const sockets = await Promise.all(Array.from({ length: silentConnections }, (_, index) => open(request, port, index)));
     for (const socket of sockets) socket.write(bytes.subarray(0, request.number % 2 === 0 ? 1_000 : -1));
     await sleep(unreadMs);
     const describeGroups = (count: number) => {
@@ -178,7 +179,7 @@ async function sendAsCrowd(request: FuzzRequest, bytes: Buffer, port: number): P
   );
   const copies = Math.min(maxPipelinedCopies, Math.ceil(crowd.bytesOfConnection / bytes.length));
   const sendOn = async (_: unknown, index: number) => {
-    const socket = await open(request, port);
+    const socket = await open(request, port, index);
     if (request.delivery === 'stalled crowd') socket.write(bytes.subarray(0, -1));
     else socket.write(Buffer.concat(Array.from({ length: copies }, (_, copy) => numberNames(bytes, index * copies + copy))));
     return socket;
@@ -189,14 +190,20 @@ async function sendAsCrowd(request: FuzzRequest, bytes: Buffer, port: number): P
   return { name: request.delivery };
 }
 
-/** Opens a connection, with TLS unless the user is `admin`. For Kafka, also sends the first request and logs in. */
-async function open(request: FuzzRequest, port: number): Promise<Socket> {
-  const options = { port, host: '127.0.0.1', allowHalfOpen: true };
+/**
+ * Opens a connection, with TLS unless the user is `admin`. For Kafka, also sends the first request and logs in. Strangers who keep their
+ * connections open have their own addresses, because they may delay the logins from the same address. They also wait for no response.
+ */
+async function open(request: FuzzRequest, port: number, index = request.number): Promise<Socket> {
+  const holdsPlace = request.user === 'unauthenticated' && ['crowd', 'silent', 'unfinished'].includes(request.delivery);
+  const localAddress = holdsPlace ? `127.3.0.${1 + (index % strangerAddresses)}` : '127.0.0.1';
+  const options = { port, host: '127.0.0.1', localAddress, allowHalfOpen: true };
   const socket = request.user === 'admin' ? connect(options) : connectTls({ ...options, secureContext, rejectUnauthorized: false });
   socket.on('error', () => {}); // A reset connection counts as closed.
   if (!('api' in request)) return socket;
   const requests = [firstRequest, ...loginRequestsOf(request.user)];
   socket.write(Buffer.concat(requests));
+  if (holdsPlace) return socket;
   if (typeof (await readFrames(socket, requests.length, responseTimeoutMs)) === 'string') socket.destroy();
   return socket;
 }
