@@ -42,7 +42,7 @@ test('all topics, coordinators and HTTP routes are ready on every broker when st
 test('http.allowed.hosts applies to the HTTP API of an embedded cluster', async () => {
   await using cluster = await startCluster({ config: { 'http.allowed.hosts': 'tests' } });
   const statusOf = async (host: string) => {
-    const request = http.get(`${cluster.httpUrl}/healthz`, { headers: { host }, agent: false });
+    const request = http.get(`${cluster.httpUrl}/list-topics`, { headers: { host }, agent: false });
     const [response] = (await once(request, 'response')) as [http.IncomingMessage];
     response.resume();
     return response.statusCode;

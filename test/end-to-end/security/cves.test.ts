@@ -125,7 +125,7 @@ test('CVE-2022-34917: a client cannot make the broker reserve memory for a large
   connection.write([Buffer.from([0x06, 0, 0, 0]), Buffer.alloc(8)]);
   await closed;
 
-  expect(warnings.join()).toContain('100663296 bytes is more than the maximum of 524288');
+  expect(warnings.join()).toContain('100663296 bytes is more than the maximum of 8192');
   connection.destroy();
   await server.close({ graceMs: 0 });
 });

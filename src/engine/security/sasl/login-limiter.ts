@@ -103,7 +103,7 @@ export class LoginLimiter {
   }
 }
 
-/** The queue key contains only a hash of the user name, because a client may send a name of 512 KiB. */
+/** The queue key contains only a hash of the user name, because a client may send a name of 64 KiB. */
 function keyOf(user: string, source: string): string {
   return `${source} ${hash('sha256', user)}`;
 }

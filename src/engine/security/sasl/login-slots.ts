@@ -37,7 +37,7 @@ export class LoginSlots {
 
   /** Runs `work` as soon as the concurrency limit allows it. @throws TooManyLoginsError if `work` cannot start in time */
   async run<T>({ source, user: name, signal }: Pick<LoginAttempt, 'source' | 'user' | 'signal'>, work: () => Promise<T>): Promise<T> {
-    // Keep only a hash of the user name, because a client may send a name of 512 KiB.
+    // Keep only a hash of the user name, because a client may send a name of 64 KiB.
     const user = hash('sha256', name);
     if (this.#hasSlotFor(user)) this.#running.push(user);
     else await this.#wait(source, user, signal);
