@@ -29,7 +29,16 @@ async function requestOnce(to: Address, request: JoinRequest, { network, clock, 
   const chain = parseCertificates((await readServerCertificates(to, timeoutMs)).join(''));
   const ca = chain.find((certificate) => authorityIdOf(certificate) === pinned)?.toString();
   if (ca === undefined) throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'the token is invalid or belongs to another cluster');
-  const client = new BrokerClient({ network, clock, log, clientId: 'join', requestTimeoutMs: timeoutMs, tls: { ca, verifiesHost: false } });
+  // Ask for the private APIs, as brokers do. Otherwise, a broker without a controller would make this client wait for its users.
+  const client = new BrokerClient({
+    network,
+    clock,
+    log,
+    clientId: 'join',
+    usesPrivateApis: true,
+    requestTimeoutMs: timeoutMs,
+    tls: { ca, verifiesHost: false },
+  });
   try {
     const [, { errorCode, errorMessage, authBytes }] = await Promise.all([
       client.send(to, saslHandshake, { mechanism: brokerMechanism }),
