@@ -59,11 +59,6 @@ export class FrameSplitter {
     return this.#buffered + this.#filled;
   }
 
-  /** Memory for the received bytes that have not been returned in a frame. */
-  get allocatedBytes(): number {
-    return this.#buffered + this.#start + (this.#frame?.length ?? 0);
-  }
-
   /** Whether a part of the next frame has been received. */
   get hasPartialFrame(): boolean {
     return this.#buffered > 0 || this.#size >= 0;

@@ -4,7 +4,7 @@ import { smallLoginFrameBytes } from './login-memory.ts';
 export interface ServerLimits {
   /** Maximum number of requests per connection that are handled at the same time. */
   readonly maxRequestsInProgress: number;
-  /** Maximum request size while a login is pending. It adds to the memory of each place for a login. */
+  /** Maximum request size while a login is pending. A larger value leaves fewer places for logins. */
   readonly maxLoginFrameBytes: number;
   /** socket.request.max.bytes: maximum request size. */
   readonly maxFrameBytes: number;

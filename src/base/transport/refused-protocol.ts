@@ -17,16 +17,17 @@ export function explainRefusedProtocol(protocol: WireProtocol, firstByte: number
  */
 export const tlsRequired = Buffer.from([0x15, 3, 3, 0, 2, 2, 10]);
 
-const httpsText = 'This port uses TLS. Use https:// instead of http://.\n';
-
 /** Response to an HTTP request without TLS on a TLS port. */
-export const httpsRequired = Buffer.from(
-  `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${httpsText.length}\r\nConnection: close\r\n\r\n${httpsText}`,
+export const httpsRequired = buildHttpResponse('400 Bad Request', 'This port uses TLS. Use https:// instead of http://.\n');
+
+/** Response to a plaintext HTTP request that is refused because too many connections wait for their login. */
+export const tooManyLogins = buildHttpResponse(
+  '503 Service Unavailable',
+  'Too many connections wait for their login. Nothing was changed; retry later.\n',
+  'Retry-After: 1',
 );
 
-const busyText = 'Too many connections wait for their login. Nothing was changed; retry later.\n';
-
-/** Response to an HTTP request without TLS that can neither log in nor wait. */
-export const tooManyLogins = Buffer.from(
-  `HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nContent-Length: ${busyText.length}\r\nRetry-After: 1\r\nConnection: close\r\n\r\n${busyText}`,
-);
+function buildHttpResponse(status: string, text: string, ...headers: string[]): Buffer {
+  const head = [`HTTP/1.1 ${status}`, 'Content-Type: text/plain', `Content-Length: ${text.length}`, ...headers, 'Connection: close'];
+  return Buffer.from(`${head.join('\r\n')}\r\n\r\n${text}`);
+}

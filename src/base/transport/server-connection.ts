@@ -194,7 +194,7 @@ export class ServerConnection implements ClientConnection, SlowReader {
     return acceptsAnyone ? undefined : 'first byte';
   }
 
-  /** Whether the client has completed its handshake and its login, as far as the listener requires them. */
+  /** Whether the client has completed the TLS handshake and the login that its listener requires. */
   get isAuthenticated(): boolean {
     return this.#pendingSetup() === undefined;
   }

@@ -24,7 +24,7 @@ export async function recordSuperUsers({ cluster, status }: RunningBroker, prope
   }
 }
 
-/** Updates an existing record from a broker without `--secure`. A stale record would give a former admin all rights after a restore. */
+/** Updates `cluster.super.users`, if it is set, on a broker without `--secure`. A stale value would give a former admin all rights after a restore. */
 export async function updateRecordedSuperUsers(broker: RunningBroker, properties: ConfigTexts): Promise<void> {
   await broker.whenRunning();
   if (recordedSuperUsers(broker.cluster.metadata).length > 0) await recordSuperUsers(broker, properties);
