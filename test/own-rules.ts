@@ -41,6 +41,11 @@ const leaders: readonly Row[] = [
     'It keeps its clients.',
   ],
   ['A broker has no controller', 'It delivers no records of share groups.', 'It continues.'],
+  [
+    'A group coordinator is loading its log',
+    'Heartbeat and SyncGroup return COORDINATOR_NOT_AVAILABLE, and clients retry.',
+    'It accepts every heartbeat, also from a member that was removed.',
+  ],
   ['A restarted leader has an older log than a follower', 'It steps down, unless it has acknowledged a record.', 'The follower truncates.'],
   [
     'No replica is known to have all records',

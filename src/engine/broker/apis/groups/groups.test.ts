@@ -245,6 +245,23 @@ test('a broker that does not coordinate a group returns NOT_COORDINATOR, or COOR
   expect(await send()).toBe('NOT_COORDINATOR');
 });
 
+test.each([
+  { api: heartbeat, whileLoading: 'COORDINATOR_NOT_AVAILABLE' },
+  { api: syncGroup, whileLoading: 'COORDINATOR_NOT_AVAILABLE' },
+  { api: leaveGroup, whileLoading: 'COORDINATOR_LOAD_IN_PROGRESS' },
+])('$api.name returns $whileLoading while the coordinator loads, and succeeds afterwards (G8)', async ({ api, whileLoading }) => {
+  const broker = await startBroker();
+  const request = { groupId: 'readers', memberId: await joinFirstMember(broker), generationId: 1, assignments: [], members: [] };
+  const send = async () => (await broker.send(api, 2, request)).errorCode;
+
+  for (let partition = 0; partition < 4; partition++) broker.groups.runtime.resign(partition);
+  broker.restartGroupCoordinator();
+
+  expect(await send()).toBe(whileLoading);
+  await broker.pass(50);
+  expect(await send()).toBe('NONE');
+});
+
 test('committed offsets are loaded from __consumer_offsets after a restart (G3)', async () => {
   const broker = await startBroker();
   await broker.send(offsetCommit, 9, {
