@@ -55,11 +55,12 @@ export const memberPrograms: Readonly<Record<string, readonly MemberProgram[]>> 
     ...memberProgram(javaProgram('Java, consumer protocol', 'GroupMember'), 'group.protocol=consumer'),
   ],
   'librdkafka and Python': [
-    ...(thirdParty.kcat === undefined ? [] : [kcat]),
     ...memberProgram(pythonProgram('confluent-kafka, eager', 'confluent_group.py'), 'range'),
     ...memberProgram(pythonProgram('confluent-kafka, cooperative', 'confluent_group.py'), 'cooperative-sticky'),
     ...memberProgram(pythonProgram('confluent-kafka, consumer protocol', 'confluent_group.py'), 'consumer'),
     ...memberProgram(pythonProgram('aiokafka', 'aiokafka_group.py')),
+    // kcat starts last. Its events get their time when the test reads them, and the test cannot read while it starts processes.
+    ...(thirdParty.kcat === undefined ? [] : [kcat]),
   ],
   'Go and Node': [
     ...memberProgram(goProgram('franz-go', 'franz', 'group')),

@@ -21,7 +21,7 @@ const printRevokedPartitions = () => {
   printEvent('revoked', formatPartitions(own));
   own = [];
 };
-consumer.on('consumer.group_join', ({ payload }) => {
+const stopPrintingAssignments = consumer.on('consumer.group_join', ({ payload }) => {
   own = payload.memberAssignment[topic] ?? [];
   printEvent('assigned', '-', formatPartitions(own));
 });
@@ -42,5 +42,8 @@ await consumer.run({
 });
 process.stdin.resume();
 await once(process.stdin, 'end');
+// kafkajs has no event before it leaves its group. Another member may get the partitions before this process has ended.
+stopPrintingAssignments();
+printRevokedPartitions();
 await consumer.disconnect();
 process.exit(0);
