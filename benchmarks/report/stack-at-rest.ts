@@ -35,7 +35,11 @@ export async function startStackAtRest(
   await Promise.all(
     consumers.map(async ({ topic, consumer }) => {
       await consumer.subscribe({ topic, fromBeginning: true });
-      await consumer.run({ eachMessage: async () => void received++ });
+      // KafkaJS crashes and restarts if the coordinator is still loading. `run` does not wait for the restart.
+      const joined = Promise.withResolvers<unknown>();
+      consumer.on(consumer.events.GROUP_JOIN, joined.resolve);
+      consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || joined.reject(payload.error));
+      await Promise.all([consumer.run({ eachMessage: async () => void received++ }), joined.promise]);
       consumer.on(consumer.events.CRASH, ({ payload }) => (failure ??= payload.error));
     }),
   );
