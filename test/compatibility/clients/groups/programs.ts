@@ -59,7 +59,7 @@ export const memberPrograms: Readonly<Record<string, readonly MemberProgram[]>> 
     ...memberProgram(pythonProgram('confluent-kafka, cooperative', 'confluent_group.py'), 'cooperative-sticky'),
     ...memberProgram(pythonProgram('confluent-kafka, consumer protocol', 'confluent_group.py'), 'consumer'),
     ...memberProgram(pythonProgram('aiokafka', 'aiokafka_group.py')),
-    // kcat starts last. Its events get their time when the test reads them, and the test cannot read while it starts processes.
+    // Start kcat last. The test timestamps its output on arrival, and spawning the other clients would delay that.
     ...(thirdParty.kcat === undefined ? [] : [kcat]),
   ],
   'Go and Node': [
