@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
@@ -77,15 +77,12 @@ test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all errors in t
 test('a broker that is killed while it writes seed records writes the rest at its next start', { timeout: 120_000 }, async () => {
   const [port] = await freePorts(1);
   const values = Array.from({ length: 1500 }, (_, index) => `record ${index}`);
-  // Small batches keep the broker busy until it is killed.
+  // With small batches, the first half of the records is durable before the broker is killed.
   const topics = { orders: { config: { 'max.message.bytes': 120 }, records: values } };
   writeFileSync(join(cwd, 'init.json'), JSON.stringify({ topics }));
   const args = ['broker', '--id=1', `--port=${port}`, '--init=init.json'];
-  const segment = join(cwd, 'kafka-lite-data/1/orders-0/00000000000000000000.log');
-  const first = run(args);
-  while (first.process.exitCode === null && !(existsSync(segment) && statSync(segment).size > 500)) await sleep(1);
-  first.signal('SIGKILL');
-  await first.ended;
+  const first = run(args, { NODE_OPTIONS: `--import=${import.meta.resolve('./kill-before-write.ts')}`, KILL_BEFORE: 'record 750' });
+  expect(await first.ended).toBe('SIGKILL');
 
   await run(args).until('Broker 1 running', { timeoutMs });
 
