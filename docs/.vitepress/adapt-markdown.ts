@@ -49,11 +49,12 @@ export function labelCells(markdown: MarkdownRenderer): void {
   });
 }
 
-/** Lets a line break between the parts of a long name in a table, such as DescribeUserScramCredentials, so that its column can be narrow. */
+/** Lets a line break between the parts of a long name, such as DescribeUserScramCredentials, in a table or in the title of an entry. */
 export function breakNames(markdown: MarkdownRenderer): void {
-  markdown.core.ruler.push('break-names', ({ tokens }) => {
-    const cells = tokens.filter((_, index) => tokens[index - 1]?.type === 'td_open');
-    for (const token of cells.flatMap(({ children }) => children ?? []).filter(({ type }) => type === 'text')) {
+  markdown.core.ruler.push('break-names', ({ tokens, env }) => {
+    const containers = (env as MarkdownEnv).relativePath?.startsWith('reference/') ? ['td', 'h3'] : ['td'];
+    const contents = tokens.filter((_, index) => containers.includes(tokens[index - 1]?.tag ?? ''));
+    for (const token of contents.flatMap(({ children }) => children ?? []).filter(({ type }) => type === 'text')) {
       const content = markdown.utils.escapeHtml(token.content).replaceAll(/(?<=[a-z]{3})(?=[A-Z])|(?<=[_/.])(?=\w{4})/g, '<wbr>');
       Object.assign(token, { type: 'html_inline', content });
     }

@@ -89,7 +89,7 @@ describe.runIf(hasChromium)('the site', () => {
 
     await page.getByRole('button', { name: 'Search' }).click();
     await page.getByRole('searchbox').fill(words);
-    await page.getByRole('option').filter({ hasText: title }).first().click();
+    await page.locator(`a.result[aria-label^="${title}"]`).first().click();
 
     await page.getByRole('heading', { level: 1, name: title }).waitFor();
   });
@@ -120,7 +120,7 @@ describe.runIf(hasChromium)('the site', () => {
 
     await page.getByRole('button', { name: 'Search' }).click();
     await page.getByRole('searchbox').fill('num.partitions');
-    await page.locator('a[href$="#numpartitions"]').click();
+    await page.locator('a.result[href$="#numpartitions"]').click();
 
     const entry = page.locator('h3[id="numpartitions"]');
     await expect.poll(async () => (await entry.boundingBox())!.y).toBeLessThan(page.viewportSize()!.height);
@@ -141,6 +141,16 @@ describe.runIf(hasChromium)('the site', () => {
 
     expect(paths).toEqual(expect.arrayContaining(['reference/configuration.html', 'reference/library.html']));
     expect(hidden).toEqual([]);
+  });
+
+  test.each(['questions.html', 'reference/metrics.html'])('the outline of %s shows whole titles', async (path) => {
+    const page = await open(path, { viewport: { width: 1366, height: 768 } });
+    const links = page.locator('.VPDocAsideOutline .outline-link');
+    await links.first().waitFor();
+
+    const cutOff = await links.evaluateAll((all) => all.filter((link) => link.scrollWidth > link.clientWidth).map((link) => link.title));
+
+    expect(cutOff).toEqual([]);
   });
 
   test('the home page shows a command, a story and the console', async () => {
