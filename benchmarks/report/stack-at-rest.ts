@@ -35,7 +35,7 @@ export async function startStackAtRest(
   await Promise.all(
     consumers.map(async ({ topic, consumer }) => {
       await consumer.subscribe({ topic, fromBeginning: true });
-      // KafkaJS crashes and restarts if the coordinator is still loading. `run` does not wait for the restart.
+      // Wait for the join, because kafkajs restarts its consumer if the coordinator is loading, and `run` resolves before that.
       const joined = Promise.withResolvers<unknown>();
       consumer.on(consumer.events.GROUP_JOIN, joined.resolve);
       consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || joined.reject(payload.error));

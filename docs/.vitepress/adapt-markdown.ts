@@ -49,7 +49,7 @@ export function labelCells(markdown: MarkdownRenderer): void {
   });
 }
 
-/** Lets a line break between the parts of a long name, such as DescribeUserScramCredentials, in a table or in the title of an entry. */
+/** Inserts `<wbr>` into long names such as DescribeUserScramCredentials, so that they wrap in table cells and reference headings. */
 export function breakNames(markdown: MarkdownRenderer): void {
   markdown.core.ruler.push('break-names', ({ tokens, env }) => {
     const containers = (env as MarkdownEnv).relativePath?.startsWith('reference/') ? ['td', 'h3'] : ['td'];

@@ -77,7 +77,7 @@ test.each([['up'], ['broker', '--id=1', '--port=1']])('%s prints all errors in t
 test('a broker that is killed while it writes seed records writes the rest at its next start', { timeout: 120_000 }, async () => {
   const [port] = await freePorts(1);
   const values = Array.from({ length: 1500 }, (_, index) => `record ${index}`);
-  // With small batches, the first half of the records is durable before the broker is killed.
+  // Use small batches, so that the kill comes between two of them.
   const topics = { orders: { config: { 'max.message.bytes': 120 }, records: values } };
   writeFileSync(join(cwd, 'init.json'), JSON.stringify({ topics }));
   const args = ['broker', '--id=1', `--port=${port}`, '--init=init.json'];

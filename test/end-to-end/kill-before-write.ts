@@ -1,4 +1,4 @@
-/** Loaded into a broker with --import. Kills the broker before it writes the text in KILL_BEFORE to its journal. */
+/** Preload this with --import. It kills the broker just before the first journal write that contains $KILL_BEFORE. */
 import fs from 'node:fs';
 
 const { writev } = fs;

@@ -42,7 +42,7 @@ await consumer.run({
 });
 process.stdin.resume();
 await once(process.stdin, 'end');
-// kafkajs has no event before it leaves its group. Another member may get the partitions before this process has ended.
+// Report the revocation before disconnecting, because the group may reassign the partitions before this process exits.
 stopPrintingAssignments();
 printRevokedPartitions();
 await consumer.disconnect();
