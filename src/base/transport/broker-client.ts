@@ -163,6 +163,11 @@ export class BrokerClient {
       if (to === undefined || key.startsWith(`${keyOf(to)}/`)) this.#outdatedAt.set(connection, Number.NEGATIVE_INFINITY);
   }
 
+  /** Closes the connection of one channel, and rejects its requests as {@link send} describes. */
+  disconnect(to: Peer, channel: string, reason: string): void {
+    this.#connections.get(`${keyOf(to)}/${channel}`)?.close('ECONNABORTED', reason);
+  }
+
   /** Closes all connections. Pending and later requests are rejected. */
   close(): void {
     this.#isClosed = true;
@@ -231,7 +236,8 @@ export class BrokerClient {
         if (wasReady || this.#isClosed) return;
         // Switch to the next IP address of the host name only after all TLS choices have failed, or after an AddressError.
         if (error instanceof AddressError || choice === choices.length - 1) socket.lookup?.preferNextAddress();
-        this.#startBackoff(destination, error);
+        // Between brokers, a timeout needs no backoff: the attempt has waited long enough, and a broker session is short.
+        if (peer === undefined || error.code !== 'ETIMEDOUT') this.#startBackoff(destination, error);
         if (peer !== undefined) this.#peerProblems.failed(peer, error);
       },
     });

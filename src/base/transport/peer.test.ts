@@ -131,3 +131,23 @@ test('a DNS resolver that does not answer is reported as a problem, but without 
 
   expect(client.describePeerProblems()).toBe('the DNS lookup of kafka-2 failed (EAI_AGAIN)');
 });
+
+test('a connection attempt to another broker that has timed out is not followed by a backoff', async () => {
+  const { world, send } = await start(accepted);
+  world.network.isolate(address.host);
+  await expect(send(2)).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+
+  world.network.rejoin(address.host);
+
+  expect(await send(2)).toMatchObject({ errorCode: heartbeatResponse.errorCode });
+});
+
+test('disconnect rejects a request that still waits for its connection as not sent', async () => {
+  const { world, client } = await start(accepted);
+  world.network.isolate(address.host);
+  const response = client.send({ id: 2, address }, heartbeat, heartbeatRequest, { channel: 'a' });
+
+  client.disconnect({ id: 2, address }, 'a', 'replaced');
+
+  await expect(response).rejects.toMatchObject({ code: 'ECONNREFUSED', message: expect.stringContaining('not sent: replaced') });
+});

@@ -29,6 +29,8 @@ export class Follower implements RaftState {
   /** True from a failed fetch until the next successful one. */
   #isReconnecting = false;
   #fetchPending = false;
+  /** Monotonic time of the first fetch since the last successful one. */
+  #waitingSince: number | undefined;
   #nextFetchAt: number;
   #snapshot: SnapshotFetch | undefined;
   /** The high watermark in the leader's last response. This node raises its own high watermark only as far as its own log is flushed. */
@@ -48,6 +50,15 @@ export class Follower implements RaftState {
   /** Denies pre-votes while fetches from the leader succeed, so that a rejoining broker cannot disrupt the leader (KIP-996). */
   get grantsPreVote(): boolean {
     return !this.#hasFetched;
+  }
+
+  /**
+   * An observer searches as soon as a response is overdue, because a new leader announces itself only to the voters. It keeps following
+   * meanwhile, since its leader may only be slow.
+   */
+  get searchAt(): number | undefined {
+    const { canStartElection, config } = this.#context;
+    return this.#waitingSince === undefined || canStartElection ? undefined : this.#waitingSince + 2 * config.fetchMaxWaitMs;
   }
 
   start(): void {
@@ -149,6 +160,7 @@ export class Follower implements RaftState {
   #resetFetchTimeout(): void {
     this.#hasFetched = true;
     this.#isReconnecting = false;
+    this.#waitingSince = undefined;
     this.#fetchDeadline = this.#context.now + this.#context.config.fetchTimeoutMs;
   }
 
@@ -171,6 +183,7 @@ export class Follower implements RaftState {
     const context = this.#context;
     const { config, log, self } = context;
     this.#fetchPending = true;
+    this.#waitingSince ??= context.now;
     const replica = { id: self.id, directoryId: self.directoryId };
     const clusterId = context.clusterId ?? null;
     const epoch = context.election.epoch;

@@ -5,10 +5,11 @@ import { RaftContext } from './context.ts';
 import { Follower } from './follower.ts';
 import { ClusterFormation } from './formation.ts';
 import { Leader } from './leader.ts';
+import { LeaderSearch } from './leader-search.ts';
 import { Prospective } from './prospective.ts';
 import { handleRequest } from './requests.ts';
 import { Resigned } from './resigned.ts';
-import type { KnownLeader, RaftState, StateName } from './state.ts';
+import type { KnownLeader, RaftState, RequestSender, StateName } from './state.ts';
 import type {
   ElectionState,
   EpochEnd,
@@ -52,6 +53,7 @@ export interface RaftNodeOptions {
  */
 export class RaftNode {
   readonly #context: RaftContext;
+  readonly #search: LeaderSearch;
   #state: RaftState;
   #lastCandidacy: Candidate | undefined;
   #shuttingDown = false;
@@ -64,6 +66,7 @@ export class RaftNode {
     const founded = formation?.founded ?? (clusterId !== undefined && (!isEmpty || options.repairTarget !== undefined));
     const context = new RaftContext({ ...options, initialVotersCommitted: founded });
     this.#context = context;
+    this.#search = new LeaderSearch(context);
     context.now = now;
     // A broker that began to form a cluster alone must finish forming it. Such a broker is the only voter, and has no cluster id and no
     // `formation.json`. A broker with peers would have written that file before voting.
@@ -170,7 +173,12 @@ export class RaftNode {
 
   /** Monotonic time at which the next `tick` event is due. May change after each event. */
   get deadline(): number {
-    return Math.min(this.#state.deadline(), this.#context.nextRequestTimeout(), this.#context.formation.deadline());
+    return Math.min(
+      this.#state.deadline(),
+      this.#search.deadline(),
+      this.#context.nextRequestTimeout(),
+      this.#context.formation.deadline(),
+    );
   }
 
   /** See {@link RaftContext.isElectionDeferred}. */
@@ -178,7 +186,7 @@ export class RaftNode {
     return this.#context.isElectionDeferred;
   }
 
-  get formation(): Pick<ClusterFormation, 'addsLateBrokers' | 'silentAddresses'> {
+  get formation(): Pick<ClusterFormation, 'addsLateBrokers' | 'brokerCount' | 'silentAddresses'> {
     return this.#context.formation;
   }
 
@@ -229,6 +237,7 @@ export class RaftNode {
     context.expireRequests();
     context.formation.tick();
     if (context.now >= this.#state.deadline()) this.#state.tick();
+    this.#search.tick();
   }
 
   /**
@@ -251,14 +260,19 @@ export class RaftNode {
     if (outstanding === undefined) return;
     const { requester, request, to } = outstanding;
     if ('epoch' in response) this.#observeLeader(response, to);
-    if (requester === this.#state || requester === this.#context.formation) requester.handleResponse(request, response, to);
+    if (this.#isActive(requester)) requester.handleResponse(request, response, to);
   }
 
   #handleFailure(requestId: number, refused: boolean): void {
     const outstanding = this.#context.removeOutstandingRequest(requestId);
     if (outstanding === undefined) return;
     const { requester, request, to } = outstanding;
-    if (requester === this.#state || requester === this.#context.formation) requester.handleFailure(request, refused, to);
+    if (this.#isActive(requester)) requester.handleFailure(request, refused, to);
+  }
+
+  /** False for a state that this node has left. */
+  #isActive(requester: RequestSender): boolean {
+    return requester === this.#state || requester === this.#search || requester === this.#context.formation;
   }
 
   /** Enters the epoch in a response if that epoch is newer. Follows the leader in the response if this node knows no leader yet. */

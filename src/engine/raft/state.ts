@@ -19,6 +19,8 @@ export interface RaftState {
   /** Monotonic time at which `tick` must be called next. */
   deadline(): number;
   tick(): void;
+  /** Monotonic time from which this node asks other brokers for the leader; undefined if it does not. See LeaderSearch. */
+  readonly searchAt?: number | undefined;
   /** Whether a node in this state grants pre-votes to candidates with an up-to-date log. */
   readonly grantsPreVote: boolean;
   /** Handles the response to a request that this state has sent. Not called after the node has left the state. */
@@ -43,7 +45,7 @@ export interface StateTransitions {
   resigned(): void;
 }
 
-/** Sends Raft requests and handles their responses. Implemented by each RaftState and by the peer discovery. */
+/** Sends Raft requests and handles their responses. Implemented by each RaftState, the peer discovery and the leader search. */
 export interface RequestSender {
   handleResponse(request: RaftRequest, response: RaftResponse, from: Address): void;
   handleFailure(request: RaftRequest, refused: boolean, to: Address): void;

@@ -1,8 +1,6 @@
-import type { Peer } from '#transport';
 import type { RaftContext } from './context.ts';
 import type { RaftState } from './state.ts';
-import type { RaftRequest, RaftResponse, ReplicaKey } from './types.ts';
-import { isSameReplica } from './voters.ts';
+import type { ReplicaKey } from './types.ts';
 
 /** The unattached state: the leader of the epoch is unknown. The node searches for the leader, and starts an election after a timeout. */
 export class Unattached implements RaftState {
@@ -10,21 +8,15 @@ export class Unattached implements RaftState {
   readonly leader = undefined;
   readonly votedFor: ReplicaKey | undefined;
   readonly grantsPreVote = true;
+  readonly searchAt: number;
   readonly #context: RaftContext;
   readonly #electionAt: number;
-  #nextSearchAt: number;
-  #searching = false;
-  /**
-   * The leader named in the last response, if its epoch is earlier than this node's. This node may be able to follow that leader as an
-   * observer.
-   */
-  #earlierLeader: Peer | undefined;
 
   constructor(context: RaftContext, votedFor: ReplicaKey | undefined, electionAt: number) {
     this.#context = context;
     this.votedFor = votedFor;
     this.#electionAt = electionAt;
-    this.#nextSearchAt = context.now + context.random.below(Math.max(1, context.config.retryBackoffMs));
+    this.searchAt = context.now + context.random.below(Math.max(1, context.config.retryBackoffMs));
   }
 
   /**
@@ -38,67 +30,18 @@ export class Unattached implements RaftState {
   }
 
   deadline(): number {
-    const searchAt = this.#searching || this.#peersToAsk().length === 0 ? Number.POSITIVE_INFINITY : this.#nextSearchAt;
-    return Math.min(this.electionAt, searchAt);
+    return this.electionAt;
   }
 
   tick(): void {
-    const context = this.#context;
-    if (context.now >= this.electionAt) context.transitionTo.prospective();
-    else if (!this.#searching && context.now >= this.#nextSearchAt) this.#searchLeader();
+    if (this.#context.now >= this.electionAt) this.#context.transitionTo.prospective();
   }
 
-  handleResponse(_request: RaftRequest, response: RaftResponse): void {
-    // Handle only responses that name the leader of an earlier epoch. If the response names any other leader, this node has already become
-    // a follower.
-    const namesEarlierLeader = response.type === 'fetch' && response.epoch < this.#context.election.epoch;
-    this.#earlierLeader =
-      namesEarlierLeader && this.#earlierLeader === undefined && response.leaderAddress !== undefined
-        ? { id: response.leaderId, address: response.leaderAddress }
-        : undefined;
-    this.#scheduleSearch();
-  }
+  handleResponse(): void {}
 
-  handleFailure(): void {
-    this.#earlierLeader = undefined;
-    this.#scheduleSearch();
-  }
+  handleFailure(): void {}
 
   flushed(): void {}
 
   leave(): void {}
-
-  #scheduleSearch(): void {
-    this.#searching = false;
-    this.#nextSearchAt = this.#context.now + this.#context.config.retryBackoffMs;
-  }
-
-  /**
-   * Finds the leader by sending a fetch to a random voter or peer. If that broker is not the leader, it responds with the id and address of
-   * the leader.
-   */
-  #searchLeader(): void {
-    const context = this.#context;
-    const peers = this.#peersToAsk();
-    const peer = this.#earlierLeader ?? peers[context.random.below(Math.max(1, peers.length))];
-    if (peer === undefined) return;
-    this.#searching = true;
-    context.send(this, peer, {
-      type: 'fetch',
-      clusterId: context.clusterId ?? null,
-      replica: context.self,
-      epoch: context.election.epoch,
-      fetchOffset: context.log.flushedOffset,
-      lastFetchedEpoch: context.log.lastEpoch,
-      highWatermark: context.highWatermark,
-      maxWaitMs: 0,
-    });
-  }
-
-  #peersToAsk(): readonly Peer[] {
-    const context = this.#context;
-    if (context.hasNoCluster) return [];
-    const voters = context.voters.latest.filter((voter) => !isSameReplica(voter, context.self));
-    return [...voters, ...context.formation.addresses.map((address): Peer => ({ id: 'anyone', address }))];
-  }
 }

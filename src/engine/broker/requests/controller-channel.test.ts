@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NetworkError, SimulatedWorld } from '#platform';
 import { allocateProducerIds } from '#protocol/apis/allocate-producer-ids.ts';
-import type { Peer, PeerClient } from '#transport';
+import { BrokerClient, type Peer, type PeerClient } from '#transport';
 import { ControllerChannel } from './controller-channel.ts';
 
 const firstController: Peer = { id: 1, address: { host: 'first', port: 1 } };
@@ -67,6 +67,22 @@ describe('Requests to the controller', () => {
       there.channel.send(allocateProducerIds, { brokerId: 1, brokerEpoch: 1n }, { timeoutMs: 30_000, findTimeoutMs: 500 }),
     );
     expect(there.sent).toEqual([{ to: 'first', timeoutMs: 30_000, at: 0 }]);
+  });
+
+  test('a request that waits for a connection to a vanished controller goes to the next one as soon as it is known', async () => {
+    const world = new SimulatedWorld({ seed: 1 });
+    const { platform } = world.node('broker');
+    world.node('first');
+    world.network.isolate('first');
+    const dialled = Promise.withResolvers<number>();
+    await world.node('second').platform.network.listen({ hosts: ['second'], port: 2 }, () => dialled.resolve(world.nowMs));
+    const client = new BrokerClient({ ...platform, clientId: 'broker' });
+    const finder = { controller: () => (world.nowMs < 500 ? firstController : secondController) };
+    const channel = new ControllerChannel({ client, clock: platform.clock, finder });
+
+    channel.send(allocateProducerIds, { brokerId: 1, brokerEpoch: 1n }).catch(() => {});
+
+    expect(await world.finish(dialled.promise)).toBeLessThan(600);
   });
 
   test('a request to the controller is retried if the connection was refused', async () => {

@@ -2,6 +2,9 @@ import { Backoff, backoffs, type Clock, NetworkError, sleep } from '#platform';
 import { type Api, type ErrorName, KafkaError, type RequestInput, type ResponseOf } from '#protocol';
 import type { Peer, PeerClient } from '#transport';
 
+/** How often a request in flight checks whether its destination is still the controller. */
+const controllerCheckMs = 50;
+
 /** Finds the active controller. */
 export interface ControllerFinder {
   /** Undefined if the controller is unknown. */
@@ -12,7 +15,7 @@ export interface ControllerFinder {
 
 /**
  * Sends requests to the active controller. Retries until the deadline while the controller is unknown, refuses connections or returns
- * NOT_CONTROLLER.
+ * NOT_CONTROLLER. A request in flight ends when another controller becomes known, because the old one may hang.
  */
 export class ControllerChannel {
   readonly #client: PeerClient;
@@ -43,7 +46,7 @@ export class ControllerChannel {
     } = {},
   ): Promise<ResponseOf<A>> {
     const start = this.#clock.monotonic();
-    const { timeoutMs = this.#client.requestTimeoutMs } = options;
+    const { timeoutMs = this.#client.requestTimeoutMs, channel = 'controller' } = options;
     const deadline = start + timeoutMs;
     const findDeadline = Math.min(deadline, start + (options.findTimeoutMs ?? timeoutMs));
     const backoff = new Backoff(backoffs.failover);
@@ -51,17 +54,20 @@ export class ControllerChannel {
       const controller = this.#finder.controller();
       const left = deadline - this.#clock.monotonic();
       if (controller !== undefined) {
+        const check = this.#clock.every(controllerCheckMs, () => {
+          const { id } = this.#finder.controller() ?? controller;
+          if (id !== controller.id) this.#client.disconnect(controller, channel, `broker ${id} is the controller now`);
+        });
         try {
-          const response = await this.#client.send(controller, api, request, {
-            channel: options.channel ?? 'controller',
-            timeoutMs: Math.max(left, 1),
-          });
+          const response = await this.#client.send(controller, api, request, { channel, timeoutMs: Math.max(left, 1) });
           if (options.refusal?.(response) !== 'NOT_CONTROLLER') return response;
         } catch (error) {
           if (!(error instanceof NetworkError) || error.code !== 'ECONNREFUSED') {
             this.#finder.missed?.();
             throw error; // the request may have taken effect
           }
+        } finally {
+          check.cancel();
         }
       }
       this.#finder.missed?.();
