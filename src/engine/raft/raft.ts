@@ -370,6 +370,11 @@ export class Raft {
     return this.#node.formation.addsLateBrokers;
   }
 
+  /** The number of voters, including an uncommitted one. During the bootstrap, each broker in `--peers` counts. */
+  get expectedVoterCount(): number {
+    return Math.max(this.voters.length, this.isBootstrapping ? this.#node.formation.brokerCount : 0);
+  }
+
   /** Whether the voters are still the bootstrap voters. */
   get hasInitialVoters(): boolean {
     return this.#node.hasInitialVoters;

@@ -30,7 +30,7 @@ export const goalConfigs = [
     'controller.quorum.target.voters',
     'int',
     3,
-    'Number of voters that the controller keeps in the metadata quorum, if that many brokers exist. With 0, it changes voters only to retire a broker. A cluster that has five voters sets this to 5.',
+    'Number of voters that the controller keeps in the metadata quorum, if that many brokers exist. With 0, it changes voters only to retire a broker. A cluster that has five voters, or is formed with five brokers in --peers, sets this to 5.',
     { rule: { text: '0, 1, 3 or 5', accepts: (value) => [0, 1, 3, 5].includes(value as number) }, dynamic },
   ),
   defineConfig('cluster.goal.retiring.brokers', 'list', '', `The brokers that \`cluster retire\` is removing. ${writtenByController}`, {

@@ -35,6 +35,7 @@ export interface VoterKeeperOptions {
   readonly raft: Pick<
     Raft,
     | 'voters'
+    | 'expectedVoterCount'
     | 'isBootstrapping'
     | 'hasInitialVoters'
     | 'committedVoters'
@@ -172,12 +173,12 @@ export class VoterKeeper {
 
   /**
    * Sets the voter target to 5 if the cluster was formed or set up with five voters. Otherwise, the default target would remove two of
-   * them.
+   * them. Brokers that have yet to join count too, so that the result does not depend on when they start.
    */
   async #keepFiveVoters(): Promise<void> {
     const isUnset = ({ configs, image }: ControllerState) =>
       configs.startProperty(targetConfig) === undefined && !image.configs.of('broker', '').has(targetConfig);
-    if (this.#hasChangedVoters || this.#options.raft.committedVoters.length < 5 || !isUnset(this.#state)) return;
+    if (this.#hasChangedVoters || this.#options.raft.expectedVoterCount < 5 || !isUnset(this.#state)) return;
     await this.#options.controller.change((state) => ({
       records: isUnset(state) ? clusterConfigRecords(state.image, targetConfig, '5') : [],
       response: undefined,
