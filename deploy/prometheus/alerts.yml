@@ -33,7 +33,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Partitions of {{ $labels.kafka_cluster }} reject writes with acks=all
+          summary: Partitions of {{ $labels.kafka_cluster }} reject writes
           description: Their ISR is smaller than min.insync.replicas.
 
       - alert: KafkaLiteBrokerDown
@@ -50,7 +50,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} cannot write records
-          description: Its disk is full, hangs or has failed. Partitions without other replicas reject writes.
+          description: Its disk is full, hangs or has failed. Partitions without other replicas take no writes.
 
       - alert: KafkaLiteRecordsMissing
         expr: kafkalite:problem{kind="missing-records"}
@@ -273,7 +273,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: An fsync on the broker at {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p99)
-          description: Producers with acks=all wait for the fsync.
+          description: Producers wait for the fsync.
 
       - alert: KafkaLiteEventLoopLate
         expr: kafkalite_event_loop_lag_seconds{quantile="0.99"} > 0.25

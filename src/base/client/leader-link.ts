@@ -50,8 +50,6 @@ export interface LeaderLink extends LeaderTracker {
 
 /** Producer settings that apply to each Produce request. */
 export interface ProduceSettings {
-  /** Default: -1, all in-sync replicas. */
-  readonly acks?: 1 | -1;
   readonly transactionalId?: string | undefined;
   /** Name of the connection. Default: one for all Produce requests to a broker. */
   readonly channel?: string;
@@ -65,7 +63,7 @@ export function createLeaderLink(
   cluster: Cluster,
   { name, id }: Pick<KnownTopic, 'name' | 'id'>,
   partition: number,
-  { acks = -1, transactionalId, channel = produce.name }: ProduceSettings = {},
+  { transactionalId, channel = produce.name }: ProduceSettings = {},
 ): LeaderLink {
   return {
     clock: cluster.clock,
@@ -75,7 +73,7 @@ export function createLeaderLink(
     refresh: () => refreshLeaders(cluster, [name]),
     async produce(leader, records, timeoutMs) {
       const topicData = [{ name, topicId: id, partitionData: [{ index: partition, records }] }];
-      const request = { transactionalId: transactionalId ?? null, acks, timeoutMs, topicData };
+      const request = { transactionalId: transactionalId ?? null, acks: -1, timeoutMs, topicData };
       const { responses } = await cluster.send(leader, produce, request, {
         channel,
         timeoutMs: timeoutMs + additionalResponseTimeoutMs,

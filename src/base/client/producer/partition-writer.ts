@@ -219,7 +219,7 @@ export interface WriterSettings extends ProduceSettings, Pick<PartitionWriterOpt
   readonly newIdentity?: PartitionWriterOptions['newIdentity'] | 'never';
 }
 
-/** Creates the writer for a partition. By default, it is an idempotent producer with acks=all. */
+/** Creates the writer for a partition. By default, it is an idempotent producer. */
 export function createWriter(
   cluster: Cluster,
   topic: Pick<KnownTopic, 'name' | 'id'>,

@@ -13,8 +13,6 @@ const maxBufferedBytes = 32 * 1024 * 1024;
 export interface ProducerOptions {
   readonly cluster: Cluster;
   readonly topic: KnownTopic;
-  /** Acknowledgements that the producer requires (acks): 1 for the leader only, -1 for all in-sync replicas (default). */
-  readonly acks?: 1 | -1;
   readonly compression?: Codec;
   readonly batchBytes?: number;
   /**
@@ -37,11 +35,11 @@ export class Producer {
   #space: PromiseWithResolvers<void> | undefined;
 
   constructor(options: ProducerOptions) {
-    const { cluster, topic, acks = -1, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
+    const { cluster, topic, compression = 'none', batchBytes = defaultBatchBytes, identity, transactionalId } = options;
     this.topic = topic;
     const canReplaceProducerId = identity !== undefined && transactionalId === undefined;
     this.#senders = topic.partitions.map(({ partition }) => {
-      const settings = { acks, transactionalId, channel: `produce-${partition}`, compression, identity };
+      const settings = { transactionalId, channel: `produce-${partition}`, compression, identity };
       const writer = createWriter(cluster, topic, partition, canReplaceProducerId ? settings : { ...settings, newIdentity: 'never' });
       return new PartitionSender({
         clock: cluster.clock,

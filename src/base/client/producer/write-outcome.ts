@@ -3,7 +3,7 @@ import { type ProducedPartition, toKafkaError } from '../leader-link.ts';
 
 /**
  * Result of one attempt to write a batch with a Produce request.
- * - `written`: the batch is in the log and acknowledged according to `acks`.
+ * - `written`: all in-sync replicas have the batch.
  * - `not written`: the batch was not appended, and this request cannot append it later.
  * - `unknown`: the batch may be in the log, or may still be appended. Only an idempotent producer may retry it, because the leader then
  * detects duplicates.

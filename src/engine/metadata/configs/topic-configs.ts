@@ -246,7 +246,7 @@ const definitions = [
     'min.insync.replicas',
     'int',
     1,
-    'Minimum size of the ISR for writes with acks=all, and for committing records. Default: 2 for topics with three or more replicas, else 1. Must not exceed the replication factor.',
+    'Minimum size of the ISR for writes with acks=all or acks=1, and for committing records. Default: 2 for topics with three or more replicas, else 1. Must not exceed the replication factor.',
     {
       rule: atLeast(1),
       synonyms: ['min.insync.replicas'],

@@ -105,7 +105,7 @@ export function topicConfigWarnings(topic: string, configs: ReadonlyMap<string, 
   const warnings = ineffectiveConfigWarnings('topic', topic, configs);
   const minInsyncReplicas = readConfig('topic', configs, 'min.insync.replicas');
   if (minInsyncReplicas <= replicationFactor) return warnings;
-  const message = 'min.insync.replicas exceeds the replication factor; writes with acks=all need all replicas, but no more';
+  const message = 'min.insync.replicas exceeds the replication factor; writes need all replicas, but no more';
   return [...warnings, { fields: { topic, minInsyncReplicas, replicationFactor }, message }];
 }
 

@@ -74,7 +74,7 @@ export interface ClusterFacts {
 
 const withoutController =
   'Until then, no leader is elected, and topics, users and settings cannot change. ' +
-  'Partitions with an in-sync replica on a missing broker accept no writes with acks=all. The state of partitions and groups is unknown.';
+  'Partitions with an in-sync replica on a missing broker accept no writes. The state of partitions and groups is unknown.';
 
 /**
  * Finds the problems of a cluster. If there is no controller, the metadata is stale, so partitions are not judged and only missing brokers
@@ -109,7 +109,7 @@ export const adviceOnDisk = {
 
 function judgeDisk({ id, isCordoned, hasSlowDisk }: BrokerFacts): Problem[] {
   const problem = (kind: keyof typeof adviceOnDisk, text: string) => [{ kind, broker: id, text, advice: adviceOnDisk[kind] }];
-  if (isCordoned) return problem('disk-unwritable', `broker ${id} rejects new records because its disk is full or hangs`);
+  if (isCordoned) return problem('disk-unwritable', `broker ${id} cannot store new records because its disk is full or hangs`);
   return hasSlowDisk ? problem('disk-slow', `broker ${id} has a slow disk, so other brokers take over where they can`) : [];
 }
 
@@ -125,7 +125,7 @@ function judgePartitions({ withoutLeader, belowMinIsr, underReplicated }: Partit
   }
   if (belowMinIsr.count > 0) {
     const text = belowMinIsr.describe('fewer replicas in sync than min.insync.replicas');
-    problems.push({ kind: 'below-min-isr', text, advice: 'Writes with acks=all fail. Start the brokers that have the missing replicas.' });
+    problems.push({ kind: 'below-min-isr', text, advice: 'Writes fail. Start the brokers that have the missing replicas.' });
   }
   if (underReplicated.count > 0) {
     const advice = 'Fewer copies protect the records until all brokers run and have caught up.';

@@ -27,9 +27,9 @@ interface KindOfProblem {
 const kinds = {
   'no-controller': { level: 'fail', field: 'trouble', subject: 'Controller' },
   'offline-partitions': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions have no leader' },
-  'below-min-isr': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions reject writes with acks=all' },
+  'below-min-isr': { level: 'fail', field: 'trouble', subject: 'Partitions', summary: 'partitions reject writes' },
   'broker-down': { level: 'fail', field: 'trouble', subject: 'Broker' },
-  'disk-unwritable': { level: 'fail', field: 'trouble', subject: 'Disk of broker', summary: 'a disk rejects new records' },
+  'disk-unwritable': { level: 'fail', field: 'trouble', subject: 'Disk of broker', summary: 'a disk cannot store new records' },
   'missing-records': { level: 'fail', field: 'trouble', subject: 'Damage on broker', summary: 'a leader lacks committed records' },
   'damaged-records': { level: 'fail', field: 'trouble', subject: 'Damage on broker', summary: 'records are damaged' },
   'offline-replicas': { level: 'fail', field: 'trouble', subject: 'Damage on broker' },

@@ -110,7 +110,7 @@ test('doctor prints a note about an observer if the cluster has a single voter t
 test.each([
   [{}, 'ok Disk of broker 1: /data (60.0 GiB of 100 GiB free)'],
   [{ freeBytes: 3e9 }, 'warn Disk of broker 1: on broker 1, /data is almost full'],
-  [{ freeBytes: 2e6, isCordoned: true }, 'fail Disk of broker 1: broker 1 rejects new records because its disk is full or hangs'],
+  [{ freeBytes: 2e6, isCordoned: true }, 'fail Disk of broker 1: broker 1 cannot store new records because its disk is full or hangs'],
   [{ isOffline: true }, 'fail Disk of broker 1: on broker 1, /data is offline'],
   [{ freeBytes: undefined, totalBytes: undefined }, 'ok Disk of broker 1: /data'],
 ])('doctor reports the disk %j as "%s"', (state, expected) => {

@@ -101,7 +101,7 @@ function addProduceCommand(program: Command): void {
     .option('-Z, --tombstone', 'treat empty values as null')
     .option('--timestamp <time>', 'timestamp for records without one (default: now)')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', 'none')
-    .option('--acks <level>', 'all (all in-sync replicas) or 1 (only the leader)', 'all')
+    .option('--acks <level>', 'all or 1; both wait for all in-sync replicas', 'all')
     .option('--no-idempotence', 'for clusters without idempotent producers: fail instead of retrying when a write may have succeeded')
     .option('--resume <name>', 'copy the records of another topic exactly once, even across several runs; see below')
     .option('--append', 'let a new --resume append to a topic that already has records')

@@ -39,7 +39,16 @@ test.each<{ flags: ProduceFlags; error: string }>([
   { flags: { header: ['x'] }, error: '--header=x' },
   { flags: { compression: 'rar' }, error: '--compression=rar' },
   { flags: { resume: 'r' }, error: '--resume=r: needs --input=ndjson' },
-  { flags: { resume: 'r', input: 'ndjson', acks: '1' }, error: '--resume=r: needs --acks=all' },
+  { flags: { resume: 'r', input: 'ndjson', idempotence: false }, error: '--resume=r: needs idempotence' },
 ])('produce rejects the flags $flags', ({ flags, error }) => {
   expect(() => readProduceFlags(flags)).toThrow(error);
+});
+
+test.each(['1', '-1'])('produce --acks=%s means the same as --acks=all: it is idempotent, and can resume', (acks) => {
+  const flags = { resume: 'r', input: 'ndjson' };
+
+  const plan = readProduceFlags({ ...flags, acks });
+
+  expect(plan).toEqual(readProduceFlags({ ...flags, acks: 'all' }));
+  expect(plan).toMatchObject({ isIdempotent: true, resume: 'r' });
 });

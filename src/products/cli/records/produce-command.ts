@@ -142,7 +142,7 @@ function createPartitionChooser({ partition, keepPartitions, key, headers, times
 
 async function createPlainTarget(cluster: Cluster, topic: KnownTopic, plan: ProducePlan): Promise<ProduceTarget> {
   const identity = plan.isIdempotent ? await newIdentity(cluster) : undefined;
-  const producer = new Producer({ cluster, topic, acks: plan.acks, compression: plan.compression, identity });
+  const producer = new Producer({ cluster, topic, compression: plan.compression, identity });
   const chooser = createPartitionChooser(plan, topic);
   const finders = new Map<string, Promise<ReturnType<typeof createPartitionFinder> | undefined>>();
   const finderOf = (name: string) =>

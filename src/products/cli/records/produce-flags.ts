@@ -35,7 +35,6 @@ export interface ProducePlan {
   readonly headers: { readonly key: string; readonly value: Buffer }[];
   readonly timestamp: bigint | undefined;
   readonly compression: Codec;
-  readonly acks: 1 | -1;
   readonly isIdempotent: boolean;
   readonly resume: string | undefined;
   readonly mayAppend: boolean;
@@ -52,8 +51,8 @@ export function readProduceFlags(flags: ProduceFlags): ProducePlan {
     throw new UsageError('--partition', flags.partition, 'not a partition number');
   if (partition !== undefined && flags.keepPartitions)
     throw new UsageError('--partition', partition, 'cannot be combined with --keep-partitions', 'Remove one of the two');
-  const acks = parseAcks(flags.acks ?? 'all');
-  if (flags.resume !== undefined) checkResumeFlags(flags, input, acks);
+  checkAcks(flags.acks ?? 'all');
+  if (flags.resume !== undefined) checkResumeFlags(flags, input);
   if (flags.append && flags.resume === undefined) throw new UsageError('--append', 'true', 'only allowed with --resume', 'Remove it');
   return {
     input,
@@ -64,21 +63,20 @@ export function readProduceFlags(flags: ProduceFlags): ProducePlan {
     headers: (flags.header ?? []).map(parseHeader),
     timestamp: flags.timestamp === undefined ? undefined : parseTimeFlag('--timestamp', flags.timestamp),
     compression: parseCompression(flags.compression ?? 'none'),
-    acks,
-    isIdempotent: acks === -1 && flags.idempotence !== false,
+    isIdempotent: flags.idempotence !== false,
     resume: flags.resume,
     mayAppend: flags.append === true,
   };
 }
 
-function parseAcks(text: string): 1 | -1 {
-  if (text === 'all' || text === '-1') return -1;
-  if (text === '1') return 1;
+/** Accepts the values with which a broker acknowledges a record. They all mean the same, so the producer always sends acks=all. */
+function checkAcks(text: string): void {
+  if (['all', '-1', '1'].includes(text)) return;
   const problem = text === '0' ? 'not supported, because lost records would go unnoticed' : 'unknown value';
-  throw new UsageError('--acks', text, problem, 'Use all (all in-sync replicas) or 1 (the leader)');
+  throw new UsageError('--acks', text, problem, 'Use all, or remove the flag');
 }
 
-function checkResumeFlags(flags: ProduceFlags, input: InputFormat, acks: 1 | -1): void {
+function checkResumeFlags(flags: ProduceFlags, input: InputFormat): void {
   const name = flags.resume!;
   if (name === '') throw new UsageError('--resume', '', 'must be a name');
   if (input !== 'ndjson')
@@ -88,8 +86,7 @@ function checkResumeFlags(flags: ProduceFlags, input: InputFormat, acks: 1 | -1)
       'needs --input=ndjson, because other formats do not contain the source offset',
       'Use the output of consume --output=ndjson',
     );
-  if (acks !== -1 || flags.idempotence === false)
-    throw new UsageError('--resume', name, 'needs --acks=all and idempotence', 'Remove --acks and --no-idempotence');
+  if (flags.idempotence === false) throw new UsageError('--resume', name, 'needs idempotence', 'Remove --no-idempotence');
 }
 
 /** Parses a separator. \t and \n stand for tab and newline. */

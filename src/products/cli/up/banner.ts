@@ -22,7 +22,7 @@ export function readyMessage(
       : [
           `Data               ${dataDirectory}`,
           isDurable
-            ? 'Durability         records with acks=all survive a power failure (fdatasync before their acknowledgement)'
+            ? 'Durability         acknowledged records survive a power failure (fdatasync before each acknowledgement)'
             : 'Durability         log.flush.mode=os: acknowledged records survive a process crash, but not a power failure',
         ];
   const connection = clientSettings === undefined ? `-b ${addresses[0]}` : `--command-config=${quoteForShell(clientSettings)}`;

@@ -235,10 +235,9 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
     plan: restarting,
     inject: (stage, topic, number) =>
       onWrite(topic, number, (received) => {
-        const error = (received.request as ProduceRequest).acks === -1 ? 'NOT_ENOUGH_REPLICAS' : 'NOT_LEADER_OR_FOLLOWER';
         stage.story.happen(`the next write to ${topic} fails once, as when a broker restarts`);
         void stage.progress.play(() => untilRetried(stage));
-        return reject(stage, received, topic, error);
+        return reject(stage, received, topic, 'NOT_ENOUGH_REPLICAS');
       }),
     excuse: excuseDeadLetter,
     diagnosis: diagnoseWrite,
@@ -253,9 +252,9 @@ export const faults: Readonly<Record<FaultKind, FaultDefinition>> = {
         stage.story.happen(`the next write to ${topic} succeeds, but its response is lost`);
         void stage.progress.play(() => untilRetried(stage));
         await received.serve();
-        // With acks=all, return a timeout error instead of closing the connection. If the cluster has only one broker, a closed connection
-        // makes the client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
-        return (received.request as ProduceRequest).acks === -1 ? reject(stage, received, topic, 'REQUEST_TIMED_OUT') : 'close';
+        // Return a timeout error instead of closing the connection. If the cluster has only one broker, a closed connection makes the
+        // client assume that all brokers are down. A transaction can then hang (librdkafka #5511).
+        return reject(stage, received, topic, 'REQUEST_TIMED_OUT');
       }),
     diagnosis: (evidence) => diagnoseWrite({ ...evidence, lacksOutput: false }),
   },

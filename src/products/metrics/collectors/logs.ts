@@ -19,7 +19,7 @@ const directoryState = defineGauge(
   'kafkalite_log_directory_state',
   'broker',
   ['state'],
-  'Always 1. The label state is the state of the disk: ok, low (on space), slow (an fsync takes more than 1 s), full or hung (new records are rejected).',
+  'Always 1. The label state is the state of the disk: ok, low (on space), slow (an fsync takes more than 1 s), full (writes fail) or hung (writes wait).',
 );
 const fsyncDuration = defineHistogram('kafkalite_fsync_seconds', 'broker', [], 'Duration of fsyncs (fdatasync).');
 const indexMemory = defineGauge('kafkalite_log_index_memory_bytes', 'broker', [], 'Memory that the offset indexes and time indexes use.');

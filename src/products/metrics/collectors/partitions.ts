@@ -37,7 +37,7 @@ const underMinIsr = defineGauge(
   'kafka_cluster_partition_underminisr',
   'leader',
   partitionLabels,
-  '1 if the ISR is smaller than min.insync.replicas, so that writes with acks=all fail; else 0.',
+  '1 if the ISR is smaller than min.insync.replicas, so that writes fail; else 0.',
 );
 const atMinIsr = defineGauge(
   'kafka_cluster_partition_atminisr',

@@ -18,7 +18,7 @@ const underReplicatedCount = createReplicaManagerGauge(
 );
 const underMinIsrCount = createReplicaManagerGauge(
   'underminisrpartitioncount',
-  'Number of partitions led by this broker with an ISR smaller than min.insync.replicas. Writes with acks=all fail.',
+  'Number of partitions led by this broker with an ISR smaller than min.insync.replicas. Writes to them fail.',
 );
 const atMinIsrCount = createReplicaManagerGauge(
   'atminisrpartitioncount',

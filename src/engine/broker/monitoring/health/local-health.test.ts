@@ -87,7 +87,7 @@ test('a full disk is reported as a single problem, with the description from the
   const logDirectory = { quarantine: { losses: [] }, retentionClock: {}, monitor: { state: 'full', problem: 'the disk of /data is full' } };
 
   expect(createHealth(buildImage([], { full: [1, 2] }), { logDirectory }).trouble).toBe(
-    'on broker 1, the disk of /data is full; broker 2 rejects new records because its disk is full or hangs',
+    'on broker 1, the disk of /data is full; broker 2 cannot store new records because its disk is full or hangs',
   );
 });
 

@@ -41,7 +41,7 @@ const coordinatorMoved: Explanation = {
 };
 const tooFewReplicas: Explanation = {
   title: 'There are not enough in-sync replicas',
-  text: 'The producer uses acks=all, and the topic has fewer in-sync replicas than min.insync.replicas. Start the brokers that are down.',
+  text: 'The topic has fewer in-sync replicas than min.insync.replicas. Start the brokers that are down.',
 };
 const removedMember = ({ group = 'its group' }: ErrorDetails): Explanation => ({
   title: `The consumer was removed from ${group}`,

@@ -25,7 +25,7 @@ const failures = {
   },
   slow: {
     title: 'Slow down',
-    text: 'Delays everything that the broker receives, so requests take longer. With acks=all, partitions on other brokers are also slower, because they wait for its replicas.',
+    text: 'Delays everything that the broker receives, so requests take longer. Writes to partitions on other brokers are also slower, because they wait for its replicas.',
     done: 'is slowed down',
   },
 } as const;
