@@ -16,6 +16,8 @@ interface ExtentInput {
   readonly offsets: readonly number[];
   readonly endOffset?: number;
   readonly timestamps?: readonly number[];
+  /** Whether all records are in one batch. */
+  readonly isOneBatch?: boolean;
 }
 
 async function setUp(extents: readonly ExtentInput[], { valueBytes = 1, cacheBytes = 1024 * kib } = {}) {
@@ -25,13 +27,14 @@ async function setUp(extents: readonly ExtentInput[], { valueBytes = 1, cacheByt
   const bucket = new Bucket({ store }, platform);
   const entry = new EntryWriter(bucket, new Catalog(), 1, 1);
   let log = emptyLog({ id: 1, clusterId: 'c', topicId, topic: 'orders', partition: 0 }, 0n);
-  for (const { offsets, endOffset, timestamps = offsets } of extents) {
-    const batches = offsets.map((offset, index) =>
+  for (const { offsets, endOffset, timestamps = offsets, isOneBatch } of extents) {
+    const records = timestamps.map((timestamp) => ({ value: Buffer.alloc(valueBytes), timestamp }));
+    const batches = (isOneBatch ? offsets.slice(0, 1) : offsets).map((offset, index) =>
       buildRecordBatch({
         baseOffset: BigInt(offset),
         leaderEpoch: 3,
         timestamp: timestamps[index]!,
-        records: [{ value: Buffer.alloc(valueBytes) }],
+        records: isOneBatch ? records : [records[index]!],
       }),
     );
     const appended = appendBatches(log, Buffer.concat(batches), endOffset === undefined ? undefined : BigInt(endOffset));
@@ -128,6 +131,12 @@ test('tiered records are not served if the log in the bucket has diverged from t
     errorName: 'KAFKA_STORAGE_ERROR',
     message: expect.stringContaining('does not have offset 1'),
   });
+});
+
+test('the highest timestamp ignores a deleted record whose batch still has other records', async () => {
+  const { world, reader, range } = await setUp([{ offsets: [0, 1, 2], timestamps: [90, 30, 20], isOneBatch: true }]);
+
+  expect(await world.finish(reader.findMaxTimestamp({ ...range, startOffset: 1n }, 0n))).toBe(30n);
 });
 
 test('a search by timestamp ignores deleted records and records that are in the local log', async () => {

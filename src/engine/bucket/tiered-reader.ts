@@ -1,6 +1,6 @@
 import { backoffs, ignoreError, type Logger, LogLimiter } from '#platform';
 import { type AbortedTransaction, batchesIn, type DecompressionAccount, maxOffset, minOffset } from '#protocol';
-import { findTimestampInBatches, type TimestampedOffset } from '#storage';
+import { findMaxTimestampInBatches, findTimestampInBatches, type TimestampedOffset } from '#storage';
 import { BoundedMap, InFlight, SingleFlight } from '#util';
 import { type Bucket, returnDamage } from './bucket.ts';
 import { type Catalog, extentIndexOf, findHole, nextExtents, partitionKey, type StoredLog } from './catalog.ts';
@@ -108,6 +108,7 @@ export class TieredReader {
 
   /** The highest timestamp in the range; -1 if it is below `atLeast`. */
   async findMaxTimestamp(range: Range, atLeast: bigint): Promise<bigint> {
+    const { bucket, decompression } = this.#options;
     const { startOffset, endOffset } = range;
     const extents = await this.#listExtents(range);
     const isWithin = (extent: Extent) => extent.baseOffset >= startOffset && extent.endOffset <= endOffset;
@@ -115,8 +116,7 @@ export class TieredReader {
     for (const extent of extents) {
       if (extent.maxTimestamp <= max || extent.maxTimestamp < atLeast) continue;
       const chunk = await this.#load(range, maxOffset(extent.baseOffset, startOffset));
-      for (const { baseOffset, lastOffset, maxTimestamp, recordCount } of batchesIn(chunk.records))
-        if (lastOffset >= startOffset && baseOffset < endOffset && recordCount > 0) max = maxOffset(max, maxTimestamp);
+      max = await bucket.clock.scheduler.run(findMaxTimestampInBatches(chunk.records, max, { startOffset, endOffset, decompression }));
     }
     return max < atLeast ? -1n : max;
   }

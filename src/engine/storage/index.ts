@@ -33,7 +33,7 @@ export type { AppendInfo, AppendOptions, Log, ReplicaLog } from './log/log.ts';
 export { assertOffsetsInOrder } from './log/log.ts';
 export { PartitionLog } from './log/partition-log.ts';
 export type { FileBatches } from './read/file-batches.ts';
-export { findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';
+export { findMaxTimestampInBatches, findTimestampInBatches, type RecordsFor, type TimestampedOffset } from './read/log-reader.ts';
 export { checkDataFormat, checkFormatAndLock } from './recovery/check-format.ts';
 export { type Finding as RecoveryFinding, findingRows } from './recovery/findings.ts';
 export type { QuarantineItem } from './recovery/quarantine.ts';

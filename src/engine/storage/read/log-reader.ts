@@ -129,8 +129,18 @@ export class LogReader implements FileBatchesOwner {
   offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
     return this.#readWithView(undefined, async (view) => {
       this.#confirm(undefined);
-      const timestamp = view.segments.reduce((max, { maxTimestamp }) => (maxTimestamp > max ? maxTimestamp : max), -1n);
-      return timestamp < 0n ? undefined : this.#findRecord(view, timestamp);
+      const { segments, clock, decompression } = this.#options;
+      const range = { startOffset: segments.logStartOffset, endOffset: maxOffset, decompression };
+      let max = -1n;
+      for (const segment of view.segments.toSorted((a, b) => Number(b.maxTimestamp - a.maxTimestamp))) {
+        if (segment.maxTimestamp <= max) break;
+        const found = await this.#findRecord(view, segment.maxTimestamp);
+        if (found !== undefined) return found;
+        // Read the segment, because DeleteRecords has removed its newest record, and the time index does not know the next newest.
+        for await (const { bytes } of this.walk(view, segment, range.startOffset, searchBufferBytes))
+          max = await view.wait(async () => clock.scheduler.run(findMaxTimestampInBatches(bytes, max, range)));
+      }
+      return max < 0n ? undefined : this.#findRecord(view, max);
     });
   }
 
@@ -390,6 +400,25 @@ export function* findTimestampInBatches(
     if (found !== undefined) return found;
   }
   return undefined;
+}
+
+/** Returns the highest timestamp of the records in a range, or `known` if that is higher. The range must end between two batches. */
+export function* findMaxTimestampInBatches(
+  records: Buffer,
+  known: bigint,
+  { startOffset, endOffset, decompression }: { startOffset: bigint; endOffset: bigint; decompression: DecompressionAccount | undefined },
+): Task<bigint> {
+  let max = known;
+  for (const batch of batchesIn(records)) {
+    if (batch.maxTimestamp <= max || batch.recordCount === 0 || batch.lastOffset < startOffset || batch.baseOffset >= endOffset) continue;
+    if (batch.baseOffset >= startOffset) max = batch.maxTimestamp;
+    else
+      yield* withMemory(decompression, function* (memory) {
+        const record = batch.read(memory);
+        while (yield* record.next()) if (record.offset >= startOffset && record.timestamp > max) max = record.timestamp;
+      });
+  }
+  return max;
 }
 
 /** Collects the parts of one read. Each part is from one segment, or from one block of the tail cache. */
