@@ -16,5 +16,14 @@ test('a certificate that expires within 30 days is reported with its broker', ()
 
 test('valid certificates are reported with the earliest expiry', () => {
   expect(certificateFindings([{ id: 1, remainingMs: 300 * dayMs }])).toMatchObject([{ level: 'ok', seen: 'valid for at least 300 days' }]);
-  expect(certificateFindings([])).toEqual([]);
+});
+
+test('the certificates are unknown, and not valid, if one of them was not read', () => {
+  const findings = certificateFindings([
+    { id: 1, remainingMs: 300 * dayMs },
+    { id: 2, remainingMs: undefined },
+  ]);
+
+  expect(findings).toEqual([{ what: 'Certificates', level: 'note', seen: 'unknown, because the TLS handshake with broker 2 failed' }]);
+  expect(certificateFindings([])).toMatchObject([{ level: 'note', seen: 'unknown, because no broker is reachable' }]);
 });

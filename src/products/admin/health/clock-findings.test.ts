@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { minimumSkewMs } from './clock-findings.ts';
+import { clockFindings, minimumSkewMs } from './clock-findings.ts';
 
 const at = Date.parse('Thu, 26 Nov 2026 01:24:05 GMT');
 const date = 'Thu, 26 Nov 2026 01:24:05 GMT';
@@ -19,4 +19,22 @@ test.each([
 
 test('the clock skew is undefined without a valid Date header', () => {
   expect([minimumSkewMs(undefined, at, at), minimumSkewMs('yesterday', at, at)]).toEqual([undefined, undefined]);
+});
+
+test.each([
+  { skews: [0, 900], expected: ["ok Clocks: within 5 s of this machine's"] },
+  { skews: [], expected: ['note Clocks: unknown, because no broker is reachable'] },
+  { skews: [undefined, undefined], expected: ['note Clocks: unknown, because brokers 1 and 2 did not report the time over HTTP'] },
+  { skews: [0, undefined], expected: ['note Clocks: unknown, because broker 2 did not report the time over HTTP'] },
+  {
+    skews: [-9_000, undefined],
+    expected: [
+      "warn Clock of broker 1: 9 s behind this machine's",
+      'note Clocks: unknown, because broker 2 did not report the time over HTTP',
+    ],
+  },
+])('the clock skews $skews are reported as $expected', ({ skews, expected }) => {
+  const findings = clockFindings(skews.map((skewMs, index) => ({ id: index + 1, skewMs })));
+
+  expect(findings.map(({ level, what, seen }) => `${level} ${what}: ${seen}`)).toEqual(expected);
 });

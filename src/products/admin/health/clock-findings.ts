@@ -1,4 +1,5 @@
-import type { Finding } from './finding.ts';
+import { formatBrokerIds } from '#text';
+import { type Finding, unknown } from './finding.ts';
 
 /**
  * The estimated difference between a broker's clock and this machine's clock. The real difference may be larger. Positive if the broker's
@@ -6,7 +7,8 @@ import type { Finding } from './finding.ts';
  */
 export interface ClockSkew {
   readonly id: number;
-  readonly skewMs: number;
+  /** Undefined if the broker has not reported its time. */
+  readonly skewMs: number | undefined;
 }
 
 const skewThresholdMs = 5_000;
@@ -23,15 +25,16 @@ export function minimumSkewMs(date: string | undefined, sentAt: number, received
   return Math.min(0, brokerTime + 999 - sentAt);
 }
 
-/** Reports clock skew. Returns no finding if no broker reported its time. */
+/** Reports clock skew. The clocks count as right only if each of these brokers has reported its time. */
 export function clockFindings(clocks: readonly ClockSkew[]): Finding[] {
-  const skewed = clocks.filter(({ skewMs }) => Math.abs(skewMs) > skewThresholdMs);
-  if (clocks.length > 0 && skewed.length === 0)
-    return [{ what: 'Clocks', level: 'ok', seen: `within ${skewThresholdMs / 1000} s of this machine's` }];
-  return skewed.map(({ id, skewMs }) => ({
-    what: `Clock of broker ${id}`,
-    level: 'warn',
-    seen: `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} this machine's`,
-    advice: 'Synchronize both machines with NTP. Record timestamps, time-based retention and lookups by time depend on them.',
-  }));
+  const findings = clocks.flatMap(({ id, skewMs = 0 }): Finding[] => {
+    if (Math.abs(skewMs) <= skewThresholdMs) return [];
+    const seen = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'} this machine's`;
+    const advice = 'Synchronize both machines with NTP. Record timestamps, time-based retention and lookups by time depend on them.';
+    return [{ what: `Clock of broker ${id}`, level: 'warn', seen, advice }];
+  });
+  const silent = clocks.filter(({ skewMs }) => skewMs === undefined).map(({ id }) => id);
+  if (clocks.length === 0) return [unknown('Clocks', 'no broker is reachable')];
+  if (silent.length > 0) return [...findings, unknown('Clocks', `${formatBrokerIds(silent)} did not report the time over HTTP`)];
+  return findings.length > 0 ? findings : [{ what: 'Clocks', level: 'ok', seen: `within ${skewThresholdMs / 1000} s of this machine's` }];
 }

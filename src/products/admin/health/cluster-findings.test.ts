@@ -13,7 +13,8 @@ const healthyCluster: InspectedCluster = {
   controller: 1,
   voters,
   observers: [],
-  directories: [],
+  directories: [directory],
+  goals: { retiring: [], balance: false, replicationFactors: [], remainingMoves: 0, obstacles: [] },
   mayDescribe: true,
   partitions: new PartitionHealth(),
   partitionCount: 2,
@@ -44,8 +45,18 @@ test('doctor reports every check of a healthy cluster as ok', () => {
     'ok Broker 1: reachable at kafka-1:9092',
     'ok Controller: broker 1',
     'ok Quorum: 3 voters tolerate 1 failure',
+    'ok Disk of broker 1: /data (60.0 GiB of 100 GiB free)',
     'ok Partitions: 2, all with a leader and all replicas in sync',
   ]);
+});
+
+test.each([
+  [{ directories: [] }, ['note Disk of broker 1: unknown, because the broker did not describe its data directory']],
+  [{ goals: undefined }, ['note Goals and peers: unknown, because the controller did not respond']],
+  [{ goals: undefined, lacksGoals: true }, []],
+  [{ goals: undefined, directories: [], mayDescribe: false }, []],
+])('with %o, doctor reports a check without a result as unknown, unless it does not apply', (changes, expected) => {
+  expect(format(changes).filter((line) => line.includes('unknown'))).toEqual(expected);
 });
 
 test('doctor reports each problem of an unhealthy cluster once, with advice', () => {
@@ -55,7 +66,7 @@ test('doctor reports each problem of an unhealthy cluster once, with advice', ()
     replicationFactors: new Map(),
   };
 
-  expect(format(unhealthy).slice(2)).toEqual([
+  expect(format(unhealthy).slice(3)).toEqual([
     'fail Partitions: 1 partition has no leader (orders-0): "topic recover" shows the ways back',
     'fail Partitions: 1 partition has fewer replicas in sync than min.insync.replicas (orders-1)',
     'fail Broker 2: broker 2 is fenced: it has stopped, or is still starting',
@@ -70,6 +81,7 @@ test('without a controller, doctor names the brokers that do not respond, and re
 
   expect(format({ brokers, controller: -1, voters: undefined, partitions: troubledPartitions(), replicationFactors: new Map() })).toEqual([
     'ok Broker 1: reachable at kafka-1:9092',
+    'ok Disk of broker 1: /data (60.0 GiB of 100 GiB free)',
     'note Partitions: unknown without a controller',
     'fail Controller: the cluster has no controller',
     'fail Broker 2: broker 2 does not respond',

@@ -2,7 +2,7 @@ import { describeKind, type Problem } from '#metadata';
 import { formatBrokerIds, listFirst, pluralize } from '#text';
 import { commandLine } from '#util';
 import { directoryFindings } from './disk-findings.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, unknown } from './finding.ts';
 import type { BrokerReachability, InspectedCluster, OpenGoals } from './inspect-cluster.ts';
 import { quorumFindings } from './quorum-findings.ts';
 
@@ -36,6 +36,7 @@ export function clusterFindings(cluster: InspectedCluster): Finding[] {
       : permissionFinding,
     ...(voters === undefined ? [] : quorumFindings(voters.length, unexplained, hasSeparateControllers ? [] : observers, lacksGoals)),
     ...directoryFindings(directories),
+    ...unknownFindings(cluster),
     ...partitionFindings(cluster),
     ...replicationFactorFindings(cluster),
     ...(goals === undefined ? [] : goalFindings(goals)),
@@ -61,6 +62,16 @@ const permissionFinding: Finding = {
   seen: 'this user may not describe the cluster, so the quorum and the disks were not checked',
   advice: "Use another user, or allow it: kafka-lite-cluster acl add --user=NAME --allow=describe --cluster --topic='*'",
 };
+
+/** Reports the checks whose request has failed, unless another finding already explains that. */
+function unknownFindings({ brokers, controller, mayDescribe, directories, goals, lacksGoals }: InspectedCluster): Finding[] {
+  if (!mayDescribe) return [];
+  const disks = brokers
+    .filter(({ id, isFenced, reason }) => !isFenced && reason === undefined && directories.every(({ broker }) => broker !== id))
+    .map(({ id }) => unknown(`Disk of broker ${id}`, 'the broker did not describe its data directory'));
+  if (goals !== undefined || lacksGoals || controller < 0) return disks;
+  return [...disks, unknown('Goals and peers', 'the controller did not respond')];
+}
 
 function partitionFindings({ partitions, partitionCount, controller, mayDescribe }: InspectedCluster): Finding[] {
   if (mayDescribe && controller < 0) return [{ what: 'Partitions', level: 'note', seen: 'unknown without a controller' }];

@@ -14,6 +14,11 @@ export interface Finding {
   readonly advice?: string | undefined;
 }
 
+/** Reports a check that has no result, so that a missing line is never mistaken for a passed check. */
+export function unknown(what: string, because: string): Finding {
+  return { what, level: 'note', seen: `unknown, because ${because}` };
+}
+
 /** Turns a Kafka error or a network error into a "not checked" warning. Rethrows any other error. */
 export function notChecked(what: string, error: unknown): Finding[] {
   if (!(error instanceof KafkaError || error instanceof NetworkError)) throw error;

@@ -4,24 +4,24 @@ import { type Address, type ClientTls, type Clock, clientTlsOptions } from '#pla
 import type { ClientCredentials } from '#security';
 import { BrokerHttp, NoResponseError } from '../common/broker-http.ts';
 
-/** Timeout for reading a broker's clock over HTTP. It is short, because a broker that does not serve HTTP may never respond. */
-const clockTimeoutMs = 1_000;
 const certificateTimeoutMs = 3_000;
 
 /** Creates probes that read the clocks and certificates of brokers. The probes open their own connections. */
-export function openBrokerProbes(clock: Clock, credentials: ClientCredentials = {}): BrokerProbes & { close(): void } {
-  const http = new BrokerHttp({ timeoutMs: clockTimeoutMs, credentials });
+export function createBrokerProbes(clock: Clock, credentials: ClientCredentials = {}): BrokerProbes {
+  const { tls } = credentials;
   return {
-    async readDate(broker) {
+    async readDate(broker, timeoutMs) {
+      const http = new BrokerHttp({ timeoutMs, credentials });
       try {
         return (await http.get(broker, '/healthz')).date;
       } catch (error) {
         if (error instanceof NoResponseError) return undefined;
         throw error;
+      } finally {
+        http.close();
       }
     },
-    readCertificateRemainingMs: async (broker) => credentials.tls && certificateRemainingMs(broker, credentials.tls, clock),
-    close: () => http.close(),
+    readCertificateRemainingMs: tls && ((broker) => certificateRemainingMs(broker, tls, clock)),
   };
 }
 

@@ -15,7 +15,7 @@ import { nameTypedCommand } from '../own-command.ts';
 import { print, printColoured, printExplanation } from '../print.ts';
 import { abortCommandOf } from '../transaction/transactions.ts';
 import { portProblem } from '../up/free-ports.ts';
-import { openBrokerProbes } from './broker-probes.ts';
+import { createBrokerProbes } from './broker-probes.ts';
 import { diskFinding, nodeVersionFinding, portFinding } from './machine-findings.ts';
 import { optimizationsFinding } from './optimizations-finding.ts';
 
@@ -55,10 +55,8 @@ function closestExistingDirectory(disk: Disk, directory: string): string {
 async function checkCluster(flags: DoctorFlags): Promise<Finding[]> {
   try {
     const credentials = await readCredentials(flags);
-    const check = (cluster: Cluster) => {
-      const probes = openBrokerProbes(cluster.clock, credentials);
-      return checkHealth(cluster, probes, { nextStepOf, abortCommandOf }).finally(probes.close);
-    };
+    const check = (cluster: Cluster) =>
+      checkHealth(cluster, createBrokerProbes(cluster.clock, credentials), { nextStepOf, abortCommandOf });
     return await withCluster(flags, check, { usesPrivateApis: true });
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode === exitCodes.usage) throw error;
