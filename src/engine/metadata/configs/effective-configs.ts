@@ -151,6 +151,15 @@ export class EffectiveConfigs {
   }
 
   /**
+   * Whether a listener asks for client certificates (`ssl.client.auth`); undefined if no value applies to it. As in Kafka, the listener's
+   * own value applies to any listener, but the broker-wide value only to SSL listeners.
+   */
+  clientAuthOf({ name, protocol }: { readonly name: string; readonly protocol: string }): BrokerValues['ssl.client.auth'] | undefined {
+    const { get, own } = this.ofListener(name);
+    return protocol === 'SSL' ? get('ssl.client.auth') : own('ssl.client.auth');
+  }
+
+  /**
    * The value of a topic config. If the topic does not exist, returns the value that a new topic would have.
    * @param own the topic's config overrides. Pass them if a request is about to change them
    */

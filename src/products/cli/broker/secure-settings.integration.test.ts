@@ -119,6 +119,26 @@ test('a secure broker warns at each start if its own settings turn off the autho
   expect(await notesOf({ secure: true })).toEqual([]);
 });
 
+test.each(['KAFKA_LITE_ADMIN', 'KAFKA_LITE_ADMIN_FILE'])('without --secure, %s is refused or causes a warning', async (variable) => {
+  const notesOf = async (config: string[]) => {
+    const flags = { id: '1', data: '/data', logLevel: 'info', config };
+    const host = { ...isolatedHost, environment: { [variable]: 'ops:secret' } };
+    return (await loadBrokerSettings(flags, platform, emptyEnvironment, host)).settings.notes;
+  };
+  const [sasl, open] = [['listeners=SASL_SSL://localhost:9092'], ['listeners=PLAINTEXT://localhost:9092']];
+  const problem = `${variable} has no effect without --secure`;
+
+  await expect(notesOf(sasl)).rejects.toMatchObject({
+    message: expect.stringContaining(problem),
+    help: expect.stringContaining('KAFKA_CLIENT_USERS=NAME and KAFKA_CLIENT_PASSWORDS=PASSWORD'),
+  });
+  expect(await notesOf(open)).toEqual([expect.stringContaining(problem)]);
+
+  platform.disk.makeDirectory('/data');
+  await platform.disk.replace('/data/meta.properties', Buffer.from('version=1\nnode.id=1\ncluster.id=dGhlLW9yZGVycy10b3BpYw\n'));
+  expect(await notesOf(sasl)).toEqual([expect.stringContaining(problem)]);
+});
+
 test('the user in an old client.properties becomes the unconfirmed admin', async () => {
   const files = new SecurityFiles({ ...platform, dataDirectory: '/data' });
   const login = formatJaasConfig('SCRAM-SHA-512', { username: 'root', password: 'secret' });

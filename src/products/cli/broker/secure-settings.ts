@@ -21,6 +21,7 @@ import { acceptInvitation, chooseListeners, readInvitation } from './invitation.
 import { type BrokerFlags, type BrokerSettings, readBrokerFlags } from './options.ts';
 import { reachableAddresses } from './own-address.ts';
 import {
+  checkUnusedAdmin,
   hasSecureListener,
   memoryError,
   readSecurityFlags,
@@ -99,6 +100,7 @@ export async function loadBrokerSettings(
     const settings = readBrokerFlags(flags, platform.disk, environment, host);
     if (!environment.choosesOpenListeners) requireSecurityChoice(settings, choice, host.args);
     const warnings = choice.insecure ? [] : warnAboutOpenListeners(settings);
+    warnings.push(...checkUnusedAdmin(settings, host.environment, platform.disk));
     return { settings: { ...settings, notes: [...settings.notes, ...warnings] }, certificates: undefined };
   }
   const settings = read(files);

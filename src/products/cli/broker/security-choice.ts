@@ -1,4 +1,4 @@
-import { hasAuthorizer } from '#metadata';
+import { EffectiveConfigs, hasAuthorizer } from '#metadata';
 import { type Disk, isLoopback } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { hideSecret, quoteForShell } from '#util';
@@ -95,17 +95,36 @@ In a container, set ${variables.secure}=true or ${variables.insecure}=true.`;
 /** Warns about the listeners on which other machines need no login. Apache Kafka accepts them, so the broker still starts. */
 export function warnAboutOpenListeners(settings: BrokerSettings): string[] {
   const listeners = [{ name: settings.listenerName, hosts: settings.hosts }, ...settings.moreListeners];
-  const open = listeners.filter(({ name, hosts }) => !requiresLogin(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
+  const open = listeners.filter(({ name, hosts }) => acceptsAnyone(name, settings) && !hosts.every(isLoopback)).map(({ name }) => name);
   if (open.length === 0) return [];
   const rights = hasAuthorizer(settings.properties) ? 'has the rights of User:ANONYMOUS' : 'can read, write and delete all data';
   const advice = open.some((name) => isSecure(name, settings)) ? ' SSL only encrypts, unless you set ssl.client.auth=required.' : '';
   return [`no login is needed on ${open.join(', ')}. Everyone who can reach these ports ${rights}.${advice}`];
 }
 
-function requiresLogin(name: string, settings: BrokerSettings): boolean {
-  const { properties } = settings;
-  const clientAuth = properties.get(`listener.name.${name.toLowerCase()}.ssl.client.auth`) ?? properties.get('ssl.client.auth');
-  return protocolOf(name, settings) === 'SSL' ? clientAuth?.trim().toLowerCase() === 'required' : isSecure(name, settings);
+function acceptsAnyone(name: string, settings: BrokerSettings): boolean {
+  const protocol = protocolOf(name, settings);
+  if (protocol !== 'SSL') return !isSecure(name, settings);
+  return new EffectiveConfigs({ nodeId: settings.id, properties: settings.properties }).clientAuthOf({ name, protocol }) !== 'required';
+}
+
+/**
+ * Checks `KAFKA_LITE_ADMIN` for a broker without `--secure`, which creates no admin. A new broker with TLS or SASL is refused, because its
+ * operator expects that login. Any other broker only warns, so that a leftover variable does not stop a working cluster.
+ * @returns the warnings
+ * @throws CliError
+ */
+export function checkUnusedAdmin(settings: BrokerSettings, environment: HostEnvironment['environment'], disk: Disk): string[] {
+  const variable = ['KAFKA_LITE_ADMIN', 'KAFKA_LITE_ADMIN_FILE'].find((name) => environment[name]);
+  if (variable === undefined) return [];
+  const problem = `${variable} has no effect without --secure. Remove the variable`;
+  const help =
+    'To create the first user of a SASL listener, set KAFKA_CLIENT_USERS=NAME and KAFKA_CLIENT_PASSWORDS=PASSWORD. If you use ACLs, add User:NAME to super.users.';
+  const isNew = settings.directory === undefined || disk.stat(`${settings.directory}/meta.properties`) === undefined;
+  if (isNew && hasSecureListener(settings)) throw new CliError(`${problem}.`, exitCodes.usage, { help });
+  // With `up`, only one broker prints the warning, because all would print the same one.
+  if (settings.isSupervised && settings.id !== 1) return [];
+  return [hasSecureListener(settings) ? `${problem}. ${help}` : `${problem}, or add --secure to require a login.`];
 }
 
 /** Whether a listener uses TLS or SASL, according to its name or to `listener.security.protocol.map`. */

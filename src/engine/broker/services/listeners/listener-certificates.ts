@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { type EffectiveConfigs, emptyImage } from '#metadata';
-import { type ClientAuth, type Clock, type Disk, type Logger, type ServerTls, type Timer, TlsServer } from '#platform';
+import type { EffectiveConfigs } from '#metadata';
+import { type Clock, type Disk, type Logger, type ServerTls, type Timer, TlsServer } from '#platform';
 import { KafkaError } from '#protocol';
 import {
   type ClusterCertificates,
@@ -113,24 +113,13 @@ export function identifiesClients(configs: EffectiveConfigs, listenerName: strin
 }
 
 function readSettings(options: ListenerCertificatesOptions): Promise<ServerTls | undefined> {
-  return readServerTls(settingReader(options), clientAuthOf(options), options);
+  // Without a setting, ask for certificates only if brokers need them. A stranger can send a chain that blocks the event loop for seconds.
+  const clientAuth = options.configs.clientAuthOf(options.listener) ?? (options.needsBrokerCertificates ? 'optional' : 'none');
+  return readServerTls(settingReader(options), clientAuth, options);
 }
 
 function settingReader({ configs, listener }: ListenerCertificatesOptions): SettingReader {
   return configs.ofListener(listener.name).text;
-}
-
-/**
- * Whether a listener requires client certificates. As in Kafka, a per-listener `ssl.client.auth` applies to any listener, but the
- * broker-wide value applies only to SSL listeners. Otherwise, the listener asks for certificates only if brokers need them. A stranger
- * can send a chain that blocks the event loop for seconds.
- */
-function clientAuthOf({ configs, listener, needsBrokerCertificates }: ListenerCertificatesOptions): ClientAuth {
-  const own = configs.ofListener(listener.name).own('ssl.client.auth');
-  if (own !== undefined) return own;
-  const general = configs.broker(emptyImage, 'ssl.client.auth');
-  if (listener.protocol === 'SSL') return general;
-  return needsBrokerCertificates ? 'optional' : 'none';
 }
 
 /** Expiry of the first certificate, in milliseconds since 1970. */
