@@ -186,6 +186,13 @@ groups:
           summary: Group {{ or $labels.consumergroup "(one of many)" }} of {{ $labels.kafka_cluster }} is behind
           description: Run kafka-lite-cluster group describe NAME -b HOST:PORT to see why.
 
+      - alert: KafkaLiteOldClient
+        expr: kafkalite:problem{kind="old-client"}
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} of {{ $labels.kafka_cluster }} refuses a client that is too old for Kafka 4
+          description: Run kafka-lite-cluster doctor -b HOST:PORT to see which client, and how to fix it.
+
       - alert: KafkaLiteHealthUnknown
         expr: kafkalite:problem{kind="unknown"} unless on (kafka_cluster) kafkalite:problem{kind=~"no-controller|broker-down"}
         for: 30m

@@ -88,8 +88,9 @@ export interface ClientConnection {
    * Records why the caller closes this connection. The reason appears in the log and in the list of clients.
    * @param kind the kind of error. At most one line is logged per kind and client address in 10 s
    * @param reason completes the sentence "the client ...", and says how to fix the problem
+   * @param advice a fix that is too long for the list of clients, in complete sentences. It appears only in the log
    */
-  explainClose(kind: string, reason: string): void;
+  explainClose(kind: string, reason: string, advice?: string): void;
   /** Closes the connection immediately. */
   destroy(): void;
   /**

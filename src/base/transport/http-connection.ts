@@ -49,7 +49,7 @@ export class HttpConnection {
     this.remote = accepted.remote;
     this.listener = accepted.listener;
     this.ownLogin = requiresLogin(accepted.listener) ? undefined : (accepted.login ?? permanentLogin(accepted.principal));
-    this.explainClose = (kind, reason) => accepted.explainClose(kind, reason);
+    this.explainClose = (kind, reason, advice) => accepted.explainClose(kind, reason, advice);
     this.#login = this.ownLogin;
     this.#socket = socket;
     this.#admission = admission;

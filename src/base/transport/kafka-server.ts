@@ -138,7 +138,7 @@ export class KafkaServer {
       isDisposable: options.isDisposable ?? (() => false),
       passToHttp: (socket, connection) => this.#passToHttp(socket, connection),
       onCertificate: (connection) => options.onCertificate?.(connection),
-      logClientError: (kind, connection, message) => this.#logClientError(kind, connection.remote, message),
+      logClientError: (kind, connection, message, advice) => this.#logClientError(kind, connection.remote, message, advice),
       connectionClosed: (connection) => this.#connectionClosed(connection),
     };
     this.#timeoutTimer = options.clock.every(timeoutCheckIntervalMs, () => this.#checkTimeouts());
@@ -292,9 +292,10 @@ export class KafkaServer {
     else this.#perIp.set(host, hostConnections);
   }
 
-  #logClientError(kind: string, remote: Address, message: string): void {
+  #logClientError(kind: string, remote: Address, message: string, advice?: string): void {
     this.#options.onClientError?.(remote, message.replace(/[;,] closing the connection$/, ''));
-    const warn = (suffix = '') => this.#options.log.warn({ remote }, `${remote.host}:${remote.port} ${message}${suffix}`);
+    const text = advice === undefined ? message : `${message}. ${advice}`;
+    const warn = (suffix = '') => this.#options.log.warn({ remote }, `${remote.host}:${remote.port} ${text}${suffix}`);
     if (this.#errorLogLimiter.admit(`${kind} ${remote.host}`, (notice) => warn(` (${notice})`))) warn();
   }
 

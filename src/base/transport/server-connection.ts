@@ -50,7 +50,7 @@ export interface ServerConnectionOwner {
   /** Called when a client logs in with its certificate. */
   onCertificate(connection: ServerConnection): void;
   /** Logs an error that a client has caused, with a rate limit. */
-  logClientError(kind: string, connection: ServerConnection, message: string): void;
+  logClientError(kind: string, connection: ServerConnection, message: string, advice?: string): void;
   /** Called when the connection is closed. */
   connectionClosed(connection: ServerConnection): void;
 }
@@ -282,8 +282,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     return this.#userMemory?.waiting.isFull === true && !this.#isBroker;
   }
 
-  explainClose(kind: string, reason: string): void {
-    this.#owner.logClientError(kind, this, `${reason}; closing the connection`);
+  explainClose(kind: string, reason: string, advice?: string): void {
+    this.#owner.logClientError(kind, this, `${reason}; closing the connection`, advice);
   }
 
   deferRequest(): boolean {

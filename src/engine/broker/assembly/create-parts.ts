@@ -340,7 +340,8 @@ export function createMonitoring(
   const { partitions, groups, clientMetrics, fetchPositions } = features;
   const { status } = replicas.membership;
   const isController = () => controller.isActive;
-  const localHealth = new LocalHealth({ ...common, servers, raft, logDirectory, replicaManager: replicas.replicaManager, status });
+  const { replicaManager } = replicas;
+  const localHealth = new LocalHealth({ ...common, servers, raft, logDirectory, replicaManager, status, clientProblems: problems });
   const readReport = createReportReader(cluster, client, raft, { report: (name, query) => activity.report(name, query) });
   const hasGroups = () => groups.runtime.readLoadedCores((coordinator) => coordinator.snapshot()).flat().length > 0;
   const telemetry = createTelemetry({

@@ -2,7 +2,7 @@ import type { Address, Clock } from '#platform';
 import type { ClientError, ConnectedClient, Refusal } from '#protocol/extensions/broker-report.ts';
 import { withoutContent } from '#schemas/model/errors.ts';
 import { type ClientConnection, isAnonymous } from '#transport';
-import { BoundedMap, shortText } from '#util';
+import { BoundedMap, escapeControlCharacters, shortText } from '#util';
 import type { ResponseError } from './find-errors.ts';
 
 const maxClients = 200;
@@ -15,6 +15,11 @@ const maxAgeMs = 15 * 60_000;
  * not exist, the client's final DescribeGroups request fails too, and that error is reported.
  */
 const apisOfOneGroupType: ReadonlySet<string> = new Set(['ConsumerGroupDescribe', 'ShareGroupDescribe', 'StreamsGroupDescribe']);
+
+/** Starts the reason of each refusal of an API version that Kafka 4 has removed (KIP-896). */
+export const tooOld = 'is too old for Kafka 4:';
+export const oldClientAdvice =
+  'Upgrade the client, or set its Kafka version to 2.1.0 or later: Config.Version in sarama, kafka_version="3.0.0" in Telegraf, version in Filebeat, api_version in kafka-python.';
 
 /** A client connection, as `GET /v1/clients` shows it. All times are in milliseconds since 1970. */
 export interface ClientDescription extends ConnectedClient {
@@ -103,6 +108,12 @@ export class ClientProblems {
     const since = this.#clock.now() - maxAgeMs;
     return [...errors.values()].filter(({ lastAt }) => lastAt >= since).reverse();
   }
+}
+
+/** Names a client for a message. The texts are the client's own, so they are shortened, and cannot control a terminal. */
+export function nameClient(clientId: string | null, { clientSoftware }: Pick<ClientConnection, 'clientSoftware'>): string {
+  const id = clientId === null ? 'no client id' : `client id "${escapeControlCharacters(shortText(clientId))}"`;
+  return clientSoftware === undefined ? id : `${id}, ${shortText(`${clientSoftware.name} ${clientSoftware.version}`)}`;
 }
 
 /** Describes a connection that has sent a request. */

@@ -74,6 +74,28 @@ describe('Request frames', () => {
     expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
   });
 
+  test('the refusal names the client, and calls it too old for each version below the supported ones', async () => {
+    const broker = await TestBroker.start();
+    Object.assign(broker.client, { clientSoftware: { name: 'sarama', version: 'v1.45.2' } });
+    const reasonFor = (key: number, version: number) => {
+      // The header has the client id "app", and no tagged fields.
+      const frame = Buffer.concat([Buffer.alloc(8), Buffer.from('\0\x03app\0')]);
+      frame.writeInt16BE(key, 0);
+      frame.writeInt16BE(version, 2);
+      expect(broker.dispatcher.dispatch(frame, broker.client)).toBe('close');
+      return broker.client.closeReasons.at(-1);
+    };
+    const client = '(client id "app", sarama v1.45.2)';
+
+    for (const { api, versions } of broker.dispatcher.handlers)
+      for (let version = 0; version < versions.min; version++)
+        expect(reasonFor(api.key, version)).toBe(
+          `is too old for Kafka 4: it sent ${api.name} v${version}, but needs v${versions.min} or later ${client}`,
+        );
+    expect(broker.client.closeReasons.length).toBeGreaterThan(20);
+    expect(reasonFor(produce.key, 99)).toBe(`sent Produce v99, but this broker supports v3 to v13 ${client}`);
+  });
+
   test('a truncated request frame gets a response or closes the connection', async () => {
     const broker = await TestBroker.start();
     const request = { topics: [{ name: 'orders' }, { name: 'bills' }] };

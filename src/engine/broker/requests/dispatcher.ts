@@ -24,7 +24,7 @@ import { andThen } from '#util';
 import { adviseMemory } from '../config/memory-limits.ts';
 import { unsupportedApiVersions } from './api-versions.ts';
 import { Caller, hasValidLogin } from './caller.ts';
-import type { ClientProblems } from './client-problems.ts';
+import { type ClientProblems, nameClient, oldClientAdvice, tooOld } from './client-problems.ts';
 import { findErrors } from './find-errors.ts';
 import type { Context, Handler, HandlerResult } from './handler.ts';
 import { LargeResponses } from './large-responses.ts';
@@ -299,15 +299,15 @@ export class Dispatcher {
     );
   }
 
-  #rejectUnsupported({ apiKey, apiVersion, correlationId }: RequestHeader, connection: ClientConnection): RawResponse {
+  #rejectUnsupported({ apiKey, apiVersion, correlationId, clientId }: RequestHeader, connection: ClientConnection): RawResponse {
     const handler = this.#routes.get(apiKey)?.handler;
     if (apiKey === apiVersions.key) return encodeResponse(apiVersions, 0, correlationId, unsupportedApiVersions(handler!));
-    connection.explainClose(
-      'unsupported request',
-      handler === undefined
-        ? `sent the unsupported request ${apiByKey(apiKey)!.name}`
-        : `sent ${handler.api.name} in version ${apiVersion}, but this broker supports versions ${handler.versions.min} to ${handler.versions.max}`,
-    );
+    const [sent, client] = [`sent ${apiByKey(apiKey)!.name} v${apiVersion}`, `(${nameClient(clientId, connection)})`];
+    const { min = 0, max } = handler?.versions ?? {};
+    const supported = max === undefined ? 'does not support this API' : `supports v${min} to v${max}`;
+    if (apiVersion >= 0 && apiVersion < min)
+      connection.explainClose('old client', `${tooOld} it ${sent}, but needs v${min} or later ${client}`, oldClientAdvice);
+    else connection.explainClose('unsupported request', `${sent}, but this broker ${supported} ${client}`);
     return 'close';
   }
 }

@@ -47,6 +47,7 @@ const kinds = {
   'backup-damaged': { level: 'warn', field: 'warnings', subject: 'Backup' },
   'certificate-expires': { level: 'warn', field: 'warnings', subject: 'Certificate of broker' },
   'group-behind': { level: 'warn', subject: 'Group', summary: 'a group is behind' },
+  'old-client': { level: 'warn', subject: 'Client of broker', summary: 'a client is too old for Kafka 4' },
   unknown: { level: 'warn', subject: 'Not checked' },
 } as const satisfies Record<string, KindOfProblem>;
 

@@ -465,7 +465,7 @@ export type HangingTransaction = {
 
 export type HealthProblem = {
   /** `unknown` names something that could not be checked */
-  kind: 'no-controller' | 'offline-partitions' | 'below-min-isr' | 'broker-down' | 'disk-unwritable' | 'missing-records' | 'damaged-records' | 'offline-replicas' | 'backup-stale' | 'bucket-unusable' | 'under-replicated' | 'disk-slow' | 'disk-almost-full' | 'clock-jump' | 'not-voting' | 'possible-loss' | 'no-spare-voter' | 'shared-rack' | 'unbalanced' | 'backup-damaged' | 'certificate-expires' | 'group-behind' | 'unknown';
+  kind: 'no-controller' | 'offline-partitions' | 'below-min-isr' | 'broker-down' | 'disk-unwritable' | 'missing-records' | 'damaged-records' | 'offline-replicas' | 'backup-stale' | 'bucket-unusable' | 'under-replicated' | 'disk-slow' | 'disk-almost-full' | 'clock-jump' | 'not-voting' | 'possible-loss' | 'no-spare-voter' | 'shared-rack' | 'unbalanced' | 'backup-damaged' | 'certificate-expires' | 'group-behind' | 'old-client' | 'unknown';
   level: 'ok' | 'warn' | 'fail';
   text: string;
   /** The consequences and the fix */

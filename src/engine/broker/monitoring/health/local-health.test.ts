@@ -39,6 +39,7 @@ function createHealth(image: MetadataImage, more: object = {}): LocalHealth {
     logDirectory: { quarantine: { losses: [] }, retentionClock: {}, monitor: { state: 'ok' } },
     replicaManager: { partitions: { offline: new Map() }, repairs: { describe() {} }, describeRecordsMissingOnLeaders() {} },
     status: { findController: () => ({ state: 'found', id: 1 }) },
+    clientProblems: { refusals: () => [] },
     ...more,
   } as unknown as LocalHealthOptions);
 }

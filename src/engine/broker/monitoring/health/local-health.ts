@@ -20,6 +20,7 @@ import { certificateAdvice, describeExpiry } from '#security';
 import type { LogDirectory } from '#storage';
 import { listFirst, pluralize } from '#text';
 import type { KafkaServer } from '#transport';
+import { type ClientProblems, oldClientAdvice, tooOld } from '../../requests/client-problems.ts';
 import type { BrokerStatus } from '../../services/membership/broker-status.ts';
 import { oncePerImage } from '../../services/membership/once-per-image.ts';
 import { countPartitionsNotInSync, findAwaitedVoters, findDownVoters } from '../../services/membership/quorum-status.ts';
@@ -33,9 +34,11 @@ export interface LocalHealthOptions {
   readonly logDirectory: LogDirectory;
   readonly replicaManager: Pick<ReplicaManager, 'repairs' | 'partitions' | 'describeRecordsMissingOnLeaders'>;
   readonly status: Pick<BrokerStatus, 'findController' | 'backup'>;
+  readonly clientProblems: Pick<ClientProblems, 'refusals'>;
   image(): MetadataImage;
 }
 
+const maxListedOldClients = 10;
 const kindOfDiskState = { low: 'disk-almost-full', slow: 'disk-slow', full: 'disk-unwritable', hung: 'disk-unwritable' } as const;
 
 /**
@@ -96,7 +99,7 @@ export class LocalHealth {
 
   /** The problems that only this broker can know. Other brokers ask for them. */
   ofBroker(): Problem[] {
-    const { nodeId, clock, servers, logDirectory, replicaManager, status, image } = this.#options;
+    const { nodeId, clock, servers, logDirectory, replicaManager, status, clientProblems, image } = this.#options;
     const problems: Problem[] = [];
     const add = (kind: Problem['kind'], text: string | undefined | false, advice?: string) => {
       if (text) problems.push({ kind, broker: nodeId, text: `on broker ${nodeId}, ${text}`, advice });
@@ -125,6 +128,10 @@ export class LocalHealth {
       const expiry = describeExpiry(certificateExpiresAt - clock.now());
       add('certificate-expires', expiry && `the certificate of listener ${listener.name} ${expiry}`, certificateAdvice);
     }
+    const oldClients = clientProblems.refusals().filter(({ reason }) => reason.startsWith(tooOld));
+    const listed = oldClients.slice(0, maxListedOldClients).map(({ address, reason }) => `a client at ${address} ${reason}`);
+    if (oldClients.length > listed.length) listed.push('more clients are too old for Kafka 4. GET /v1/clients lists them');
+    for (const [index, text] of listed.entries()) add('old-client', text, index === listed.length - 1 ? oldClientAdvice : undefined);
     return [...problems, ...(status.backup?.monitor.findProblems() ?? [])];
   }
 
