@@ -173,6 +173,30 @@ test.each([
   expect(await cluster.explore(placing)).toMatchObject({ survived });
 });
 
+test.each([
+  { fault: 'retriable-error:orders#1', error: 'NOT_ENOUGH_REPLICAS' },
+  { fault: 'lost-response:orders#1', error: 'REQUEST_TIMED_OUT' },
+])('with $fault, a producer with acks=1 gets $error, as one with acks=all does', async ({ fault, error }) => {
+  await using cluster = await startCluster({ topics });
+  const errors: unknown[] = [];
+  const placing = async (run: ExploreRun) => {
+    const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, retry: { retries: 0 } });
+    await run.start(() => producer.connect().then(() => () => producer.disconnect()));
+    const place = () => producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'tea' }] });
+    await place().catch((failure: { cause?: { type?: string } }) => {
+      errors.push(failure.cause?.type);
+      // Retry only a write that has certainly failed, to avoid a duplicate.
+      return failure.cause?.type === 'NOT_ENOUGH_REPLICAS' ? place() : undefined;
+    });
+    expect(await cluster.records('orders', { n: 1 })).toHaveLength(1);
+  };
+
+  await cluster.explore(placing, { fault, guarantee: 'exactly-once' });
+
+  expect(errors).toEqual([error]);
+});
+
 test('a report shows what the service has printed about the fault, but not its usual errors', async () => {
   await using cluster = await startCluster({ topics });
   const printing = vi.spyOn(console, 'error').mockImplementation(() => {});
