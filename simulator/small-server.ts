@@ -4,11 +4,6 @@ import type { ClusterObserver, SimulatedCluster } from './simulated-cluster.ts';
 
 /** The longest time for which a process runs between two pauses. */
 const maxRunMs = 100;
-/**
- * A stopping leader waits only 5 s for its followers, and then gives up its records with acks=1 (P17). So their disks work during this part
- * of a stop. `scenarios/handovers.test.ts` has the stop that gives up.
- */
-const breakDuringStop = { fromMs: 2000, toMs: 6000 };
 
 /**
  * Gives every host a slow disk and little CPU. Code takes no simulated time, so short pauses stand for the lack of CPU. A container that
@@ -18,7 +13,6 @@ export class SmallServers implements ClusterObserver {
   readonly #cluster: SimulatedCluster;
   readonly #limits: SmallServer;
   readonly #pauses: { readonly names: readonly string[]; readonly endsAtMs: number }[] = [];
-  #lastStop: { readonly name: string; readonly atMs: number } | undefined;
   #areLimitsOver = false;
 
   constructor(cluster: SimulatedCluster, limits: SmallServer) {
@@ -45,11 +39,6 @@ export class SmallServers implements ClusterObserver {
     return names;
   }
 
-  /** Call this before a clean stop. */
-  expectStop(name: string): void {
-    this.#lastStop = { name, atMs: this.#cluster.world.nowMs };
-  }
-
   /** Makes the hosts fast, so that the final checks take little simulated time. */
   endLimits(): void {
     this.#areLimitsOver = true;
@@ -57,8 +46,6 @@ export class SmallServers implements ClusterObserver {
 
   #isPaused(name: string): boolean {
     const { nowMs } = this.#cluster.world;
-    const stopMs = this.#lastStop === undefined || this.#lastStop.name === name ? -1 : nowMs - this.#lastStop.atMs;
-    if (stopMs >= breakDuringStop.fromMs && stopMs < breakDuringStop.toMs) return false;
     return this.#pauses.some(({ names, endsAtMs }) => nowMs < endsAtMs && names.includes(name));
   }
 

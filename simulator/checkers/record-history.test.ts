@@ -93,17 +93,6 @@ test('it is a violation if a consumer reads a record above the high watermark (P
   expect(() => history.recordRead(topic, 0, 1n, 'a:1:')).toThrow(expect.objectContaining({ invariant: 'P10' }));
 });
 
-test('records acknowledged with acks=1 may be lost, but must not be reordered (P15)', () => {
-  const history = new RecordHistory();
-  for (let i = 0; i < 3; i++) {
-    history.recordSend(topic, 0, `acks-1-1:${i}:`);
-    history.recordLeaderAcknowledgement(topic, 0, BigInt(i), `acks-1-1:${i}:`);
-  }
-
-  expect(() => history.checkFinal(topic, 0, 0n, recordsFromOffset0('acks-1-1:0:', 'acks-1-1:2:'))).not.toThrow();
-  expect(() => history.checkFinal(topic, 0, 0n, recordsFromOffset0('acks-1-1:2:', 'acks-1-1:0:'))).toThrow();
-});
-
 test('duplicate records are a violation, even in runs in which power failures may lose records', () => {
   const history = new RecordHistory({ mayLose: true });
   for (let i = 0; i < 2; i++) writeRecord(history, BigInt(i), `idempotent-1:${i}:`);

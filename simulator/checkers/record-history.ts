@@ -5,7 +5,7 @@ import type { CommittedOffsets } from './committed-offsets.ts';
 interface PartitionHistory {
   readonly topicId: string;
   readonly partition: number;
-  /** The value at each offset, as read or acknowledged with acks=all. These values must never change. */
+  /** The value at each offset, as read or acknowledged. These values must never change. */
   readonly byOffset: Map<bigint, string>;
   readonly offsetOf: Map<string, bigint>;
   readonly acknowledged: Map<bigint, string>;
@@ -14,11 +14,9 @@ interface PartitionHistory {
   readonly sentByKey: Map<string, string[]>;
   /** Rejected values, with the error that proves that they were not appended. */
   readonly rejections: Map<string, string>;
-  /** Values acknowledged with acks=1, with their offsets in the leader's log. */
-  readonly leaderOnly: Map<string, bigint>;
-  /** Values acknowledged with acks=all to a producer that does not report offsets. */
+  /** Values acknowledged to a producer that does not report offsets. */
   readonly withoutOffset: Set<string>;
-  /** The highest offset acknowledged with acks=all, or -1. */
+  /** The highest offset acknowledged, or -1. */
   highestAcknowledged: bigint;
   /** The highest offset of a DeleteRecords request. Records below this offset may be missing. */
   deletedBelow: bigint;
@@ -47,7 +45,6 @@ export class RecordHistory {
   readonly #committed: CommittedOffsets | undefined;
   readonly #isDeleted: IsDeleted;
   readonly #hasOlderHints: boolean;
-  readonly #hasNoFaults: boolean;
   /** Values that may have two offsets; see {@link #assertMayRepeat}. */
   readonly #repeated = new Set<string>();
   acknowledgedCount = 0;
@@ -57,7 +54,6 @@ export class RecordHistory {
    * @param options.mayLose true if power failures may lose acknowledged records; the remaining records are still checked
    * @param options.isDeleted whether an offset is below the log start offset of any replica
    * @param options.hasOlderHints true if a log may get an older log start offset. Its deleted segments then look like an offset gap
-   * @param options.hasNoFaults true if records with acks=1 must not be lost either
    */
   constructor(
     options: {
@@ -65,10 +61,8 @@ export class RecordHistory {
       committed?: CommittedOffsets;
       isDeleted?: IsDeleted;
       hasOlderHints?: boolean;
-      hasNoFaults?: boolean;
     } = {},
   ) {
-    this.#hasNoFaults = options.hasNoFaults ?? false;
     this.#hasOlderHints = options.hasOlderHints ?? false;
     this.#isDeleted = options.isDeleted ?? (() => false);
     this.#mayLose = options.mayLose ?? false;
@@ -89,7 +83,7 @@ export class RecordHistory {
   }
 
   /**
-   * Call this when a value was acknowledged with acks=all.
+   * Call this when a value was acknowledged.
    * @param acknowledgedBefore the result of {@link recordSend}, which must be lower than `offset` (P12)
    */
   recordAcknowledgement(topicId: string, partition: number, offset: bigint, value: string, acknowledgedBefore: bigint): void {
@@ -106,17 +100,7 @@ export class RecordHistory {
     if (offset > history.highestAcknowledged) history.highestAcknowledged = offset;
   }
 
-  /** Call this when a value was acknowledged with acks=1. A fault may still lose the record. */
-  recordLeaderAcknowledgement(topicId: string, partition: number, offset: bigint, value: string): void {
-    this.acknowledgedCount++;
-    const history = this.#of(topicId, partition);
-    history.leaderOnly.set(value, offset);
-    if (!this.#hasNoFaults) return;
-    this.#recordOffset(topicId, partition, offset, value, 'acknowledged');
-    history.acknowledged.set(offset, value);
-  }
-
-  /** Call this when a value was acknowledged with acks=all to a producer that does not report offsets. */
+  /** Call this when a value was acknowledged to a producer that does not report offsets. */
   recordAcknowledgementWithoutOffset(topicId: string, partition: number, value: string): void {
     this.acknowledgedCount++;
     if (!this.#mayLose) this.#of(topicId, partition).withoutOffset.add(value);
@@ -260,19 +244,18 @@ export class RecordHistory {
   }
 
   /**
-   * Checks that the log contains each producer's values in the order in which the producer sent them (I1, P15). Values have the form
+   * Checks that the log contains each producer's values in the order in which the producer sent them (I1). Values have the form
    * "producer:number", with increasing numbers. For producers without idempotence, only acknowledged values are checked: a broker may
    * append other values late, after the request has timed out.
    */
-  #checkOrder(where: string, { leaderOnly, withoutOffset }: PartitionHistory, records: readonly OffsetAndValue[]): void {
+  #checkOrder(where: string, { withoutOffset }: PartitionHistory, records: readonly OffsetAndValue[]): void {
     const last = new Map<string, number>();
     for (const { value } of records) {
       const [producer, text] = value.split(':') as [string, string];
-      if (!producer.startsWith('idempotent-') && !leaderOnly.has(value) && !withoutOffset.has(value)) continue;
+      if (!producer.startsWith('idempotent-') && !withoutOffset.has(value)) continue;
       const number = Number(text);
       const before = last.get(producer) ?? -1;
-      if (number <= before)
-        throw new Violation(leaderOnly.has(value) ? 'P15' : 'I1', `${where}: ${producer} wrote ${number} after ${before}`);
+      if (number <= before) throw new Violation('I1', `${where}: ${producer} wrote ${number} after ${before}`);
       last.set(producer, number);
     }
   }
@@ -313,7 +296,6 @@ export class RecordHistory {
         acknowledged: new Map(),
         attempted: new Set(),
         rejections: new Map(),
-        leaderOnly: new Map(),
         withoutOffset: new Set(),
         highestAcknowledged: -1n,
         deletedBelow: 0n,

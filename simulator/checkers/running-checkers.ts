@@ -10,7 +10,6 @@ import { LeaderCandidateChecker } from './leader-candidates.ts';
 import { MetadataImageWatcher } from './metadata-image-watcher.ts';
 import { OneLeaderPerEpochChecker } from './one-leader-per-epoch.ts';
 import { OneVotePerEpochChecker } from './one-vote-per-epoch.ts';
-import { PlannedChangeChecker } from './planned-changes.ts';
 
 /** The checkers that run after every event of a simulated cluster. */
 export class RunningCheckers {
@@ -36,8 +35,7 @@ export class RunningCheckers {
   }) {
     const { timeline, mayLose, cluster } = options;
     const candidates = mayLose ? [] : [new LeaderCandidateChecker(cluster, this.committed)];
-    const plannedChanges = mayLose ? [] : [new PlannedChangeChecker(cluster)];
-    this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates, ...plannedChanges]);
+    this.images = new MetadataImageWatcher(timeline, [new IsrAndElrChecker(), ...candidates]);
     const partitions = new HighWatermarkChecker({
       committed: this.committed,
       latestImage: () => this.images.latest,
@@ -50,7 +48,6 @@ export class RunningCheckers {
       new CommittedMetadataChecker(),
       this.images,
       partitions,
-      ...plannedChanges,
       ...(options.areLogsIntact ? [new IntactLogsChecker(options.hasOlderHints ?? false), new FlushedRecordsChecker()] : []),
     ];
   }

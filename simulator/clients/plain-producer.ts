@@ -59,9 +59,7 @@ export class NonIdempotentProducer {
       for (const [index, value] of values.entries()) {
         const offset = baseOffset + BigInt(index);
         if (notAppendedErrors.has(errorCode)) this.#history.recordRejection(topicId, partition, value, errorCode);
-        else if (errorCode !== 'NONE') continue;
-        else if (this.#acks === 1) this.#history.recordLeaderAcknowledgement(topicId, partition, offset, value);
-        else this.#history.recordAcknowledgement(topicId, partition, offset, value, acknowledgedBefore);
+        else if (errorCode === 'NONE') this.#history.recordAcknowledgement(topicId, partition, offset, value, acknowledgedBefore);
       }
     }
     return responses.every(({ errorCode }) => errorCode === 'NONE');

@@ -4,7 +4,7 @@ import { Partition, ReplicaManager } from '#replication';
 import { PartitionLog } from '#storage';
 import type { Waiter } from '#util';
 import { CachedPartition, CachedPartitions } from '../../src/engine/broker/apis/fetch/cached-partitions.ts';
-import { ControllerChannel } from '../../src/engine/broker/requests/controller-channel.ts';
+import { handleProduce } from '../../src/engine/broker/apis/produce/produce.ts';
 import { FetchSession } from '../../src/engine/replication/fetch-session.ts';
 import { Follower } from '../../src/engine/replication/follower.ts';
 import { Handover, type HandoverFacts } from '../../src/engine/replication/handover.ts';
@@ -33,14 +33,40 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
     },
   },
   'acknowledge-at-append': {
-    breaks: 'produce requests with acks=all are acknowledged as soon as the leader has appended the records',
+    breaks: 'produce requests are acknowledged as soon as the leader has appended the records',
     plant() {
       replaceMethod(
         Partition.prototype,
         'append',
         (append) =>
-          function (this: Partition, records: unknown, acks: number): AppendResult {
-            return { ...append.call(this, records, acks), mustWait: false };
+          function (this: Partition, records: unknown): AppendResult {
+            return { ...append.call(this, records, undefined), mustWait: false };
+          },
+      );
+    },
+  },
+  'acknowledge-acks-1-early': {
+    breaks: 'a produce request with acks=1 is acknowledged before any follower has its records, as in Apache Kafka',
+    plant() {
+      let isEarly = false;
+      replaceMethod(handleProduce, 'bind', (bind) => (dependencies: object) => {
+        const bound = bind(dependencies);
+        const handle = (request: { acks: number }, context: object) => {
+          isEarly = request.acks === 1;
+          try {
+            return bound.handle(request, context);
+          } finally {
+            isEarly = false;
+          }
+        };
+        return { ...bound, handle };
+      });
+      replaceMethod(
+        Partition.prototype,
+        'append',
+        (append) =>
+          function (this: Partition, records: unknown, wait: unknown) {
+            return append.call(this, records, isEarly ? undefined : wait);
           },
       );
     },
@@ -79,34 +105,6 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
       );
     },
   },
-  'step-down-ignores-acks-1': {
-    breaks: 'an unreachable leader steps down for followers that lack records which it has acknowledged with acks=1',
-    plant() {
-      replaceMethod(
-        Leader.prototype,
-        'release',
-        () =>
-          function (this: Leader) {
-            return this.followers.map(({ brokerId }) => brokerId);
-          },
-      );
-    },
-  },
-  'fencing-bypasses-gate': {
-    breaks:
-      'a broker with a hung disk is fenced as soon as it asks, although its followers lack records that it has acknowledged with acks=1',
-    plant() {
-      replaceMethod(ReplicaManager.prototype, 'releaseAll', () => () => []);
-      replaceMethod(
-        ControllerChannel.prototype,
-        'send',
-        (send) =>
-          function (this: ControllerChannel, api: object, request: { cordonedLogDirs?: string[] }, options: object) {
-            return send.call(this, api, request.cordonedLogDirs?.length ? { ...request, wantFence: true } : request, options);
-          },
-      );
-    },
-  },
   'handover-does-not-wait': {
     breaks: 'a leader hands over before its successor has all records',
     plant() {
@@ -123,19 +121,6 @@ export const replicationMutants: Readonly<Record<string, Mutant>> = {
   'handover-accepts-records': {
     breaks: 'a leader does not pause writes for a handover, so its successor never catches up',
     plant: () => replaceGetter(Leader.prototype, 'handover', () => () => undefined),
-  },
-  'handover-acknowledges-early': {
-    breaks: 'a leader acknowledges uncommitted records after it has proposed its successor',
-    plant() {
-      replaceGetter(
-        Leader.prototype,
-        'isSteppingDown',
-        (isSteppingDown) =>
-          function (this: Leader) {
-            return this.handover?.state !== 'proposed' && isSteppingDown.call(this);
-          },
-      );
-    },
   },
   'handover-is-never-cancelled': {
     breaks: 'an optional handover refuses records until its successor has caught up',

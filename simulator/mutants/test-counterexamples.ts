@@ -29,7 +29,7 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
     name: 'whose successor stalls',
     failsWith: 'to be greater than 400',
   },
-  'handover-acknowledges-early': { file: 'simulator/scenarios/handovers.test.ts', name: 'without a response to its', failsWith: 'P17' },
+  'handover-does-not-wait': { file: 'simulator/scenarios/handovers.test.ts', name: 'fails no waiting write', failsWith: 'P17' },
   'handover-is-never-cancelled': {
     file: 'simulator/scenarios/handovers.test.ts',
     name: 'whose successor lags',

@@ -130,7 +130,7 @@ scenario(
     const [leader, follower] = [cluster.leaderOf('orders'), cluster.followersOf('orders')[0]!];
     cluster.crash(follower);
     await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
-    for (const value of 'xy') await cluster.produceOnce(leader, 'orders', value, { acks: 1 });
+    for (const value of 'xy') await cluster.produceWithoutAcks(leader, 'orders', value);
     await cluster.runForMs(1500);
     await damage(cluster, { [leader]: [2] });
 

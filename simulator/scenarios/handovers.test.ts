@@ -13,10 +13,11 @@ import type { ScenarioCluster } from './scenario-cluster.ts';
 const manual = { brokers: 3, seeds: 1, properties: { 'auto.leader.rebalance.enable': 'false' } };
 const idOf = (cluster: ScenarioCluster, name: string) => cluster.cluster.broker(name)!.raft.nodeId;
 
-/** Sends records to the leader of `orders` at a fixed interval, without waiting for responses. */
+/** Sends records with acks=1 to the leader of `orders` at a fixed interval, without waiting for responses. */
 class Writer {
   readonly acknowledged: string[] = [];
-  readonly refused: string[] = [];
+  /** The refused records, with their errors. */
+  readonly refused = new Map<string, string>();
   /** The longest time without an acknowledgement. */
   longestPauseMs = 0;
   readonly #cluster: ScenarioCluster;
@@ -25,18 +26,28 @@ class Writer {
   #lastAt: number;
   #count = 0;
 
-  constructor(cluster: ScenarioCluster, { acks = 1, intervalMs = 10 } = {}) {
+  constructor(cluster: ScenarioCluster, { intervalMs = 10 } = {}) {
     this.#cluster = cluster;
-    this.#client = new SimulatedClient(cluster.world, `writer-${acks}`, []);
+    this.#client = new SimulatedClient(cluster.world, 'writer', []);
     this.#lastAt = cluster.world.nowMs;
-    this.#timer = this.#client.clock.every(intervalMs, () => void this.#write(acks));
+    this.#timer = this.#client.clock.every(intervalMs, () => void this.#write());
   }
 
   stop(): void {
     this.#timer.cancel();
   }
 
-  /** Stops, and expects that the log has each acknowledged record, and that no broker has quarantined records. */
+  /** Like {@link expectNoLoss}, and expects that no waiting write has failed: a retry of a refused record would be no duplicate. */
+  async expectCleanHandover(): Promise<void> {
+    const stored = await this.expectNoLoss();
+    expect(
+      [...this.refused.keys()].filter((value) => stored.has(value)),
+      'P17: refused, but stored',
+    ).toEqual([]);
+    expect(this.#cluster.cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.quarantine.items)).toEqual([]);
+  }
+
+  /** Stops, and expects that the log has each acknowledged record, and that no broker warns of a loss. */
   async expectNoLoss(): Promise<Set<string>> {
     await this.#cluster.runForMs(200);
     this.stop();
@@ -48,22 +59,25 @@ class Writer {
     await this.#cluster.runForMs(1000);
     const stored = new Set((await this.#cluster.readAll('orders')).records.map(({ value }) => value));
     const lost = this.acknowledged.filter((value) => !stored.has(value));
-    expect(lost, 'P17: lost records').toEqual([]);
-    expect(this.#cluster.cluster.running.flatMap(({ broker }) => broker.telemetry.services.logDirectory.quarantine.items)).toEqual([]);
+    expect(lost, 'P15: lost records').toEqual([]);
+    expect(findLosses(this.#cluster)).toEqual([]);
     expect(this.acknowledged.length).toBeGreaterThan(10);
     return stored;
   }
 
-  async #write(acks: number): Promise<void> {
+  async #write(): Promise<void> {
     const { cluster, history, world } = this.#cluster;
     const topicId = cluster.latestImage!.topics.byName('orders')!.id;
-    const value = `writer${acks}:${this.#count++}:`;
+    const value = `writer:${this.#count++}:`;
     history.recordSend(topicId, 0, value);
     const records = buildRecordBatch({ records: [{ value: Buffer.from(value) }], timestamp: this.#client.clock.now() });
-    const request = { transactionalId: null, acks, timeoutMs: 5000, topicData: [{ topicId, partitionData: [{ index: 0, records }] }] };
-    const response = await this.#client.send({ host: this.#cluster.leaderOf('orders'), port: brokerPort }, produce, request);
+    const request = { transactionalId: null, acks: 1, timeoutMs: 60_000, topicData: [{ topicId, partitionData: [{ index: 0, records }] }] };
+    const response = await this.#client.send({ host: this.#cluster.leaderOf('orders'), port: brokerPort }, produce, request, {
+      timeoutMs: 62_000,
+    });
     if (response === undefined) return;
-    if (response.responses[0]!.partitionResponses[0]!.errorCode !== 'NONE') return void this.refused.push(value);
+    const { errorCode } = response.responses[0]!.partitionResponses[0]!;
+    if (errorCode !== 'NONE') return void this.refused.set(value, errorCode);
     this.acknowledged.push(value);
     this.longestPauseMs = Math.max(this.longestPauseMs, world.nowMs - this.#lastAt);
     this.#lastAt = world.nowMs;
@@ -90,6 +104,21 @@ function delay(cluster: ScenarioCluster, name: string, ms: number): () => void {
   return () => void (log.flushFor = flushFor);
 }
 
+/** Appends to `orders` with acks=0, so that a slow follower does not slow the writes down, and keeps lagging. */
+function flood(cluster: ScenarioCluster): { longestPauseMs: number; stop(): void } {
+  const { clock } = new SimulatedClient(cluster.world, 'flood', []);
+  let [count, end, grownAt] = [0, 0n, cluster.world.nowMs];
+  const timer = clock.every(20, () => {
+    const leader = cluster.leaderOf('orders');
+    const { logEndOffset } = cluster.replicaOn(leader, 'orders').log;
+    if (logEndOffset > end) [end, grownAt] = [logEndOffset, cluster.world.nowMs];
+    flooding.longestPauseMs = Math.max(flooding.longestPauseMs, cluster.world.nowMs - grownAt);
+    void cluster.produceOnce(leader, 'orders', `flood:${count++}:`, { acks: 0 });
+  });
+  const flooding = { longestPauseMs: 0, stop: () => timer.cancel() };
+  return flooding;
+}
+
 async function elect(cluster: ScenarioCluster): Promise<ErrorName | undefined> {
   const client = new SimulatedClient(cluster.world, `admin-${cluster.world.nowMs}`, cluster.cluster.addresses.slice());
   const request = { electionType: 0, topicPartitions: [{ topic: 'orders', partitions: [0] }], timeoutMs: 20_000 };
@@ -107,19 +136,17 @@ const moves: Record<string, (cluster: ScenarioCluster, leader: string) => Promis
 };
 
 for (const [name, move] of Object.entries(moves)) {
-  scenario(`P17: ${name} loses no record with acks=1, and responds to all waiting writes`, manual, async (cluster) => {
+  scenario(`P17: ${name} fails no waiting write`, manual, async (cluster) => {
     const [leader, successor, third] = await setUp(cluster);
     for (const follower of [successor, third]) delay(cluster, follower, 60);
-    const [fast, durable] = [new Writer(cluster, { intervalMs: 20 }), new Writer(cluster, { acks: -1, intervalMs: 100 })];
+    const writer = new Writer(cluster, { intervalMs: 40 });
     await cluster.runForMs(500);
 
     await move(cluster, leader);
     await cluster.waitUntil(() => cluster.leaderOf('orders') === successor);
 
-    durable.stop();
-    const stored = await fast.expectNoLoss();
-    expect(fast.longestPauseMs).toBeLessThan(400);
-    expect(durable.refused.filter((value) => stored.has(value))).toEqual([]);
+    await writer.expectCleanHandover();
+    expect(writer.longestPauseMs).toBeLessThan(400);
   });
 }
 
@@ -129,7 +156,7 @@ const diskFaults: Record<string, (disk: SimulatedDisk) => void> = {
 };
 
 for (const [name, cause] of Object.entries(diskFaults)) {
-  scenario(`P17: a leader with a ${name} disk loses no record with acks=1`, manual, async (cluster) => {
+  scenario(`P17: a leader with a ${name} disk fails no waiting write when it leaves`, manual, async (cluster) => {
     const [leader, ...followers] = await setUp(cluster);
     for (const follower of followers) delay(cluster, follower, 200);
     const writer = new Writer(cluster, { intervalMs: 50 });
@@ -139,7 +166,7 @@ for (const [name, cause] of Object.entries(diskFaults)) {
     await cluster.waitUntil(() => !cluster.partitionImage('orders').isr.includes(idOf(cluster, leader)));
 
     cluster.world.node(leader).disk.setFreeBytes(undefined);
-    await writer.expectNoLoss();
+    await writer.expectCleanHandover();
   });
 }
 
@@ -159,73 +186,51 @@ const hang = (cluster: ScenarioCluster, name: string) =>
 const findLosses = (cluster: ScenarioCluster) =>
   cluster.cluster.running.flatMap(({ broker }) => broker.health.ofBroker().filter(({ kind }) => kind === 'possible-loss'));
 
-for (const ms of [4000, 40_000])
-  scenario(`P17: a pause of all disks for ${ms / 1000} s loses no record with acks=1`, { ...manual, seeds: 2 }, async (cluster) => {
-    await setUp(cluster);
+for (const [disks, ms] of [
+  ['all disks', 4000],
+  ['all disks', 40_000],
+  ['the disks of both followers', 15_000],
+] as const)
+  scenario(`P15: while ${disks} pause for ${ms / 1000} s, writes wait, and no record is lost`, { ...manual, seeds: 2 }, async (cluster) => {
+    const [, ...followers] = await setUp(cluster);
     const writer = new Writer(cluster, { intervalMs: 100 });
     await cluster.runForMs(500);
 
-    await pauseDisks(cluster, cluster.names, ms);
+    await pauseDisks(cluster, disks === 'all disks' ? cluster.names : followers, ms);
+    expect([...writer.refused.values()]).toEqual([]);
     await cluster.runForMs(3000);
 
     await writer.expectNoLoss();
   });
 
-scenario('P17: a leader with a hung disk is replaced within 4 s, by the follower that has its records', manual, async (cluster) => {
-  const [leader, preferred, third] = await setUp(cluster);
-  const end = delay(cluster, preferred, 5000);
+scenario('while the disk of the only broker hangs, writes wait, and then succeed', { brokers: 1, seeds: 1 }, async (cluster) => {
+  await cluster.createTopic('orders');
+  const writer = new Writer(cluster, { intervalMs: 1000 });
+  await cluster.runForMs(500);
+
+  await pauseDisks(cluster, cluster.names, 15_000);
+
+  await writer.expectNoLoss();
+  expect([...writer.refused.values()]).toEqual([]);
+});
+
+scenario('P15: a leader with a hung disk is replaced within 4 s, although its followers lag', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
   const writer = new Writer(cluster, { intervalMs: 50 });
   await cluster.runForMs(1000);
+  const ends = followers.map((follower) => delay(cluster, follower, 9000));
 
   hang(cluster, leader);
   await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 4000);
 
-  expect(cluster.leaderOf('orders')).toBe(third);
-  end();
+  for (const end of ends) end();
   await cluster.runForMs(45_000);
   cluster.world.node(leader).disk.clearFailures();
   await writer.expectNoLoss();
+  expect([...writer.refused.values()]).not.toContain('KAFKA_STORAGE_ERROR');
 });
 
-scenario(
-  'P17: a leader with a hung disk acknowledges nothing more, and stays until a follower has its records',
-  manual,
-  async (cluster) => {
-    const [leader, ...followers] = await setUp(cluster);
-    const ends = followers.map((follower) => delay(cluster, follower, 20_000));
-    const writer = new Writer(cluster, { intervalMs: 100 });
-    await cluster.runForMs(500);
-    for (const end of ends) end();
-
-    hang(cluster, leader);
-    await cluster.runForMs(3000);
-    const acknowledged = writer.acknowledged.length;
-    await cluster.runForMs(15_000);
-
-    expect([cluster.leaderOf('orders'), writer.acknowledged.length]).toEqual([leader, acknowledged]);
-    await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 3000);
-    cluster.world.node(leader).disk.clearFailures();
-    await writer.expectNoLoss();
-  },
-);
-
-scenario('P17: followers copy from a leader with a hung disk, although it cannot read of its new epoch', manual, async (cluster) => {
-  await cluster.createTopic('orders');
-  const kept = cluster.partitionImage('orders').replicas.slice(0, 2);
-  const leader = cluster.leaderOf('orders');
-  const writer = new Writer(cluster, { intervalMs: 100 });
-  await cluster.runForMs(500);
-  hang(cluster, leader);
-  await cluster.runForMs(300);
-
-  await cluster.startReassignment('orders', kept);
-  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 4000);
-
-  cluster.world.node(leader).disk.clearFailures();
-  await writer.expectNoLoss();
-});
-
-scenario('P17: a leader whose disk is completely full finds the next controller, and is not fenced as silent', manual, async (cluster) => {
+scenario('a leader whose disk is completely full finds the next controller, and is not fenced as silent', manual, async (cluster) => {
   await cluster.createTopic('orders');
   const leader = cluster.cluster.controller!;
   const followers = cluster.names.filter((name) => name !== leader);
@@ -234,10 +239,8 @@ scenario('P17: a leader whose disk is completely full finds the next controller,
     [leader, ...followers].map((name) => idOf(cluster, name)),
   );
   await elect(cluster);
-  const ends = followers.map((follower) => delay(cluster, follower, 8000));
-  const writer = new Writer(cluster, { intervalMs: 100 });
+  const writer = new Writer(cluster, { intervalMs: 50 });
   await cluster.runForMs(1000);
-  for (const end of ends) end();
 
   cluster.world.node(leader).disk.setFreeBytes(0);
   await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader);
@@ -247,96 +250,40 @@ scenario('P17: a leader whose disk is completely full finds the next controller,
   await writer.expectNoLoss();
 });
 
-scenario('a partition without an up-to-date follower does not delay the other partitions of a hung broker', manual, async (cluster) => {
+scenario('P15: a stop gives up after 5 s if no follower catches up, and loses no acknowledged record', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
-  await cluster.createTopic('other', { partitions: 3 });
-  const partition = [0, 1, 2].find((each) => cluster.leaderOf('other', each) === leader)!;
-  const ends = followers.map((follower) => delay(cluster, follower, 9000));
-  const writer = new Writer(cluster, { intervalMs: 100 });
+  const writer = new Writer(cluster, { intervalMs: 40 });
   await cluster.runForMs(500);
-  for (const end of ends) end();
-
-  await pauseDisks(cluster, [leader], 4000);
-
-  expect([cluster.leaderOf('orders'), cluster.leaderOf('other', partition)]).toEqual([leader, expect.toBeOneOf(followers)]);
-  await writer.expectNoLoss();
-});
-
-scenario('a leader whose disk recovers while it waits for its followers stays, and acknowledges again', manual, async (cluster) => {
-  const [leader, ...followers] = await setUp(cluster);
   const ends = followers.map((follower) => delay(cluster, follower, 20_000));
-  const writer = new Writer(cluster, { intervalMs: 100 });
   await cluster.runForMs(500);
   for (const end of ends) end();
-
-  await pauseDisks(cluster, [leader], 5000);
-  await cluster.runForMs(2000);
-  const acknowledged = writer.acknowledged.length;
-  await cluster.runForMs(1000);
-
-  expect(cluster.leaderOf('orders')).toBe(leader);
-  expect(writer.acknowledged.length).toBeGreaterThan(acknowledged + 5);
-  await writer.expectNoLoss();
-});
-
-scenario('a leader with a hung disk gives up after 30 s, and later names the records that are lost', manual, async (cluster) => {
-  const [leader, ...followers] = await setUp(cluster);
-  const ends = followers.map((follower) => delay(cluster, follower, 40_000));
-  const writer = new Writer(cluster, { intervalMs: 100 });
-  await cluster.runForMs(500);
-  for (const end of ends) end();
-
-  hang(cluster, leader);
-  await cluster.runForMs(32_000);
-  expect(cluster.leaderOf('orders')).toBe(leader);
-  await cluster.waitUntil(() => cluster.leaderOf('orders') !== leader, undefined, 2000);
-  writer.stop();
-  cluster.world.node(leader).disk.clearFailures();
-
-  expect(cluster.timeline.lines.join()).toMatch(/gives up orders-0, although no usable follower has its last records/);
-  await cluster.waitUntil(() => findLosses(cluster).length > 0);
-  expect(findLosses(cluster)).toMatchObject([
-    { text: expect.stringMatching(/orders-0 \(offsets 1 to \d+ include records that were acknowledged/) },
-  ]);
-});
-
-scenario(
-  'a stop gives up after 5 s if no follower catches up, and the broker reports the loss when it is back',
-  manual,
-  async (cluster) => {
-    const [leader, ...followers] = await setUp(cluster);
-    for (const follower of followers) delay(cluster, follower, 20_000);
-    const writer = new Writer(cluster, { intervalMs: 100 });
-    await cluster.runForMs(500);
-    writer.stop();
-    const start = cluster.world.nowMs;
-
-    await cluster.waitFor(cluster.cluster.stop(leader));
-
-    expect(cluster.world.nowMs - start).toBeGreaterThan(5000);
-    expect(cluster.world.nowMs - start).toBeLessThan(8000);
-    expect(cluster.timeline.lines.join()).toContain('gives up orders-0');
-    cluster.start(leader);
-    await cluster.waitUntil(() => findLosses(cluster).length > 0);
-  },
-);
-
-scenario('P17: a stopping leader waits for a follower that has left the ISR, but can still be elected', manual, async (cluster) => {
-  const [leader, ...followers] = await setUp(cluster);
-  const ends = followers.map((follower) => delay(cluster, follower, 14_000));
-  const writer = new Writer(cluster, { intervalMs: 100 });
-  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
-  for (const end of ends) end();
+  const start = cluster.world.nowMs;
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
+  expect(cluster.world.nowMs - start).toBeGreaterThan(5000);
+  expect(cluster.world.nowMs - start).toBeLessThan(8000);
   await writer.expectNoLoss();
 });
 
-scenario('a crash under acks=all leaves records that nobody has acknowledged, and no warning of a loss', manual, async (cluster) => {
+scenario('P15: if the followers fall behind and the leader is killed, no record with acks=1 is lost', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  const writer = new Writer(cluster, { intervalMs: 20 });
+  await cluster.runForMs(500);
+  const ends = followers.map((follower) => delay(cluster, follower, 2000));
+  await cluster.runForMs(1000);
+  for (const end of ends) end();
+
+  cluster.crash(leader);
+  await cluster.waitUntil(() => followers.includes(cluster.leaderOf('orders')));
+
+  await writer.expectNoLoss();
+});
+
+scenario('a crash under load leaves records that nobody has acknowledged, and no warning of a loss', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
   const ends = followers.map((follower) => delay(cluster, follower, 1000));
-  const writer = new Writer(cluster, { acks: -1, intervalMs: 20 });
+  const writer = new Writer(cluster, { intervalMs: 20 });
   await cluster.runForMs(800);
   await cluster.waitFor(cluster.cluster.broker(leader)!.partitions.replica('orders', 0)!.log.flush());
   for (const end of ends) end();
@@ -354,86 +301,70 @@ scenario('a crash under acks=all leaves records that nobody has acknowledged, an
 scenario('an election whose successor lags is cancelled without a pause', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);
   delay(cluster, successor, 1500);
-  const writer = new Writer(cluster, { intervalMs: 50 });
+  const writes = flood(cluster);
   await cluster.runForMs(2000);
 
   expect(await elect(cluster)).toBe('PREFERRED_LEADER_NOT_AVAILABLE');
 
+  writes.stop();
   expect(cluster.partitionImage('orders')).toMatchObject({ leader: idOf(cluster, leader), successor: -1 });
-  await writer.expectNoLoss();
-  expect(writer.refused).toEqual([]);
+  expect(writes.longestPauseMs).toBeLessThan(100);
 });
 
 scenario('an election whose successor stalls is cancelled after a short pause', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);
-  const writer = new Writer(cluster, { intervalMs: 20 });
+  const writes = flood(cluster);
   await cluster.runForMs(500);
   delay(cluster, successor, 2500);
   await cluster.runForMs(60);
 
   expect(await elect(cluster)).toBe('PREFERRED_LEADER_NOT_AVAILABLE');
 
+  await cluster.runForMs(500);
+  writes.stop();
   expect(cluster.leaderOf('orders')).toBe(leader);
-  await writer.expectNoLoss();
-  expect(writer.longestPauseMs).toBeGreaterThan(400);
-  expect(writer.longestPauseMs).toBeLessThan(900);
+  expect(writes.longestPauseMs).toBeGreaterThan(400);
+  expect(writes.longestPauseMs).toBeLessThan(900);
 });
 
 scenario('a reassignment ends although its successors always lag', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
   for (const follower of followers) delay(cluster, follower, 800);
-  const writer = new Writer(cluster, { intervalMs: 100 });
+  const writes = flood(cluster);
   await cluster.runForMs(2000);
 
   await moves['a reassignment']!(cluster, leader);
 
-  await writer.expectNoLoss();
-  expect(writer.longestPauseMs).toBeLessThan(2000);
+  await cluster.runForMs(500);
+  writes.stop();
+  expect(writes.longestPauseMs).toBeLessThan(2000);
 });
 
-scenario('P17: a stopping leader does not choose a lagging follower as its successor', manual, async (cluster) => {
+scenario('a stopping leader does not choose a lagging follower as its successor', manual, async (cluster) => {
   const [leader, preferred, third] = await setUp(cluster);
   delay(cluster, preferred, 3000);
-  const writer = new Writer(cluster, { intervalMs: 50 });
+  const writes = flood(cluster);
   await cluster.runForMs(1000);
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
+  await cluster.runForMs(200);
+  writes.stop();
   expect(cluster.leaderOf('orders')).toBe(third);
-  await writer.expectNoLoss();
-  expect(writer.longestPauseMs).toBeLessThan(1000);
+  expect(writes.longestPauseMs).toBeLessThan(1000);
 });
 
 scenario('P17: a stopping leader waits for followers that need seconds', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
-  for (const follower of followers) delay(cluster, follower, 1500);
   const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1000);
+  for (const follower of followers) delay(cluster, follower, 1500);
   await cluster.runForMs(1700);
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
-  await writer.expectNoLoss();
+  await writer.expectCleanHandover();
 });
-
-scenario(
-  'the last of three brokers to stop warns, and keeps its records if all start together',
-  { ...manual, seeds: 2 },
-  async (cluster) => {
-    const [leader, ...followers] = await setUp(cluster);
-    const writer = new Writer(cluster, { intervalMs: 50 });
-    for (const name of followers) await cluster.waitFor(cluster.cluster.stop(name));
-    await cluster.runForMs(1000);
-    writer.stop();
-
-    await cluster.waitFor(cluster.cluster.stop(leader));
-    for (const name of followers) cluster.start(name);
-    await cluster.waitUntil(() => cluster.cluster.controller !== undefined);
-    await cluster.runForMs(300);
-
-    expect(cluster.timeline.lines.join()).toContain('no follower has the last records with acks=1 of orders-0');
-    await writer.expectNoLoss();
-  },
-);
 
 scenario('P17: a stopping leader waits for followers that were silent for seconds, because of their disks', manual, async (cluster) => {
   const [leader, ...followers] = await setUp(cluster);
@@ -445,72 +376,77 @@ scenario('P17: a stopping leader waits for followers that were silent for second
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
+  await writer.expectCleanHandover();
+});
+
+scenario('followers that wait 15 s for their disks depose no leader, and delay no other topic', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
+  await cluster.createTopic('quiet', { partitions: 3 });
+  const quiet = [0, 1, 2].find((partition) => cluster.leaderOf('quiet', partition) === leader)!;
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1000);
+
+  const ends = followers.map((follower) => delay(cluster, follower, 15_000));
+  await cluster.runForMs(1000);
+  expect(await cluster.produceOnce(leader, 'quiet', 'quiet:0:', { partition: quiet, timeoutMs: 500 })).toMatchObject({ errorCode: 'NONE' });
+  await cluster.runForMs(13_000);
+  for (const end of ends) end();
+
+  expect(cluster.partitionImage('orders').isr).toEqual([idOf(cluster, leader)]);
   await writer.expectNoLoss();
 });
 
-for (const acks of [1, -1])
-  scenario(
-    `followers that wait 15 s for their disks depose no leader, and delay no other topic (acks=${acks})`,
-    manual,
-    async (cluster) => {
-      const [leader, ...followers] = await setUp(cluster);
-      await cluster.createTopic('quiet', { partitions: 3 });
-      const quiet = [0, 1, 2].find((partition) => cluster.leaderOf('quiet', partition) === leader)!;
-      const writer = new Writer(cluster, { acks, intervalMs: 50 });
-      await cluster.runForMs(1000);
-
-      const ends = followers.map((follower) => delay(cluster, follower, 15_000));
-      await cluster.runForMs(1000);
-      expect(await cluster.produceOnce(leader, 'quiet', 'quiet:0:', { partition: quiet, timeoutMs: 500 })).toMatchObject({
-        errorCode: 'NONE',
-      });
-      await cluster.runForMs(13_000);
-      for (const end of ends) end();
-
-      expect(cluster.partitionImage('orders').isr).toEqual([idOf(cluster, leader)]);
-      await writer.expectNoLoss();
-    },
+scenario('P15: a leader that its followers cannot reach steps down, and loses no record', manual, async (cluster) => {
+  await cluster.createTopic('orders');
+  const others = cluster.followersOf('orders').concat(cluster.leaderOf('orders'));
+  const leader = others.find((name) => name !== cluster.cluster.controller)!;
+  await cluster.startReassignment(
+    'orders',
+    [...new Set([leader, ...others])].map((name) => idOf(cluster, name)),
   );
+  await elect(cluster);
+  const writer = new Writer(cluster, { intervalMs: 50 });
+  await cluster.runForMs(1000);
+  const { network } = cluster.world;
 
-for (const { acks, result } of [
-  { acks: -1, result: 'steps down' },
-  { acks: 1, result: 'stays, because it has the only copy' },
-])
-  scenario(`P17: with acks=${acks}, a leader that its followers cannot reach ${result}`, manual, async (cluster) => {
-    await cluster.createTopic('orders');
-    const others = cluster.followersOf('orders').concat(cluster.leaderOf('orders'));
-    const leader = others.find((name) => name !== cluster.cluster.controller)!;
-    await cluster.startReassignment(
-      'orders',
-      [...new Set([leader, ...others])].map((name) => idOf(cluster, name)),
-    );
-    await elect(cluster);
-    const writer = new Writer(cluster, { acks, intervalMs: 50 });
-    await cluster.runForMs(1000);
-    const { network } = cluster.world;
+  for (const name of cluster.followersOf('orders')) {
+    network.setConditions({ dropsNewConnections: true }, name, leader);
+    network.reset(name, leader);
+  }
+  await cluster.runForMs(11_000);
 
-    for (const name of cluster.followersOf('orders')) {
-      network.setConditions({ dropsNewConnections: true }, name, leader);
-      network.reset(name, leader);
-    }
-    await cluster.runForMs(11_000);
+  expect(cluster.leaderOf('orders')).not.toBe(leader);
+  network.setConditions({ dropsNewConnections: false });
+  await writer.expectNoLoss();
+});
 
-    expect(cluster.leaderOf('orders') === leader).toBe(acks === 1);
-    network.setConditions({ dropsNewConnections: false });
-    await writer.expectNoLoss();
+for (const acks of [1, -1] as const)
+  scenario(`P15: with too few replicas, acks=${acks} is refused, until min.insync.replicas is lowered`, manual, async (cluster) => {
+    await cluster.createTopic('orders', { replicationFactor: 2, configs: { 'min.insync.replicas': '2' } });
+    const leader = cluster.leaderOf('orders');
+    cluster.crash(cluster.followersOf('orders')[0]!);
+    await cluster.waitUntil(() => cluster.replicaOn(leader, 'orders').leader?.isr.length === 1);
+
+    const refusal = await cluster.produceOnce(leader, 'orders', 'plain:0:', { acks });
+    await cluster.alterConfigs([{ type: 'topic', name: 'orders', configs: { 'min.insync.replicas': '1' } }]);
+    await cluster.runForMs(500);
+
+    expect(refusal).toMatchObject({ errorCode: 'NOT_ENOUGH_REPLICAS', errorMessage: expect.stringContaining('min.insync.replicas is 2') });
+    expect(await cluster.produceOnce(leader, 'orders', 'plain:1:', { acks })).toMatchObject({ errorCode: 'NONE', offset: 0n });
   });
 
-scenario('P15: the last running broker accepts acks=1, and keeps these records when the others return', manual, async (cluster) => {
-  const [, ...followers] = await setUp(cluster);
-  const writer = new Writer(cluster, { intervalMs: 50 });
-  await cluster.runForMs(500);
-
+scenario('P15: the last running broker acknowledges nothing, but takes records with acks=0', manual, async (cluster) => {
+  const [leader, ...followers] = await setUp(cluster);
   for (const name of followers) cluster.crash(name);
-  await cluster.runForMs(15_000);
-  expect(writer.refused).toEqual([]);
-  for (const name of followers) cluster.start(name);
+  await cluster.runForMs(10_000);
 
-  await writer.expectNoLoss();
+  const refusal = await cluster.produceOnce(leader, 'orders', 'plain:0:', { acks: 1 });
+  await cluster.produceWithoutAcks(leader, 'orders', 'plain:1:');
+  for (const name of followers) cluster.start(name);
+  await cluster.waitUntil(() => cluster.replicaOn(leader, 'orders').highWatermark === 1n);
+
+  expect(refusal?.errorCode).toBe('NOT_LEADER_OR_FOLLOWER');
+  expect(await cluster.consumeRecord('orders', 0n)).toBe('plain:1:');
 });
 
 scenario('the last running broker names itself as the leader of a new topic in its first Metadata response', manual, async (cluster) => {
@@ -530,6 +466,7 @@ scenario('P15: records with acks=1 survive a kill of the only broker', { brokers
   await cluster.createTopic('orders');
   const name = cluster.leaderOf('orders');
   const writer = new Writer(cluster, { intervalMs: 5 });
+  await cluster.runForMs(200);
   cluster.world.node(name).disk.stallNext('sync', 2000);
   await cluster.runForMs(200);
 
@@ -554,7 +491,7 @@ scenario('a leader that dies during its handover is replaced at once', manual, a
   await cluster.waitUntil(() => cluster.leaderOf('orders') === successor, undefined, 1500);
 });
 
-scenario('P17: a leader without a response to its proposal acknowledges only committed records', manual, async (cluster) => {
+scenario('P15: a leader without a response to its proposal accepts writes again, and loses none', manual, async (cluster) => {
   const [leader, successor] = await setUp(cluster);
   delay(cluster, successor, 60);
   const writer = new Writer(cluster, { intervalMs: 20 });
@@ -601,7 +538,7 @@ scenario(
 
     await cluster.reassign('orders', original);
 
-    await writer.expectNoLoss();
+    await writer.expectCleanHandover();
   },
 );
 
@@ -634,7 +571,7 @@ scenario(
     expect(cluster.partitionImage('orders')).toMatchObject({ leaderEpoch, damagedReplicas: [idOf(cluster, leader)] });
     damagedLogs.repair = repair;
     await cluster.waitUntil(() => cluster.leaderOf('orders') === leader);
-    await writer.expectNoLoss();
+    await writer.expectCleanHandover();
     cluster.cluster.damagedReplicas.clear();
   },
 );

@@ -158,11 +158,11 @@ scenario(
     // The second replica then becomes leader and appends other records at the same offsets.
     cluster.disconnect(leader, second);
     cluster.disconnect(second, third);
-    for (let i = 0; i < 3; i++) await cluster.produceOnce(leader, 'orders', `acks-1-a:${i}:`, { acks: 1, partition });
+    for (let i = 0; i < 3; i++) await cluster.produceWithoutAcks(leader, 'orders', `acks-0-a:${i}:`, partition);
     await cluster.waitUntil(() => end(third) === 4n);
     cluster.crash(leader);
     await cluster.waitUntil(() => cluster.replicaOn(second, 'orders', partition).leaderEpoch !== undefined);
-    for (let i = 0; i < 5; i++) await cluster.produceOnce(second, 'orders', `acks-1-b:${i}:`, { acks: 1, partition });
+    for (let i = 0; i < 5; i++) await cluster.produceWithoutAcks(second, 'orders', `acks-0-b:${i}:`, partition);
     cluster.crash(second);
     await cluster.waitUntil(() => cluster.leaderOf('orders', partition) === third);
     cluster.endAllFaults();

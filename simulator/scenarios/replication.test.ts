@@ -61,13 +61,12 @@ scenario('consumers do not receive records that the followers have not flushed y
   const leader = cluster.leaderOf('orders');
 
   for (const follower of cluster.followersOf('orders')) cluster.world.node(follower).disk.setSlowness(1000);
-  const appended = await cluster.produceOnce(leader, 'orders', 'acks-1-a:0:not yet', { acks: 1 });
+  await cluster.produceWithoutAcks(leader, 'orders', 'acks-0-a:0:not yet');
 
-  expect(appended?.errorCode).toBe('NONE');
   expect(await cluster.fetchOnce(leader, 'orders', 1n)).toBeUndefined();
   cluster.endAllFaults();
   await cluster.waitUntil(() => cluster.replicaOn(leader, 'orders').highWatermark === 2n);
-  expect(await cluster.consumeRecord('orders', 1n)).toBe('acks-1-a:0:not yet');
+  expect(await cluster.consumeRecord('orders', 1n)).toBe('acks-0-a:0:not yet');
 });
 
 scenario(
@@ -78,7 +77,7 @@ scenario(
     await cluster.produce('orders', 'idempotent-1:0:before');
     const previous = cluster.leaderOf('orders');
     cluster.isolateFromBrokers(previous);
-    for (let i = 0; i < 4; i++) await cluster.produceOnce(previous, 'orders', `acks-1-a:${i}:`, { acks: 1 });
+    for (let i = 0; i < 4; i++) await cluster.produceWithoutAcks(previous, 'orders', `acks-0-a:${i}:`);
     await cluster.waitUntil(() => !['', previous].includes(cluster.leaderOf('orders')));
     for (let i = 1; i < 8; i++) await cluster.produce('orders', `idempotent-1:${i}:after`);
 

@@ -47,6 +47,7 @@ export interface ScenarioOptions {
 export interface ProduceResult {
   readonly errorCode: ErrorName;
   readonly offset: bigint;
+  readonly errorMessage?: string;
 }
 
 /**
@@ -234,12 +235,20 @@ export class ScenarioCluster {
     return this.waitFor(this.#produce(topic, value, partition));
   }
 
+  /** Appends a record with acks=0, so that a leader takes it even if it cannot commit it. */
+  async produceWithoutAcks(to: string, topic: string, value: string, partition = 0): Promise<void> {
+    const { log } = this.replicaOn(to, topic, partition);
+    const { logEndOffset } = log;
+    await this.produceOnce(to, topic, value, { acks: 0, partition });
+    await this.waitUntil(() => log.logEndOffset > logEndOffset);
+  }
+
   /** Sends one produce request without a sequence number to one broker. Returns undefined if there is no response. */
   async produceOnce(
     to: string,
     topic: string,
     value: string,
-    options: { acks?: 1 | -1; timeoutMs?: number; partition?: number } = {},
+    options: { acks?: 0 | 1 | -1; timeoutMs?: number; partition?: number } = {},
   ): Promise<ProduceResult | undefined> {
     const { acks = -1, timeoutMs = 2000, partition = 0 } = options;
     const { id } = this.cluster.latestImage!.topics.byName(topic)!;
@@ -251,13 +260,12 @@ export class ScenarioCluster {
       timeoutMs,
       topicData: [{ topicId: id, partitionData: [{ index: partition, records }] }],
     };
-    const response = await this.waitFor(
-      this.#client.send({ host: to, port: brokerPort }, produce, request, { timeoutMs: timeoutMs + 2000 }),
-    );
-    const result = response?.responses[0]?.partitionResponses[0];
-    if (result?.errorCode === 'NONE' && acks === -1)
-      this.history.recordAcknowledgement(id, partition, result.baseOffset, value, acknowledgedBefore);
-    return result === undefined ? undefined : { errorCode: result.errorCode, offset: result.baseOffset };
+    const sent = this.#client.send({ host: to, port: brokerPort }, produce, request, { timeoutMs: timeoutMs + 2000 });
+    const result = acks === 0 ? undefined : (await this.waitFor(sent))?.responses[0]?.partitionResponses[0];
+    if (result?.errorCode === 'NONE') this.history.recordAcknowledgement(id, partition, result.baseOffset, value, acknowledgedBefore);
+    return result === undefined
+      ? undefined
+      : { errorCode: result.errorCode, offset: result.baseOffset, ...(result.errorMessage && { errorMessage: result.errorMessage }) };
   }
 
   /**

@@ -26,7 +26,7 @@ const recoveryMs = 5000;
 
 /**
  * The small-servers workload: an operator does ordinary work on slow hosts, while clients write. Nothing fails (L9), but disks may pause. No
- * acknowledged record is lost, with any acks (P17).
+ * acknowledged record is lost (P15).
  */
 export class SmallServersWorkload implements RunningWorkload {
   readonly counts: Record<string, number> = {};
@@ -45,7 +45,7 @@ export class SmallServersWorkload implements RunningWorkload {
     this.#context = context;
     const { cluster, plan, timeline } = context;
     const count = (what: string) => this.#count(what);
-    this.#history = new RecordHistory({ committed: checkers.committed, hasNoFaults: true });
+    this.#history = new RecordHistory({ committed: checkers.committed });
     this.#servers = new SmallServers(cluster, plan.configuration.smallServer!);
     this.#checker = new HealthyClusterChecker(cluster, count);
     const [replicationFactors, retirements] = [new ReplicationFactorModel(), new RetirementChecker(cluster, count)];
@@ -55,10 +55,7 @@ export class SmallServersWorkload implements RunningWorkload {
     const note = (what: string) => timeline.note(`> ${what}`);
     const goals = new GoalOperator({ client, cluster, replicationFactors, retirements, image: () => checkers.images.latest, note });
     const startReplay = (topic: string) => this.#startReplay(topic);
-    const expectStop = (name: string) => {
-      this.#checker.expectStop(name);
-      this.#servers.expectStop(name);
-    };
+    const expectStop = (name: string) => this.#checker.expectStop(name);
     this.#operator = new RoutineOperator({ client, cluster, goals, expectStop, startReplay });
     this.#producers = plan.workload.clients.map((each) => this.#createProducer(each));
     this.#verifier = context.client('verifier', { staysToTheEnd: true });

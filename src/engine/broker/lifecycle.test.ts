@@ -23,7 +23,6 @@ class LifecycleTest {
   readonly beats: ReceivedRequest[] = [];
   readonly warnings: string[] = [];
   applied = 10n;
-  hasReleased = false;
   disk = { cordonedLogDirs: [] as string[], wantsFence: false, measureSyncMs: () => -1 };
   readonly fencedAt: number[] = [];
   clusterId: string | undefined = 'cluster';
@@ -33,7 +32,6 @@ class LifecycleTest {
     isCaughtUp: true,
     isFenced: beat.currentMetadataOffset < 10n,
     shouldShutDown: beat.wantShutDown,
-    metadataOffset: 10n,
   });
   readonly lifecycle: BrokerLifecycle;
 
@@ -76,15 +74,6 @@ class LifecycleTest {
       log: { ...silentLogger, warn: (_fields: object, message: string) => void this.warnings.push(message) },
       appliedOffset: () => this.applied,
       disk: this.disk,
-      leaders: {
-        releaseAll: () => {
-          this.hasReleased = true;
-          return [];
-        },
-        withdrawRelease: () => {
-          this.hasReleased = false;
-        },
-      },
       onFenced: () => void this.fencedAt.push(this.world.nowMs),
       onRegister: () => {},
       onRegistered: () => {},
@@ -324,32 +313,12 @@ describe('Heartbeats of an unfenced broker', () => {
     world.beat = () => new NetworkError('ETIMEDOUT', 'all disks have paused');
     world.disk.wantsFence = true;
     await world.pass(10 * heartbeatIntervalMs);
-    expect([world.beats.some(({ wantFence }) => wantFence), world.hasReleased]).toEqual([false, false]);
+    expect(world.beats.some(({ wantFence }) => wantFence)).toBe(false);
 
     world.beat = answer;
     await world.pass(2 * heartbeatIntervalMs);
 
-    expect([world.beats.at(-1)!.wantFence, world.hasReleased]).toEqual([true, true]);
-  });
-
-  test('leaders acknowledge uncommitted records again only when the request to be fenced is withdrawn, and its effects are applied (P17)', async () => {
-    const world = await LifecycleTest.running();
-    const answer = world.beat;
-    world.disk.wantsFence = true;
-    await world.pass(2 * heartbeatIntervalMs);
-
-    world.beat = () => new NetworkError('ETIMEDOUT', 'no response');
-    world.disk.wantsFence = false;
-    await world.pass(10 * heartbeatIntervalMs);
-    expect(world.hasReleased).toBe(true);
-
-    world.beat = (beat) => ({ ...answer(beat), metadataOffset: 12n });
-    await world.pass(2 * heartbeatIntervalMs);
-    expect(world.hasReleased).toBe(true);
-
-    world.applied = 12n;
-    await world.pass(2 * heartbeatIntervalMs);
-    expect(world.hasReleased).toBe(false);
+    expect(world.beats.at(-1)!.wantFence).toBe(true);
   });
 
   test('the session of a broker ends when a heartbeat response says that the broker is fenced', async () => {

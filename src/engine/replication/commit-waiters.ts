@@ -9,9 +9,8 @@ interface Wait {
 }
 
 /**
- * Produce requests with acks=all that wait until their last record is committed. DeleteRecords requests also wait here, until all in-sync
- * replicas have deleted the records. The requests may be out of offset order, because a duplicate batch waits for the offset of the
- * original batch.
+ * Produce requests that wait until their last record is committed. DeleteRecords requests also wait here, until all in-sync replicas have
+ * deleted the records. The requests may be out of offset order, because a duplicate batch waits for the offset of the original batch.
  */
 export class CommitWaiters {
   readonly #timeoutMessage: (offset: bigint) => string;
@@ -40,14 +39,6 @@ export class CommitWaiters {
   /** Like {@link add}, with a promise. */
   wait(offset: bigint, deadline: number): Promise<void> {
     return new Promise((resolve, reject) => this.add(offset, deadline, { resolve, reject }));
-  }
-
-  /** End of the records that {@link release} would acknowledge with this offset; 0 if there are none. */
-  endOffsetBelow(offset: bigint): bigint {
-    let end = 0n;
-    for (let wait = this.#first; wait !== undefined; wait = wait.next)
-      if (wait.offset < offset && wait.offset >= end) end = wait.offset + 1n;
-    return end;
   }
 
   release(highWatermark: bigint): void {

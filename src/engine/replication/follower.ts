@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { ignoreError, type Logger } from '#platform';
-import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
+import { buildEmptyBatch, KafkaError, minOffset, RecordBatch, recordBatchHeaderSize } from '#protocol';
 import { assertOffsetsInOrder, NoSpaceError, type ReplicaLog } from '#storage';
-import type { HandoverGate } from './handover-gate.ts';
 import { type Contact, resolveDivergence } from './log-trust.ts';
 import { type EpochEnd, truncationOffset } from './truncation.ts';
 
@@ -31,8 +30,6 @@ export interface FollowerOptions extends FollowedLeader {
    */
   readonly uncommittedFrom?: bigint | undefined;
   readonly log: ReplicaLog;
-  /** Knows which records this broker has acknowledged as a leader. */
-  readonly gate: HandoverGate;
   readonly logger: Logger;
   /** The value of unclean.leader.election.enable for this topic. */
   readonly allowsUncleanLeaders: () => boolean;
@@ -69,7 +66,6 @@ export class Follower {
   #hasKeptStart = false;
   readonly #uncommittedFrom: bigint | undefined;
   readonly #log: ReplicaLog;
-  readonly #gate: HandoverGate;
   readonly #logger: Logger;
   readonly #allowsUncleanLeaders: () => boolean;
   readonly #onHighWatermark: () => void;
@@ -87,7 +83,6 @@ export class Follower {
     this.#uncleanLeaderEpoch = options.uncleanLeaderEpoch ?? -1;
     this.#uncommittedFrom = options.uncommittedFrom;
     this.#log = options.log;
-    this.#gate = options.gate;
     this.#logger = options.logger;
     this.#allowsUncleanLeaders = options.allowsUncleanLeaders;
     this.#onHighWatermark = options.onHighWatermark;
@@ -172,7 +167,6 @@ export class Follower {
     if (this.#hasEnded) return;
     if (copiesAgain) return this.restartLogAt(logStartOffset);
     this.#logTruncation('the log diverged from the leader, truncating it', { from: log.logEndOffset, to: offset });
-    this.#gate.forgetFrom(offset);
     await log.truncateTo(offset);
   }
 
@@ -207,7 +201,6 @@ export class Follower {
       from: this.#log.logEndOffset,
       to: logStartOffset,
     });
-    this.#gate.forgetFrom(0n);
     return this.#log.truncateFullyAndStartAt(logStartOffset);
   }
 
@@ -216,7 +209,6 @@ export class Follower {
     this.#assertIsFollowing();
     const message = 'the next records are only in the bucket, copying only the local log of the leader';
     this.#logTruncation(message, { from: this.#log.logEndOffset, to: offset });
-    this.#gate.forgetFrom(0n);
     return this.#log.truncateFullyAndStartAt(offset, producerSnapshot);
   }
 
@@ -244,16 +236,14 @@ export class Follower {
   }
 
   /**
-   * Quarantines the log from `from` on. That counts as a loss only on evidence: a record was committed, or this broker knows that it has acknowledged it.
+   * Quarantines the log from `from` on. That counts as a loss only on evidence: a record was committed.
    * @param divergesAt the first offset that the leader lacks
    */
   #quarantine(from: bigint, divergesAt: bigint): Promise<void> {
     const { logEndOffset: to, highWatermark } = this.#log;
-    const knownEnd = maxOffset(highWatermark, minOffset(this.#gate.acknowledgedOffset, to));
-    const isLoss = divergesAt < knownEnd;
-    const how = divergesAt < highWatermark ? 'include committed records' : 'include records that were acknowledged with acks=1';
+    const isLoss = divergesAt < highWatermark;
     const reason = isLoss
-      ? `offsets ${divergesAt} to ${knownEnd - 1n} ${how}, but the leader, broker ${this.leaderId}, lacks them and may reuse these offsets`
+      ? `offsets ${divergesAt} to ${highWatermark - 1n} include committed records, but the leader, broker ${this.leaderId}, lacks them and may reuse these offsets`
       : `offsets ${from} to ${to - 1n} differ from the log of the leader, broker ${this.leaderId}. That is normal after a crash, and nothing shows that they were acknowledged`;
     return this.#log.quarantine({ from, to }, reason, { isLoss });
   }

@@ -1,7 +1,7 @@
 /**
  * State machine of the old leader during a handover, which is a planned change of a partition's leader. It does no I/O. Invariant: the
- * leader proposes a successor to the controller only if the successor has all of the leader's records. After the proposal, the leader
- * acknowledges only committed records (P17).
+ * leader proposes a successor to the controller only if the successor has all of the leader's records. So a planned move fails no
+ * waiting write, and a producer without idempotence writes no duplicate (P17).
  */
 
 /**
@@ -74,7 +74,7 @@ export class Handover {
 
   /**
    * Whether the leader must reject writes because of the handover. If the controller does not respond in time, the leader accepts writes
-   * again. It then acknowledges records only after they are committed.
+   * again.
    */
   refusesRecords(now: number): boolean {
     return this.#state === 'draining' || this.#state === 'elected' || this.isPausing(now);

@@ -105,7 +105,7 @@ test('a leader whose successor is elected refuses records, however late the meta
   await host.advance(10_000);
   partition.tick();
 
-  expect(controller.requests).toMatchObject([{ topics: [{ partitions: [{ successor: 2, upToDateFollowers: [2] }] }] }]);
+  expect(controller.requests).toMatchObject([{ topics: [{ partitions: [{ successor: 2 }] }] }]);
   expect(partition.leader!.handover!.refusesRecords(host.platform.clock.monotonic())).toBe(true);
 });
 

@@ -93,7 +93,7 @@ export class IsrChanges {
       } else if (!staleProposalErrors.has(errorCode)) {
         mustRetry = true;
         continue;
-      } else if (epochEndedErrors.has(errorCode) && partition.leader?.proposal === proposal && proposal.upToDateFollowers !== undefined)
+      } else if (epochEndedErrors.has(errorCode) && partition.leader?.proposal === proposal && (proposal.successor ?? -1) >= 0)
         partition.leader.handover?.noteElection();
       this.#updates.removeUpdate(partition, proposal);
     }

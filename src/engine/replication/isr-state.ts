@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Release } from './handover-gate.ts';
 
 /** The ISR that the controller has committed, with the partition epoch of that change. */
 export interface CommittedIsr {
@@ -28,12 +27,10 @@ export interface IsrProposal {
   readonly successor?: number;
   /** Set if the leader steps down for a replica with a longer log. */
   readonly lacksRecords?: boolean;
-  /** Set if the leader gives up the partition. Without it, the controller rejects a successor, and an ISR that lacks the leader. */
-  readonly upToDateFollowers?: Release;
 }
 
 /** The parts of a proposal that concern the leadership. */
-export type LeadershipChange = Pick<IsrProposal, 'successor' | 'lacksRecords' | 'upToDateFollowers'>;
+export type LeadershipChange = Pick<IsrProposal, 'successor' | 'lacksRecords'>;
 
 /**
  * The ISR of a partition on its leader. While an ISR change is pending, the controller may elect a leader from the old or the new ISR. So a

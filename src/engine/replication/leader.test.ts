@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { HandoverGate } from './handover-gate.ts';
 import { Leader, type LeaderContext, type Leadership, type LogOffsets } from './leader.ts';
 
 /** Broker id of the leader. */
@@ -212,12 +211,10 @@ describe('ISR shrinkage', () => {
   });
 
   test.each([
-    { when: 'both are cut off', context: bothCutOff, acknowledged: 5n, expected: [2, 3] },
-    { when: 'they report nothing, because they wait for their disks', context: {}, acknowledged: 5n, expected: [1] },
-    { when: 'only one has all records with acks=1', context: bothCutOff, acknowledged: 7n, expected: [3] },
-    { when: 'it has the only copy of a record with acks=1 (P17)', context: bothCutOff, acknowledged: 8n, expected: [1] },
-  ])('a leader with silent, lagging followers proposes the ISR $expected when $when', ({ context, acknowledged, expected }) => {
-    const leader = createLeader({ isr: [1, 2, 3] }, { ...context, minInsyncReplicas: () => 2 }, 0n, new HandoverGate(acknowledged));
+    { when: 'both are cut off', context: bothCutOff, expected: [2, 3] },
+    { when: 'they report nothing, because they wait for their disks', context: {}, expected: [1] },
+  ])('a leader with silent, lagging followers proposes the ISR $expected when $when', ({ context, expected }) => {
+    const leader = createLeader({ isr: [1, 2, 3] }, { ...context, minInsyncReplicas: () => 2 });
     const ends = log({ logEndOffset: 10n, highWatermark: 5n });
     recordFetch(leader, 2, 5n, ends);
     recordFetch(leader, 3, 7n, ends);
@@ -275,12 +272,7 @@ describe('responses of the controller to ISR changes', () => {
   });
 });
 
-function createLeader(
-  leadership: Partial<Leadership>,
-  context: Partial<LeaderContext> = {},
-  startOffset = 0n,
-  gate = new HandoverGate(0n),
-): Leader {
+function createLeader(leadership: Partial<Leadership>, context: Partial<LeaderContext> = {}, startOffset = 0n): Leader {
   const fullContext: LeaderContext = {
     nodeId,
     brokerEpoch: () => 100n,
@@ -297,7 +289,6 @@ function createLeader(
   return new Leader(
     { partition: 0, leaderEpoch: 3, partitionEpoch: 0, replicas: replicaIds, isr: replicaIds, ...leadership },
     startOffset,
-    gate,
     fullContext,
     0,
   );

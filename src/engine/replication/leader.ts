@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { compareLogPositions, type LogPosition, type PartitionImage } from '#metadata';
 import { type FetchProgress, FollowerProgress } from './follower-progress.ts';
 import { Handover, type Urgency } from './handover.ts';
-import type { HandoverGate, Release } from './handover-gate.ts';
 import { type CommittedIsr, type InSyncReplica, type IsrProposal, IsrState, type LeadershipChange } from './isr-state.ts';
 
 /** Leader epoch, replicas and ISR of a partition that this broker leads. */
@@ -44,8 +43,6 @@ export interface LeaderContext {
   isKnownToBeDead(brokerId: number): boolean;
   /** See `ReplicaManager.handOverAll`. */
   isStopping?(): boolean;
-  /** See `ReplicaManager.releaseAll`. */
-  hasReleasedAll?(): boolean;
   /** Returns whether a follower with a slow disk is needed in this ISR. Returns undefined if the follower's disk is not slow. */
   slowReplicaRole(brokerId: number, partition: number, isr: readonly number[]): 'needed' | 'spare' | undefined;
   /** Returns the value of min.insync.replicas for a partition of this topic. */
@@ -73,14 +70,8 @@ export class Leader {
   readonly epoch: number;
   /** Log end offset at the time when this broker became the leader. */
   readonly startOffset: bigint;
-  /**
-   * End offset of the last batch that was acknowledged with acks=1. Clients expect to read all records below this offset, although some may
-   * not be committed yet.
-   */
-  acknowledgedOffset = 0n;
   readonly #partition: number;
   readonly #context: LeaderContext;
-  readonly #gate: HandoverGate;
   readonly #isr: IsrState;
   #followers = noFollowers;
   readonly #uncleanLeaderEpoch: number;
@@ -95,12 +86,11 @@ export class Leader {
   #plan: Leadership | undefined;
   #handover: Handover | undefined;
 
-  constructor(leadership: Leadership, startOffset: bigint, gate: HandoverGate, context: LeaderContext, now: number) {
+  constructor(leadership: Leadership, startOffset: bigint, context: LeaderContext, now: number) {
     this.epoch = leadership.leaderEpoch;
     this.#partition = leadership.partition;
     this.#uncleanLeaderEpoch = leadership.uncleanLeaderEpoch ?? -1;
     this.startOffset = startOffset;
-    this.#gate = gate;
     this.#context = context;
     this.#isr = new IsrState(leadership);
     this.update(leadership, now);
@@ -140,16 +130,9 @@ export class Leader {
     return this.#replacement?.candidates.includes(brokerId) === true;
   }
 
-  /** Whether this leader has decided to give up the partition, so that the controller may elect another replica at any moment. */
+  /** Whether this leader has decided to step down, so that the controller may elect another replica at any moment. */
   get isSteppingDown(): boolean {
-    if (this.#followers.length === 0) return false;
-    const hasReleased = this.proposal?.upToDateFollowers !== undefined || this.#context.hasReleasedAll?.() === true;
-    return hasReleased || this.#replacement !== undefined;
-  }
-
-  /** Finds the followers that may succeed this leader, because they have every acknowledged record. */
-  release(log: LogOffsets): Release {
-    return this.#gate.release(this.#followers, log);
+    return this.#replacement !== undefined || this.#proposesToLeaveIsr;
   }
 
   get #proposesToLeaveIsr(): boolean {
@@ -227,14 +210,12 @@ export class Leader {
    * Proposes an ISR that contains only the follower that should replace this leader. Waits until the controller can elect that follower.
    * Cancels the replacement if the follower no longer fetches.
    */
-  proposeReplacement(log: LogOffsets, now: number): IsrProposal | undefined {
+  proposeReplacement(now: number): IsrProposal | undefined {
     if (this.#replacement === undefined || this.#isr.proposal !== undefined) return undefined;
     const { brokerId, brokerEpoch, at } = this.#replacement;
-    // Only the records of this epoch count. The more recent log has replaced earlier ones.
-    const upToDateFollowers = this.#gate.release(this.#followers, log, this.acknowledgedOffset);
-    if (now - at > this.#context.maxSilenceMs || !upToDateFollowers.includes(brokerId)) this.#replacement = undefined;
+    if (now - at > this.#context.maxSilenceMs) this.#replacement = undefined;
     else if (this.#context.mayJoinIsr(brokerId, brokerEpoch))
-      return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }], { lacksRecords: true, upToDateFollowers });
+      return this.#isr.propose(this.epoch, [{ brokerId, brokerEpoch }], { lacksRecords: true });
     return undefined;
   }
 
@@ -253,19 +234,12 @@ export class Leader {
     const canPropose = isIdle && successor !== undefined;
     handover.advance({ urgency, lagMs, canPropose, isDrained: this.isDrained(log), hasWaitingProducers }, now);
     if (isIdle && handover.state === 'cancelled') return this.#propose(this.isr, { successor: -1 });
-    return canPropose && handover.state === 'proposed'
-      ? this.#propose(this.isr, { successor, upToDateFollowers: this.release(log) })
-      : undefined;
+    return canPropose && handover.state === 'proposed' ? this.#propose(this.isr, { successor }) : undefined;
   }
 
   /** Whether every replica that the controller could elect has all records of this leader, so that no write waits for replication. */
   isDrained(log: LogOffsets): boolean {
     return this.hasEnoughReplicas ? log.highWatermark === log.logEndOffset : this.maximalIsr.every((id) => this.#hasAllRecords(id, log));
-  }
-
-  /** Whether this broker has acknowledged records with acks=1 that no follower has. False for a partition without followers. */
-  hasOnlyCopy(log: LogOffsets): boolean {
-    return this.#followers.length > 0 && this.#gate.release(this.#followers, log, this.#gate.acknowledgedOffset).length === 0;
   }
 
   /**
@@ -279,17 +253,13 @@ export class Leader {
   }
 
   /**
-   * Whether a stopping leader should wait, because followers can still get its last records. A silent follower may wait for its disk, so
-   * only dead and cut-off ones do not count. Below min.insync.replicas, the controller can also elect a follower outside the ISR.
+   * Whether a stopping leader should wait, because its last records can still be committed. A silent follower may wait for its disk, so
+   * only dead and cut-off ones do not count.
    */
   awaitsFollowers(log: LogOffsets): boolean {
-    if (log.highWatermark === log.logEndOffset) return false;
     const context = this.#context;
-    const live = this.#followers
-      .map(({ brokerId }) => brokerId)
-      .filter((id) => !context.isKnownToBeDead(id) && !context.cutOffFollowers().includes(id));
-    if (!this.isDrained(log) && live.some((id) => this.maximalIsr.includes(id))) return true;
-    return !this.hasEnoughReplicas && live.length > 0 && !this.release(log).some((id) => live.includes(id));
+    const isLive = (id: number) => id !== context.nodeId && !context.isKnownToBeDead(id) && !context.cutOffFollowers().includes(id);
+    return !this.isDrained(log) && this.maximalIsr.some(isLive);
   }
 
   #findUrgency(): Urgency | undefined {
@@ -330,7 +300,7 @@ export class Leader {
   /**
    * Proposes to remove followers from the ISR if they have not caught up for replica.lag.time.max.ms. Also removes followers that fetch
    * below the high watermark, because they have lost committed records. If the followers cannot reach this leader, and the partition needs
-   * them, the leader proposes to remove itself instead. The new ISR then has only followers with all acknowledged records (P17).
+   * them, the leader proposes to remove itself instead.
    */
   proposeShrinkage(log: LogOffsets, now: number): IsrProposal | undefined {
     if (this.#isr.proposal !== undefined) return undefined;
@@ -339,9 +309,8 @@ export class Leader {
       (!this.#hasLostRecords(id, log) &&
         this.progressOf(id)?.isCaughtUp(log.logEndOffset, now, this.#context.replicaLagTimeMaxMs) === true);
     const staying = this.isr.filter(stays);
-    const upToDateFollowers = this.release(log);
-    const successors = this.#findBetterLeaders(staying, log, now).filter((id) => upToDateFollowers.includes(id));
-    if (successors.length > 0) return this.#propose(successors, { upToDateFollowers });
+    const successors = this.#findBetterLeaders(staying, log, now);
+    if (successors.length > 0) return this.#propose(successors);
     return staying.length < this.isr.length ? this.#propose(staying) : undefined;
   }
 

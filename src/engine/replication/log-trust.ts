@@ -21,9 +21,9 @@ type State =
   | { readonly name: 'unverified'; readonly followsSinceEpoch: number }
   /**
    * This replica was elected leader while its log was unverified. It steps down if a follower has a more recent log. This rule ends when
-   * the leader commits a new record, or acknowledges one with acks=1.
+   * the leader commits a new record.
    */
-  | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition; hasAcknowledged?: true }
+  | { readonly name: 'unverified leader'; readonly followsSinceEpoch: number; readonly electedAt: LogPosition }
   /** The log has matched the log of another replica, and has stayed in sync since. */
   | { readonly name: 'verified' };
 
@@ -52,20 +52,13 @@ export class LogTrust {
     return this.#state.name;
   }
 
-  /** Whether this replica is a leader that would step down for a follower with a more recent log. */
-  get mayStepDown(): boolean {
-    return this.#state.name === 'unverified leader' && !this.#state.hasAcknowledged;
-  }
-
   /**
-   * Returns the log position that a follower must exceed to replace this unverified leader. Returns undefined unless {@link mayStepDown},
-   * or if `lastFetchedEpoch` is too recent to prove that the leader lost records.
+   * Returns the log position that a follower must exceed to replace this unverified leader. Returns undefined in any other state, or
+   * if `lastFetchedEpoch` is too recent to prove that the leader lost records.
    */
   positionToBeat(lastFetchedEpoch: number): LogPosition | undefined {
     const state = this.#state;
-    return state.name === 'unverified leader' && this.mayStepDown && lastFetchedEpoch < state.followsSinceEpoch
-      ? state.electedAt
-      : undefined;
+    return state.name === 'unverified leader' && lastFetchedEpoch < state.followsSinceEpoch ? state.electedAt : undefined;
   }
 
   /** @param electedAt the end of the log at the time of the election */
@@ -77,11 +70,6 @@ export class LogTrust {
   /** Marks an unverified leader as verified once a record that was appended after its election is committed. */
   noteCommit(highWatermark: bigint): void {
     if (this.#state.name === 'unverified leader' && highWatermark > this.#state.electedAt.logEndOffset) this.#enter(verified);
-  }
-
-  /** Call this when the leader acknowledges a record before it is committed. A step-down would discard that record (P17). */
-  noteAcknowledgement(): void {
-    if (this.#state.name === 'unverified leader') this.#state.hasAcknowledged = true;
   }
 
   stopLeading(leaderEpoch: number, acknowledgedEndOffset: bigint): void {

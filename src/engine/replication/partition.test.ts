@@ -117,11 +117,11 @@ describe('appends on the leader', () => {
     expect(appendTo(partition, batch(), all, minuteMs).committed).toBeUndefined();
   });
 
-  test('a batch with acks=1 is acknowledged before the fsync, and consumers can read it after the fsync', async () => {
+  test('a batch with acks=0 has no wait, and consumers can read it after the fsync', async () => {
     const host = await Host.start();
     const partition = await host.leader();
 
-    expect(appendTo(partition, batchOf(['quick']), 1, minuteMs).committed).toBeUndefined();
+    expect(appendTo(partition, batchOf(['quick']), 0, minuteMs).committed).toBeUndefined();
     expect(partition.highWatermark).toBe(0n);
     await host.advance(100);
 
@@ -131,7 +131,7 @@ describe('appends on the leader', () => {
   test('a read at an uncommitted offset is empty, and a read above the log end offset fails with OFFSET_OUT_OF_RANGE', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    appendTo(partition, batchOf(['quick']), 1, minuteMs);
+    appendTo(partition, batchOf(['quick']), 0, minuteMs);
 
     expect((await host.finish(partition.read(readOptions(1n)))).records).toHaveLength(0);
     expect(() => partition.read(readOptions(2n))).toThrow(expect.objectContaining({ errorName: 'OFFSET_OUT_OF_RANGE' }));
@@ -156,7 +156,7 @@ describe('leadership changes', () => {
   test('a new leader flushes recovered records before consumers can read them', async () => {
     const host = await Host.start();
     const before = await host.leader();
-    appendTo(before, batchOf(['in the page cache']), 1, minuteMs);
+    appendTo(before, batchOf(['in the page cache']), 0, minuteMs);
     host.world.node('broker').kill();
     await host.openDirectory();
     const log = host.directory.partition('orders', 0)!;
@@ -203,7 +203,7 @@ describe('leadership changes', () => {
   test('a newly elected leader never serves requests if it loses leadership before its log is flushed (P11)', async () => {
     const host = await Host.start();
     const partition = await host.leader();
-    appendTo(partition, batchOf(['not flushed']), 1, minuteMs);
+    appendTo(partition, batchOf(['not flushed']), 0, minuteMs);
     partition.resign();
 
     const becomingLeader = partition.becomeLeader(soleReplicaLeadership(2));
@@ -219,7 +219,7 @@ describe('leadership changes', () => {
     const waiting = appendTo(partition, batchOf(['before']), all, minuteMs).committed!;
 
     void partition.becomeLeader(soleReplicaLeadership(2));
-    appendTo(partition, batchOf(['after']), 1, minuteMs);
+    appendTo(partition, batchOf(['after']), 0, minuteMs);
     await host.finish(waiting);
 
     expect(partition.log.epochs.entries).toEqual([
@@ -267,7 +267,7 @@ describe('leadership changes', () => {
     const host = await Host.start();
     const partition = host.createPartition((await host.replica()).log, { maxSilenceMs: 3000 });
     await host.finish(partition.becomeLeader({ partition: 0, leaderEpoch: 1, replicas: [nodeId, 2], isr: [nodeId], partitionEpoch: 1 }));
-    appendTo(partition, batchOf(['first']), 1, minuteMs);
+    appendTo(partition, batchOf(['first']), 0, minuteMs);
 
     const highWatermarks = [];
     for (const ms of [2900, 200]) {
@@ -294,50 +294,7 @@ describe('leadership changes', () => {
   });
 });
 
-describe('records with acks=1 on an unverified leader (P17)', () => {
-  /** Elects a restarted leader with one record of epoch 1. Its ISR is too small, and broker 2 is eligible. */
-  async function electUnverifiedLeader({ isFollowerRunning }: { isFollowerRunning: boolean }) {
-    const host = await Host.start();
-    const { log } = await host.replica();
-    log.append(batchOf(['before the restart']), { leaderEpoch: 1, origin: 'client' });
-    const follower = { isRunning: isFollowerRunning };
-    const partition = host.createPartition(log, { minInsyncReplicas: () => 2, mayJoinIsr: () => follower.isRunning });
-    const leadership = { partition: 0, leaderEpoch: 2, replicas: [nodeId, 2], isr: [nodeId], elr: [2], partitionEpoch: 1 };
-    await host.finish(partition.becomeLeader(leadership));
-    const fetchFrom = (fetchOffset: bigint) => {
-      follower.isRunning = true;
-      const fetch = { replicaId: 2, brokerEpoch: 8n, currentLeaderEpoch: 2, lastFetchedEpoch: 1, logStartOffset: 0n };
-      errorNameOf(() => partition.handleFollowerFetch({ ...fetch, fetchOffset, session: { lastUsed: host.platform.clock.monotonic() } }));
-    };
-    return { host, partition, fetchFrom };
-  }
-
-  test('the record is acknowledged as soon as the running follower has shown its log, although the ISR is too small', async () => {
-    const { host, partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: true });
-    const waiting = new ObservedPromise(appendTo(partition, batchOf(['click']), 1, minuteMs).committed);
-    await host.advance(100);
-    expect(waiting.state).toBe('waiting');
-
-    fetchFrom(1n);
-    await host.advance(1);
-
-    expect([waiting.state, waiting.errorName, partition.highWatermark]).toEqual([expect.not.stringMatching('waiting'), undefined, 0n]);
-  });
-
-  test('the record is not acknowledged if the leader steps down for a longer log', async () => {
-    const { host, partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: true });
-    const waiting = new ObservedPromise(appendTo(partition, batchOf(['click']), 1, minuteMs).committed);
-
-    fetchFrom(2n);
-    await host.advance(10_000);
-    partition.tick();
-    expect(partition.leader!.proposal).toMatchObject({ isr: [{ brokerId: 2 }] });
-    partition.resign();
-    await host.advance(1);
-
-    expect(waiting.errorName).toBe('NOT_LEADER_OR_FOLLOWER');
-  });
-
+describe('an unverified leader (C1)', () => {
   test('if two followers have a longer log, neither is told to truncate it while the leader steps down', async () => {
     const host = await Host.start();
     const { log } = await host.replica();
@@ -358,15 +315,6 @@ describe('records with acks=1 on an unverified leader (P17)', () => {
 
     expect(partition.leader!.proposal).toMatchObject({ isr: [{ brokerId: 2 }] });
     expect([2, 3].map((id) => errorNameOf(() => partition.checkFollower(id)))).toEqual(['OFFSET_NOT_AVAILABLE', 'OFFSET_NOT_AVAILABLE']);
-  });
-
-  test('a leader that has acknowledged a record does not step down when a follower returns with a longer log', async () => {
-    const { partition, fetchFrom } = await electUnverifiedLeader({ isFollowerRunning: false });
-    const { committed } = appendTo(partition, batchOf(['click']), 1, minuteMs);
-
-    fetchFrom(2n);
-
-    expect([committed, partition.leader!.isSteppingDown]).toEqual([undefined, false]);
   });
 });
 

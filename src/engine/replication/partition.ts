@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Clock, ignoreError, type Logger } from '#platform';
+import type { Clock, Logger } from '#platform';
 import { KafkaError, maxOffset, RecordBatch } from '#protocol';
 import {
   type AppendInfo,
@@ -13,7 +13,6 @@ import {
 import { type MaybePromise, orElse, type Waiter } from '#util';
 import { type FollowedLeader, Follower } from './follower.ts';
 import type { Handover } from './handover.ts';
-import { HandoverGate } from './handover-gate.ts';
 import type { HighWatermarkHold } from './high-watermark-hold.ts';
 import type { CommittedIsr, IsrProposal } from './isr-state.ts';
 import { type FollowerFetch, Leader, type LeaderContext, type Leadership } from './leader.ts';
@@ -73,9 +72,7 @@ export interface PartitionDependencies extends LeaderContext {
   readonly tiering?: TieringDependencies | undefined;
   /** Returns the reason why this broker rejects writes to a partition that it leads. Returns undefined if the broker accepts writes. */
   explainReadOnly?: ((partition: Partition, step: 'append' | 'acknowledge') => string | undefined) | undefined;
-  /** Whether the disk accepts no writes at all, so that this broker cannot read new metadata. */
-  hasStaleMetadata?(): boolean;
-  /** Whether `brokerEpoch` is the epoch of the current broker registration, or may be that of one which this broker cannot read. */
+  /** Whether `brokerEpoch` is the epoch of the current broker registration. */
   isRegisteredEpoch(brokerId: number, brokerEpoch: bigint): boolean;
   /** Sends an ISR change to the controller, which responds through {@link Partition.handleIsrAccepted} or {@link Partition.handleIsrRejected}. */
   proposeIsr(partition: Partition, proposal: IsrProposal): void;
@@ -89,8 +86,8 @@ export interface PartitionDependencies extends LeaderContext {
 }
 
 /**
- * This broker's replica of one partition: leader, follower, or neither. Consumers can read only records below the high watermark. A produce
- * request with acks=all is acknowledged only when all its records are below the high watermark.
+ * This broker's replica of one partition: leader, follower, or neither. Consumers can read only records below the high watermark. A write is
+ * acknowledged only when all its records are below the high watermark (P15).
  */
 export class Partition implements FlushListener {
   readonly topic: string;
@@ -115,13 +112,10 @@ export class Partition implements FlushListener {
   #roleChanges = 0;
   #closed = false;
   readonly #trust: LogTrust;
-  readonly #gate: HandoverGate;
 
   constructor(options: { topic: string; topicId: string; index: number; log: ReplicaLog; host: PartitionDependencies }) {
     this.topic = options.topic;
     this.#trust = new LogTrust(options.log.logEndOffset > options.log.logStartOffset);
-    this.#gate = new HandoverGate(options.log.logEndOffset);
-    this.#gate.noteAcknowledgement(options.log.takeAcknowledgedOffset());
     this.topicId = options.topicId;
     this.index = options.index;
     this.log = options.log;
@@ -163,26 +157,19 @@ export class Partition implements FlushListener {
 
   /**
    * Whether this leader has lost its lease. It has then lost contact with the controller and with at least one in-sync follower. Such a
-   * leader cannot commit records, and another broker may already have replaced it. The leader rejects writes with acks=all, so that
-   * producers refresh their metadata. Reads continue.
+   * leader cannot commit records, and another broker may already have replaced it. The leader rejects writes, so that producers
+   * refresh their metadata. Reads continue.
    */
   get hasLostLease(): boolean {
     const leader = this.#leader;
-    if (leader === undefined || leader.followers.length === 0) return false;
-    return this.#isLeavingBlindly || (!this.#host.hasBrokerSession() && !leader.canCommit(this.#now()));
-  }
-
-  /** Whether this broker has asked the controller to move its partitions, and cannot read which of them have moved. */
-  get #isLeavingBlindly(): boolean {
-    return this.#host.hasReleasedAll?.() === true && this.#host.hasStaleMetadata?.() === true;
+    return leader !== undefined && leader.followers.length > 0 && !this.#host.hasBrokerSession() && !leader.canCommit(this.#now());
   }
 
   /**
-   * Whether another broker may have replaced this leader: it has lost its lease, and some other replica may be running. The leader then
-   * rejects all writes. If the other replicas are dead, writes with acks=1 continue, as in Apache Kafka.
+   * Whether another broker may have replaced this leader: it has lost its lease, and some other replica may be running. If the other
+   * replicas are dead, clients have no other broker to ask, and can still read here.
    */
   get mayBeReplaced(): boolean {
-    if (this.#isLeavingBlindly) return this.hasLostLease;
     if (this.#leader === undefined || this.#host.hasBrokerSession()) return false;
     // Check all followers, and before the lease is lost, because each check runs in the background.
     const running = this.#leader.followers.filter(({ brokerId }) => !this.#host.isKnownToBeDead(brokerId));
@@ -202,8 +189,7 @@ export class Partition implements FlushListener {
    * producer.
    */
   get acknowledgedEndOffset(): bigint {
-    const { startOffset = 0n, acknowledgedOffset = 0n } = this.#leader ?? {};
-    return maxOffset(this.highWatermark, maxOffset(startOffset, acknowledgedOffset));
+    return maxOffset(this.highWatermark, this.#leader?.startOffset ?? 0n);
   }
 
   /**
@@ -264,7 +250,7 @@ export class Partition implements FlushListener {
 
   /** Whether produce requests are waiting for their acknowledgement. */
   get hasWaitingProducers(): boolean {
-    return this.#createdWrites !== undefined && this.#createdWrites.producers.size + this.#createdWrites.held.size > 0;
+    return this.#createdWrites !== undefined && this.#createdWrites.producers.size > 0;
   }
 
   /**
@@ -292,7 +278,7 @@ export class Partition implements FlushListener {
       this.#tier?.deleteBelowStart();
       this.#trust.startLeading({ lastEpoch: this.log.lastEpoch ?? -1, logEndOffset: this.log.logEndOffset });
     }
-    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#gate, this.#host, this.#now());
+    this.#leader = new Leader(leadership, this.log.logEndOffset, this.#host, this.#now());
     this.#raiseHighWatermark();
     this.advanceHandover();
     this.#host.leadershipChanged?.(this, leaderEpoch);
@@ -323,15 +309,7 @@ export class Partition implements FlushListener {
     const { logger, allowsUncleanLeaders } = this.#host;
     const onHighWatermark = () => this.changes.notifyAll();
     const uncommittedFrom = this.#trust.startFollowing(following.leaderEpoch, following.isInSync === true, this.highWatermark);
-    this.#following = new Follower({
-      ...following,
-      log: this.log,
-      gate: this.#gate,
-      logger,
-      allowsUncleanLeaders,
-      onHighWatermark,
-      uncommittedFrom,
-    });
+    this.#following = new Follower({ ...following, log: this.log, logger, allowsUncleanLeaders, onHighWatermark, uncommittedFrom });
   }
 
   /** Stops leading or following. Fails waiting writes with NOT_LEADER_OR_FOLLOWER. */
@@ -361,15 +339,6 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Returns the leader epoch with which to check a follower's fetch. A leader with stale metadata also serves a later epoch, so that
-   * followers can still copy its records (P17). The follower has read that this broker leads that epoch too, and has no newer records.
-   */
-  epochOfFollower({ currentLeaderEpoch, lastFetchedEpoch }: Pick<FollowerFetch, 'currentLeaderEpoch' | 'lastFetchedEpoch'>): number {
-    const epoch = this.#leader?.epoch ?? currentLeaderEpoch;
-    return currentLeaderEpoch > epoch && lastFetchedEpoch <= epoch && this.#host.hasStaleMetadata?.() ? epoch : currentLeaderEpoch;
-  }
-
-  /**
    * Checks that this broker is the leader or a follower, in the leader epoch that the client expects. Consumers can also read from
    * followers (KIP-392).
    * @throws KafkaError NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH
@@ -381,14 +350,15 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns. With acks=1, it is in the page cache.
-   * @param wait used only if the result has `mustWait`, and never before this method returns
+   * Appends a batch of a client to the log. The batch is not flushed to disk yet when this method returns.
+   * @param wait undefined if the client gets no acknowledgement (acks=0). Otherwise it is used only if the result has `mustWait`, and never
+   * before this method returns
    * @throws KafkaError NOT_ENOUGH_REPLICAS, or another error if the log rejects the batch or the disk is full. In all these cases, nothing was
    * appended.
    */
-  append(records: ValidatedBatch | ValidatedBytes, acks: number, wait: CommitWait): AppendResult {
+  append(records: ValidatedBatch | ValidatedBytes, wait: CommitWait | undefined): AppendResult {
     try {
-      return this.#append(records, acks, wait, 'client', 0);
+      return this.#append(records, wait, 'client', 0);
     } catch (error) {
       throw this.#deferSequenceError(error);
     }
@@ -440,14 +410,14 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Appends records or a transaction marker for a group or transaction coordinator, with acks=all.
+   * Appends records or a transaction marker for a group or transaction coordinator.
    * @throws KafkaError as {@link append}
    */
   appendAsCoordinator(
     records: Buffer,
     { wait, transactionVersion = 0 }: { wait?: CommitWait; transactionVersion?: number } = {},
   ): AppendResult {
-    const appended = this.#append(records, -1, wait, 'coordinator', transactionVersion);
+    const appended = this.#append(records, wait, 'coordinator', transactionVersion);
     const batch = new RecordBatch(records);
     if (batch.isControl) this.#writes().transactional.handleTransactionEnd(batch, transactionVersion);
     return appended;
@@ -459,7 +429,7 @@ export class Partition implements FlushListener {
    * @throws KafkaError as {@link append}
    */
   appendRestored(records: ValidatedBytes): void {
-    this.#append(records, -1, undefined, 'restore', 0);
+    this.#append(records, undefined, 'restore', 0);
   }
 
   /**
@@ -472,20 +442,6 @@ export class Partition implements FlushListener {
     const end = this.log.logEndOffset;
     if (end > this.highWatermark) await this.#writes().producers.wait(end - 1n, this.#now() + timeoutMs);
     return end;
-  }
-
-  /**
-   * Waits until all records that were acknowledged with acks=1 are committed. ListOffsets and DeleteRecords need this wait, because clients
-   * expect the high watermark to include all acknowledged records. This applies even without followers: Apache Kafka then commits records
-   * before it responds, but this broker commits them only after an fsync.
-   * @param timeoutMs after this time, the promise resolves even if some records are not committed yet, for example because a follower lags
-   */
-  async waitUntilAcknowledgedRecordsAreCommitted(timeoutMs: number): Promise<void> {
-    const end = this.#leader?.acknowledgedOffset ?? 0n;
-    if (end > this.highWatermark)
-      await this.#writes()
-        .producers.wait(end - 1n, this.#now() + timeoutMs)
-        .catch(ignoreError);
   }
 
   /**
@@ -526,7 +482,7 @@ export class Partition implements FlushListener {
    * if its broker epoch is not the one in the metadata
    */
   handleFollowerFetch(fetch: FollowerFetch): void {
-    this.checkLeader(this.epochOfFollower(fetch));
+    this.checkLeader(fetch.currentLeaderEpoch);
     const leader = this.#leader!;
     this.#assertHasReplica(fetch.replicaId);
     if (fetch.brokerEpoch !== -1n && !this.#host.isRegisteredEpoch(fetch.replicaId, fetch.brokerEpoch))
@@ -571,7 +527,7 @@ export class Partition implements FlushListener {
   }
 
   #stepDown(): void {
-    const replacement = this.#leader?.proposeReplacement(this.log, this.#now());
+    const replacement = this.#leader?.proposeReplacement(this.#now());
     if (replacement !== undefined) this.#propose(replacement, 'a follower has records that this leader lacks');
   }
 
@@ -607,7 +563,6 @@ export class Partition implements FlushListener {
     this.checkLeader();
     if (!evenIfCompacted && !this.log.config.cleanupPolicy.includes('delete'))
       throw new KafkaError('POLICY_VIOLATION', `${this.name}: records can only be deleted if cleanup.policy contains "delete"`);
-    if (offset === -1n) await this.waitUntilAcknowledgedRecordsAreCommitted(timeoutMs);
     const target = offset === -1n ? this.highWatermark : offset;
     if (target < 0n || target > this.highWatermark) {
       throw new KafkaError(
@@ -663,20 +618,14 @@ export class Partition implements FlushListener {
   /** Called periodically. Fails produce requests that have timed out, and removes lagging followers from the ISR. */
   tick(): void {
     this.#createdWrites?.expire(this.#now());
-    // Evaluate `mayBeReplaced` also without waiting producers, so that its background checks are current when a client asks.
-    if (this.mayBeReplaced) this.#createdWrites?.held.fail(this.#lostLeaseError());
+    // Evaluate `mayBeReplaced`, so that its background checks are current when a client asks.
+    void this.mayBeReplaced;
     if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
     this.#stepDown();
     // Recompute the high watermark periodically. A follower that is about to join the ISR can hold it back, but only for a limited time.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
     this.#shrinkIsr();
     this.advanceHandover();
-  }
-
-  /** Call this at a clean stop, so that the next run can still report the loss of records that this one has acknowledged. */
-  saveAcknowledgements(): void {
-    const { acknowledgedOffset } = this.#gate;
-    if (acknowledgedOffset > this.highWatermark) this.log.saveAcknowledgedOffset(acknowledgedOffset);
   }
 
   /**
@@ -698,14 +647,15 @@ export class Partition implements FlushListener {
 
   #append(
     records: Buffer | RecordBatch,
-    acks: number,
     wait: CommitWait | undefined,
     origin: AppendOptions['origin'],
     transactionVersion: number,
   ): AppendResult {
     this.checkLeader();
     const leader = this.#leader!;
-    if (acks === -1 ? this.hasLostLease : this.mayBeReplaced) throw this.#lostLeaseError();
+    // A write with acks=0 is promised nothing, so this leader takes it even if it cannot commit.
+    const mustCommit = wait !== undefined || origin !== 'client';
+    if (mustCommit ? this.hasLostLease : this.mayBeReplaced) throw this.#lostLeaseError();
     if (leader.handover?.refusesRecords(this.#now())) throw this.#handoverError(leader.handover);
     const readOnly = this.#host.explainReadOnly?.(this, 'append');
     if (readOnly !== undefined) throw new KafkaError('NOT_ENOUGH_REPLICAS', readOnly);
@@ -713,32 +663,22 @@ export class Partition implements FlushListener {
     // coordinators retry after this error.
     if (this.log.config.restoreId !== undefined && origin !== 'restore')
       throw new KafkaError('NOT_ENOUGH_REPLICAS', `topic ${this.topic} is being restored, and accepts records when the restore is done`);
-    if (acks === -1 && !leader.hasEnoughReplicas) {
+    if (mustCommit && !leader.hasEnoughReplicas) {
       // If the disk of this broker is full, throw the disk error instead of NOT_ENOUGH_REPLICAS, so that the producer learns the cause.
       this.log.assertAcceptsRecords();
       throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
     if (leader.followers.length > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
-    const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion, mustSurviveKill: acks === 1 });
+    const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
     if (!info.duplicate) {
       this.traffic.messagesIn += Number(info.lastOffset - info.firstOffset) + 1;
       this.traffic.bytesIn += records instanceof RecordBatch ? records.sizeInBytes : records.length;
     }
-    const mustWait = (acks === -1 || (acks === 1 && this.#mayStepDown(leader))) && info.lastOffset >= this.highWatermark;
-    if (mustWait && wait !== undefined)
-      this.#writes()[acks === -1 ? 'producers' : 'held'].add(info.lastOffset, this.#now() + wait.timeoutMs, wait);
-    if (acks === 1 && !mustWait) this.#noteAcknowledgement(leader, info.lastOffset + 1n);
+    const mustWait = mustCommit && info.lastOffset >= this.highWatermark;
+    if (mustWait && wait !== undefined) this.#writes().producers.add(info.lastOffset, this.#now() + wait.timeoutMs, wait);
     this.log.flushInBackground(this);
     this.changes.notifyFollowers();
     return { info: this.#tier === undefined ? info : { ...info, logStartOffset: this.logStartOffset }, mustWait };
-  }
-
-  /**
-   * Whether a step-down of this leader could discard a record that it appends now. Records with acks=1 then wait until they are committed,
-   * or until that is no longer possible (P17). An unverified leader waits only for running followers, which could have a more recent log.
-   */
-  #mayStepDown(leader: Leader): boolean {
-    return leader.isSteppingDown || (this.#trust.mayStepDown && leader.awaitsFirstFetch(this.#now()));
   }
 
   /**
@@ -747,16 +687,10 @@ export class Partition implements FlushListener {
    */
   #deferSequenceError(error: unknown): unknown {
     const isSequenceError = error instanceof KafkaError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER';
-    if (!isSequenceError || !this.#trust.mayStepDown || this.#leader === undefined || !this.#mayStepDown(this.#leader)) return error;
+    const leader = isSequenceError && this.#trust.state === 'unverified leader' ? this.#leader : undefined;
+    if (!leader?.isSteppingDown && !leader?.awaitsFirstFetch(this.#now())) return error;
     const message = `${this.name}: the sequence cannot be checked yet, because a follower may have batches that this leader lacks`;
     return new KafkaError('NOT_ENOUGH_REPLICAS', message, { cause: error });
-  }
-
-  /** Call this when the records below `offset` are acknowledged with acks=1. From then on, no step-down may discard them. */
-  #noteAcknowledgement(leader: Leader, offset: bigint): void {
-    if (offset > leader.acknowledgedOffset) leader.acknowledgedOffset = offset;
-    this.#gate.noteAcknowledgement(offset);
-    if (offset > this.highWatermark) this.#trust.noteAcknowledgement();
   }
 
   /**
@@ -841,21 +775,8 @@ export class Partition implements FlushListener {
     const following = this.#following;
     if (following === undefined) return;
     this.#trust.stopFollowing(following.leaderEpoch, following.contact, this.log.logEndOffset === 0n);
-    if (following.contact === 'caught up') this.#gate.forgetFrom(0n);
     following.end();
     this.#following = undefined;
-  }
-
-  /** Commits the records that all in-sync replicas have, and acknowledges the writes that need not wait any longer. */
-  #raiseHighWatermark(): void {
-    this.#commitRecords();
-    const leader = this.#leader;
-    const held = this.#createdWrites?.held;
-    if (leader === undefined || held === undefined || held.size === 0) return;
-    const offset = this.#mayStepDown(leader) ? this.highWatermark : this.log.logEndOffset;
-    this.#failProducersIfReadOnly();
-    this.#noteAcknowledgement(leader, held.endOffsetBelow(offset));
-    held.release(offset);
   }
 
   /**
@@ -864,10 +785,11 @@ export class Partition implements FlushListener {
    */
   #failProducersIfReadOnly(): void {
     const readOnly = this.hasWaitingProducers ? this.acknowledgementRefusal : undefined;
-    if (readOnly !== undefined) this.#writes().failProducers(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
+    if (readOnly !== undefined) this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', readOnly));
   }
 
-  #commitRecords(): void {
+  /** Commits the records that all in-sync replicas have, and acknowledges their writes. */
+  #raiseHighWatermark(): void {
     const { log } = this;
     assertOffsetsInOrder(log);
     if (this.highWatermark === log.logEndOffset) return;

@@ -5,10 +5,8 @@ import { TransactionalAppends } from './transactional-appends.ts';
 
 /** The writes of a partition leader that wait for the disk, for followers or for a transaction coordinator. */
 export class PendingWrites {
-  /** Produce requests with acks=all. */
+  /** Produce requests. */
   readonly producers = new CommitWaiters();
-  /** Produce requests with acks=1 that wait while their leader may step down. */
-  readonly held = new CommitWaiters();
   /** DeleteRecords requests. */
   readonly deletions = new CommitWaiters(
     (offset) => `records up to offset ${offset} are deleted on the leader, but not yet on all in-sync replicas`,
@@ -22,21 +20,14 @@ export class PendingWrites {
 
   /** Whether a produce or DeleteRecords request is waiting. */
   get hasWaitingRequests(): boolean {
-    return this.producers.size + this.held.size + this.deletions.size > 0;
+    return this.producers.size + this.deletions.size > 0;
   }
 
   /** Fails requests whose deadline has passed. */
   expire(now: number): void {
     this.producers.expire(now);
-    this.held.expire(now);
     this.deletions.expire(now);
     this.transactional.expire(now);
-  }
-
-  /** Fails the waiting produce requests. Their records stay in the log. */
-  failProducers(error: KafkaError): void {
-    this.producers.fail(error);
-    this.held.fail(error);
   }
 
   /**
@@ -47,7 +38,7 @@ export class PendingWrites {
     if (!this.hasWaitingRequests && this.transactional.isEmpty) return;
     const error = createError();
     this.transactional.clear(error);
-    this.failProducers(error);
+    this.producers.fail(error);
     this.deletions.fail(error);
   }
 }

@@ -254,10 +254,6 @@ export class RangeRepairs {
       return mostRelevant(searches.flatMap(({ obstacles }) => obstacles)) ?? { kind: 'noCopy', cause };
     assert(replacement !== this.#options.nodeId, `${log.name} would be discarded although no other replica can replace it (P5)`);
     // No patch fits, but the broker `replacement` has an intact log. As a last resort, discard the local log and replicate it again.
-    // If this broker is the leader, it may have the only copy of the latest acks=1 records (P17).
-    // So wait until `replacement` has become the leader. Do not wait if `replacement` is outside the ISR.
-    const { leader, isr } = this.#imageOf(log)!;
-    if (leader === this.#options.nodeId && isr.includes(replacement)) return pending;
     log.markCorrupt(new CorruptLogError(log.directory, `${first.fault}. No copy fits into this log: copying the whole log again`));
     return undefined;
   }

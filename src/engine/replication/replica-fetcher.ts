@@ -175,12 +175,21 @@ export class ReplicaFetcher {
         while (this.#changed.size > 0) await this.#updatePositions();
         if (this.#closed) return;
         this.#excludeThrottled();
-        if (this.#session.size === 0) await this.#pause(settings.maxWaitMs);
+        if (this.#session.size === 0) await this.#waitForPartitions();
         else if (!(await this.#fetch()) && !this.#closed) await this.#pause(settings.backoffMs);
       }
     } finally {
       this.#running = false;
     }
+  }
+
+  /**
+   * Waits while no partition can be fetched. If the disk is the reason, keeps the empty session in use. Otherwise the leader would take this
+   * follower for cut off, and might refuse writes that only have to wait.
+   */
+  async #waitForPartitions(): Promise<void> {
+    await this.#pause(this.#options.settings.maxWaitMs);
+    if (this.#diskWork.size > 0 && this.#changed.size === 0 && this.#session.isOpen) await this.#fetch();
   }
 
   /** Flushes the logs of changed partitions, and waits a short time for these flushes and for truncations. */

@@ -172,7 +172,7 @@ describe('topic deletion', () => {
 
   test('deleting a topic during an fsync does not take the data directory offline', async () => {
     const { host, manager, metadata } = await startBrokerWithOrdersTopic(12);
-    for (let index = 0; index < 12; index++) appendTo(manager.partitions.leader('orders', index), batchOf(['?']), 1, minuteMs);
+    for (let index = 0; index < 12; index++) appendTo(manager.partitions.leader('orders', index), batchOf(['?']), 0, minuteMs);
 
     metadata.commit(removeTopicRecord(ordersId));
     for (let index = 0; index < 4; index++)

@@ -20,7 +20,6 @@ import { listFirst } from '#text';
 import { getOrInsert, Semaphore } from '#util';
 import { DirectoryAssignments, mayReplaceCorruptLog } from './directory-assignments.ts';
 import { CommittedRecordsMissingError } from './follower.ts';
-import type { Release } from './handover-gate.ts';
 import { HighWatermarkHold } from './high-watermark-hold.ts';
 import { IsrChanges } from './isr-changes.ts';
 import { LocalLogs, type LocalLogsOptions } from './local-logs.ts';
@@ -91,13 +90,6 @@ export interface ReplicaManagerOptions extends LocalLogsOptions {
   readonly onFatalError?: (error: unknown) => void;
 }
 
-/** A partition in which some follower lacks acknowledged records. */
-export interface PartitionRelease {
-  readonly topicId: string;
-  readonly partition: number;
-  readonly upToDateFollowers: Release;
-}
-
 export type LeadershipListener = (partition: Partition, leaderEpoch: number | undefined) => void;
 
 /**
@@ -131,7 +123,6 @@ export class ReplicaManager {
   readonly #leadershipListeners: LeadershipListener[] = [];
   #isChecking = false;
   #isStopping = false;
-  #hasReleasedAll = false;
   #hasDeletedStrays = false;
   /** Whether the first metadata image with the registration of this broker process has arrived. */
   #hasStarted = false;
@@ -300,24 +291,6 @@ export class ReplicaManager {
   }
 
   /**
-   * Prepares a heartbeat that asks the controller to take all partitions from this broker. From now on, leaders acknowledge only committed
-   * records, until {@link withdrawRelease}. Followers can still fetch. Omits the partitions whose followers are all up to date.
-   */
-  releaseAll(): PartitionRelease[] {
-    this.#hasReleasedAll = true;
-    return this.partitions.all().flatMap(({ topicId, index: partition, leader, log }) => {
-      if (leader === undefined) return [];
-      const upToDateFollowers = leader.release(log);
-      return upToDateFollowers.length < leader.followers.length ? [{ topicId, partition, upToDateFollowers }] : [];
-    });
-  }
-
-  /** Call this when no earlier heartbeat can take effect any more, and this broker has applied the effects that they had. */
-  withdrawRelease(): void {
-    this.#hasReleasedAll = false;
-  }
-
-  /**
    * Immediately stops leading all partitions. Called when the controller has fenced this broker, because the metadata with the new leaders
    * may arrive much later.
    */
@@ -326,21 +299,18 @@ export class ReplicaManager {
   }
 
   /**
-   * Starts to hand over the partitions that this broker leads, before a shutdown. Waits until a controlled shutdown would lose no records,
-   * but at most `timeoutMs`. Does not wait for a partition whose followers are all dead or cut off. Afterwards, partitions that
-   * have other replicas reject writes.
+   * Starts to hand over the partitions that this broker leads, before a shutdown. Waits until their waiting writes have succeeded, but at
+   * most `timeoutMs`. Does not wait for a partition whose followers are all dead or cut off. Afterwards, partitions that have other
+   * replicas reject writes.
    */
   async handOverAll(timeoutMs: number): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { clock } = this.#options;
     const deadline = clock.monotonic() + timeoutMs;
     this.#isStopping = true;
     const partitions = this.partitions.all();
     for (const partition of partitions) partition.advanceHandover();
     const isDraining = ({ leader, log }: Partition) => leader?.awaitsFollowers(log);
     for (const partition of partitions) while (isDraining(partition) && clock.monotonic() < deadline) await sleep(clock, drainPollMs);
-    const names = partitions.filter(({ leader, log }) => leader?.hasOnlyCopy(log)).map(({ name }) => name);
-    const advice = 'start this broker before the others. If another broker leads first, they are set aside';
-    if (names.length > 0) logger.warn({}, `no follower has the last records with acks=1 of ${listFirst(names, 3)}: ${advice}`);
   }
 
   /**
@@ -355,10 +325,7 @@ export class ReplicaManager {
     this.#assignments.close();
     await this.#changes.idle();
     const shuttingDown = new KafkaError('NOT_LEADER_OR_FOLLOWER', 'this broker is shutting down');
-    await this.#forEach(this.partitions.all(), (partition) => {
-      partition.close(shuttingDown);
-      partition.saveAcknowledgements();
-    });
+    await this.#forEach(this.partitions.all(), (partition) => partition.close(shuttingDown));
   }
 
   /** Runs `work` after all earlier changes to the logs. */
@@ -490,7 +457,6 @@ export class ReplicaManager {
     const traffic = new TopicTraffic();
     this.partitions.traffic.set(topic, traffic);
     const { nodeId, brokerEpoch, replicaLagTimeMaxMs, maxSilenceMs, hasBrokerSession, clock, logger, allowsUncleanLeaders } = this.#options;
-    const hasStaleMetadata = () => this.#options.logDirectory.monitor.rejectsAllWrites;
     return {
       nodeId,
       brokerEpoch,
@@ -504,16 +470,11 @@ export class ReplicaManager {
       traffic,
       highWatermarks: this.highWatermarks,
       isStopping: () => this.#isStopping,
-      hasReleasedAll: () => this.#hasReleasedAll,
       tiering: this.#options.tiering,
       explainReadOnly: this.#options.explainReadOnly,
       mayJoinIsr: (brokerId, epoch) => this.#mayJoinIsr(brokerId, epoch),
       slowReplicaRole: (brokerId, partition, isr) => this.#slowReplicaRole(brokerId, topic, partition, isr.length),
-      hasStaleMetadata,
-      isRegisteredEpoch: (brokerId, epoch) => {
-        const registered = this.#image?.brokers.get(brokerId)?.epoch;
-        return registered !== undefined && (epoch === registered || (epoch > registered && hasStaleMetadata()));
-      },
+      isRegisteredEpoch: (brokerId, epoch) => this.#image?.brokers.get(brokerId)?.epoch === epoch,
       minInsyncReplicas: (partition) => this.#minInsyncReplicas(topic, partition),
       allowsUncleanLeaders: () => this.#image !== undefined && allowsUncleanLeaders(topic, this.#image),
       proposeIsr: (partition, proposal) => this.#isrChanges.propose(partition, proposal),
@@ -663,9 +624,7 @@ export class ReplicaManager {
   #takeReplicaOffline(partition: Partition, failure: KafkaError): void {
     // A partition closes itself if its log cannot be flushed. It must still be removed here and reported to the controller.
     if (this.partitions.replica(partition.topic, partition.index) !== partition) return;
-    // A leader that cannot read its log does not wait for its followers, because they cannot copy from it.
-    const loss = partition.leader?.hasOnlyCopy(partition.log) ? ', and no follower has its last records with acks=1' : '';
-    this.#options.logger.error({ partition: partition.name, error: failure.message }, `a replica has failed and is offline${loss}`);
+    this.#options.logger.error({ partition: partition.name, error: failure.message }, 'a replica has failed and is offline');
     this.#drop(partition, failure);
     const { topicId, index } = partition;
     this.partitions.offline.set(replicaKey(topicId, index), { topicId, index, failure });

@@ -127,7 +127,7 @@ describe('followers and leaders on this broker', () => {
       const fetch = { replicaId: 2, brokerEpoch: 20n, currentLeaderEpoch: 0, fetchOffset, lastFetchedEpoch: -1, logStartOffset: 0n };
       partition.handleFollowerFetch({ ...fetch, session: { lastUsed: 0 } });
     };
-    appendTo(partition, batchOf(['committed']), 1, minuteMs);
+    appendTo(partition, batchOf(['committed']), 0, minuteMs);
     await host.finish(partition.log.flush());
     fetched(1n);
 
@@ -163,9 +163,9 @@ async function startLeaderWithCorruptLog({ duringFlush = false } = {}) {
   await waitUntilApplied(host, manager, metadata);
 
   if (duringFlush) {
-    appendTo(manager.partitions.leader('orders', 0), batchOf(['being flushed']), 1, minuteMs);
+    appendTo(manager.partitions.leader('orders', 0), batchOf(['being flushed']), 0, minuteMs);
     for (let turn = 0; turn < 10; turn++) await Promise.resolve();
-    appendTo(manager.partitions.leader('orders', 0), batchOf(['for the next flush']), 1, minuteMs);
+    appendTo(manager.partitions.leader('orders', 0), batchOf(['for the next flush']), 0, minuteMs);
   }
   host.directory.partition('orders', 0)!.markCorrupt(new CorruptLogError('/data/orders-0', 'no copy fits into this log'));
   const read = async () =>

@@ -29,9 +29,9 @@ export function soleReplicaLeadership(leaderEpoch: number): Leadership {
 }
 
 /** Appends records to a leader. `committed` is undefined if the producer need not wait. */
-export function appendTo(partition: Partition, records: ValidatedBytes, acks: number, timeoutMs: number) {
+export function appendTo(partition: Partition, records: ValidatedBytes, acks: -1 | 0, timeoutMs: number) {
   const wait = { ...Promise.withResolvers<void>(), timeoutMs };
-  const { info, mustWait } = partition.append(records, acks, wait);
+  const { info, mustWait } = partition.append(records, acks === 0 ? undefined : wait);
   return { info, committed: mustWait ? wait.promise : undefined };
 }
 

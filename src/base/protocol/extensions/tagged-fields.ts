@@ -1,6 +1,6 @@
 /**
  * Tagged fields that only this project adds to Kafka's messages. Apache Kafka and its clients skip unknown tags. See
- * docs/reference/protocol-extensions.md.
+ * docs/reference/protocol-extensions.md, which also lists the retired tags.
  */
 import { array, bool, bytes, type Fields, int8, int32, int64, string, struct, uuid } from '../schema/index.ts';
 
@@ -79,21 +79,12 @@ export const brokerHeartbeatRequestExtensions = {
   damageChanges: array({ topicId: uuid(), partition: int32(), isDamaged: bool() }, { versions: '0+', tag: 10_003 }),
   /** Ids of the leaders from which this broker tries to fetch, and whose last fetch has failed. */
   unreachableLeaders: array(int32(), { versions: '0+', tag: 10_004 }),
-  /**
-   * Sent with `wantFence` and `wantShutDown`. Lists each partition of this leader in which some follower lacks acknowledged records, with
-   * the followers that have all of them.
-   */
-  releases: array({ topicId: uuid(), partition: int32(), upToDateFollowers: array(int32()) }, { versions: '0+', tag: 10_005 }),
-  /** Counts the heartbeats of this process. The controller rejects a heartbeat that a later one has overtaken. */
-  sequence: int64({ versions: '0+', tag: 10_006, default: 0n }),
 };
 
 /** Fields of a BrokerHeartbeat response. */
 export const brokerHeartbeatResponseExtensions = {
   /** Ids of the brokers that have listed the receiver in `unreachableLeaders`. A leader needs this evidence to step down. */
   cutOffFollowers: array(int32(), { versions: '0+', tag: 10_000 }),
-  /** Offset of the last metadata record before this heartbeat. It covers all effects of the broker's earlier heartbeats. */
-  metadataOffset: int64({ versions: '0+', tag: 10_001, default: -1n }),
 };
 
 /** Fields of a partition in an AlterPartition request. */
@@ -105,11 +96,6 @@ export const alterPartitionRequestExtensions = {
   successor: int32({ versions: '2+', tag: 10_000, default: -2 }),
   /** True if the leader is stepping down for a replica that has more records. The in-sync followers lack those records too. */
   lacksRecords: bool({ versions: '2+', tag: 10_001, default: false }),
-  /**
-   * The followers that have every record which the leader has acknowledged. Required if the leader hands over or steps down. All other
-   * followers then leave the ISR and the ELR.
-   */
-  upToDateFollowers: array(int32(), { versions: '2+', nullable: '2+', tag: 10_002, default: null }),
 };
 
 /** Fields of a Fetch request. */

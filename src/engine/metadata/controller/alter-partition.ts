@@ -67,12 +67,6 @@ function endsHandover({ successor }: RequestedPartition): boolean {
   return successor !== noLeaderChange;
 }
 
-/** The replicas that the leader offers as the next leader. Empty if it stays. */
-function findSuccessors(requested: RequestedPartition, isr: readonly number[], leader: number): readonly number[] {
-  if (endsHandover(requested)) return requested.successor < 0 ? [] : [requested.successor];
-  return isr.includes(leader) ? [] : isr;
-}
-
 function changeIsr(
   state: ControllerState,
   topic: TopicImage,
@@ -81,8 +75,7 @@ function changeIsr(
   isr: readonly IsrMember[],
   records: MetadataRecord[],
 ): Row {
-  const upToDateFollowers = requested.upToDateFollowers ?? undefined;
-  const target = { upToDateFollowers, isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
+  const target = { isr: isr.map(({ brokerId }) => brokerId), leaderRecoveryState: requested.leaderRecoveryState };
   // Treat all ISR and ELR members as unclean if the leader hands over to a replica outside both sets. That replica has records that the
   // members lack.
   const eligible = [...partition.isr, ...partition.elr];
@@ -91,7 +84,7 @@ function changeIsr(
   // Always increment the partition epoch when a leadership handover ends, even if nothing else changes. Otherwise, a delayed duplicate of
   // the request could elect a successor that has fallen behind.
   const record = endsHandover(requested)
-    ? (changePartition(state, topic, partition, { handedOverTo: requested.successor, upToDateFollowers }) ??
+    ? (changePartition(state, topic, partition, { handedOverTo: requested.successor }) ??
       partitionChange(topic.id, partition.partition, {}))
     : changePartition(state, topic, partition, { ...target, uncleanReplicas });
   let after = partition;
@@ -129,10 +122,8 @@ function findIsrChangeError(
   if (requested.leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH';
   if (brokerId !== partition.leader) return 'INVALID_REQUEST';
   if (requested.partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION';
-  const ids = isr.map((member) => member.brokerId);
-  if (!findSuccessors(requested, ids, brokerId).every((id) => requested.upToDateFollowers?.includes(id))) return 'INVALID_REQUEST';
   if (endsHandover(requested)) return undefined;
-  if (requested.upToDateFollowers !== null && ids.includes(brokerId)) return 'INVALID_REQUEST';
+  const ids = isr.map((member) => member.brokerId);
   if (new Set(ids).size !== ids.length || !ids.every((id) => partition.replicas.includes(id))) return 'INVALID_REQUEST';
   if (ids.length === 0) return 'INVALID_REQUEST';
   if (requested.leaderRecoveryState !== 0 && requested.leaderRecoveryState !== 1) return 'INVALID_REQUEST';

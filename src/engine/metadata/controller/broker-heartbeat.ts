@@ -5,9 +5,17 @@ import type { Steps } from '#util';
 import type { BrokerImage, PartitionImage } from '../image/image.ts';
 import { findJoiningBrokers, findStoppingBrokers, waitsForStartingBrokers, waitsForStoppingBrokers } from './cluster-restart.ts';
 import { defineControllerApi } from './controller-api.ts';
-import { depart } from './departure.ts';
-import { cordonRecords, directoryFailureRecords, fencingRecords, slowDiskRecords, unfencingRecords } from './fencing.ts';
+import {
+  applyToView,
+  brokerRegistrationChange,
+  cordonRecords,
+  directoryFailureRecords,
+  fencingRecords,
+  slowDiskRecords,
+  unfencingRecords,
+} from './fencing.ts';
 import { changePartition } from './partition-change.ts';
+import { transferLeaderships } from './partition-records.ts';
 import type { ControllerState, Decision } from './state.ts';
 import { uncleanRecoveryRecords } from './unclean-recovery.ts';
 
@@ -27,14 +35,12 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
   const broker = state.image.brokers.get(request.brokerId);
   if (broker === undefined) return { records: [], response: rejectedHeartbeat('BROKER_ID_NOT_REGISTERED') };
   if (broker.epoch !== request.brokerEpoch) return { records: [], response: rejectedHeartbeat('STALE_BROKER_EPOCH') };
-  // The broker has withdrawn what an overtaken heartbeat asks for, and may have acknowledged further records since (P17).
-  if (state.sessions.isOvertaken(request)) return { records: [], response: rejectedHeartbeat('REQUEST_TIMED_OUT') };
   const cordoned = request.cordonedLogDirs && broker.directories.filter((id) => request.cordonedLogDirs!.includes(id));
   const isCaughtUp = request.currentMetadataOffset >= broker.epoch;
   const wantFence = request.wantFence || haveAllDirectoriesFailed(broker, request.offlineLogDirs);
   const joining = broker.fenced && isCaughtUp && !wantFence && !request.wantShutDown;
   const { wantShutDown: stopping, mayVote } = request;
-  state.sessions.renew(request, { joining: joining ? { cordoned } : undefined, stopping, wantsFence: wantFence, mayVote }, now);
+  state.sessions.renew(request, { joining: joining ? { cordoned } : undefined, stopping, mayVote }, now);
   state.sessions.reportLogs(broker.id, request.logPositions);
   state.sessions.reportUnreachableLeaders(broker.id, request.unreachableLeaders);
   const mark = state.disks.report(state.image, broker, request.typicalSyncMs < 0 ? undefined : request.typicalSyncMs, now);
@@ -44,14 +50,12 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     isCaughtUp,
     isFenced,
     shouldShutDown,
-    metadataOffset: state.image.offset,
     cutOffFollowers: state.sessions.followersCutOffFrom(broker.id, now),
   });
-  if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, request, respond, now);
+  if (request.wantShutDown) return yield* continueControlledShutdown(state, broker, respond, now);
   if (wantFence && broker.fenced)
     return { records: yield* slowDiskRecords(state, mark.broker, mark.hasSlowDisk), response: respond({ isFenced: true }) };
-  const departure = wantFence ? yield* depart(state, broker, request, now) : undefined;
-  if (departure !== undefined) return { ...departure.decision, response: respond(departure) };
+  if (wantFence) return { records: yield* fencingRecords(state, [broker]), response: respond({ isFenced: true }) };
   if (joining && request.currentMetadataOffset >= state.offsetToUnfence(broker.id)) {
     if (waitsForStartingBrokers(state, now)) return { records: [], response: respond({ isFenced: true }) };
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };
@@ -76,20 +80,22 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
 function* continueControlledShutdown(
   state: ControllerState,
   broker: BrokerImage,
-  request: BrokerHeartbeatRequest,
   respond: Respond,
   now: number,
 ): Steps<Decision<HeartbeatResponse>> {
   if (broker.fenced) return { records: [], response: respond({ isFenced: true, shouldShutDown: true }) };
   const stopping = findStoppingBrokers(state, now);
-  if (stopping !== undefined)
-    return {
-      records: yield* fencingRecords(state, stopping, { inControlledShutdown: 1 }),
-      response: respond({ isFenced: true, shouldShutDown: true }),
-    };
-  if (waitsForStoppingBrokers(state, broker, now)) return { records: [], response: respond({ isFenced: false }) };
-  const { decision, isFenced } = (yield* depart(state, broker, request, now))!;
-  return { ...decision, response: respond({ isFenced, shouldShutDown: isFenced }) };
+  if (stopping === undefined) {
+    if (waitsForStoppingBrokers(state, broker, now)) return { records: [], response: respond({ isFenced: false }) };
+    // From this record on, the broker cannot be elected as leader.
+    const notice = broker.inControlledShutdown ? [] : [brokerRegistrationChange(broker, { inControlledShutdown: 1 })];
+    const transfers = yield* transferLeaderships(applyToView(state, notice), broker.id);
+    if (transfers.length > 0) return { records: [...notice, ...transfers], response: respond({ isFenced: false }) };
+  }
+  return {
+    records: yield* fencingRecords(state, stopping ?? [broker], { inControlledShutdown: 1 }),
+    response: respond({ isFenced: true, shouldShutDown: true }),
+  };
 }
 
 /**

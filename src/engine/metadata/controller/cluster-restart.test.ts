@@ -37,7 +37,7 @@ describe('a restart of the whole cluster', () => {
     for (const id of ids) expect(cluster.heartbeat(id)).toMatchObject({ isFenced: false });
   });
 
-  test('after a restart, the brokers that stopped last become leaders, because they may have more acks=1 records', () => {
+  test('after a restart, the brokers that stopped last become leaders, because they have the longest logs', () => {
     const cluster = createLargeCluster();
     for (const id of ids) {
       cluster.heartbeat(id, { wantShutDown: true });
@@ -63,23 +63,6 @@ describe('a restart of the whole cluster', () => {
     expect(cluster.heartbeat(3)).toMatchObject({ isFenced: false });
 
     expect(cluster.partition('orders')).toMatchObject({ leader: 3, isr: [3, 2] });
-  });
-
-  test.each([
-    { seconds: 9, isFenced: true },
-    { seconds: 10, isFenced: false },
-  ])('$seconds s after a restart, brokers wait for a last leader that still opens its logs: $isFenced', ({ seconds, isFenced }) => {
-    const cluster = createReplicatedCluster();
-    for (const id of ids) for (let i = 0; i < 2; i++) cluster.heartbeat(id, { wantShutDown: true });
-    cluster.replaceController();
-    registerAgain(cluster, 2, 3);
-
-    for (let second = 0; second < seconds; second++) {
-      cluster.now += 1000;
-      cluster.heartbeat(3, { wantFence: true });
-    }
-
-    expect(cluster.heartbeat(2)).toMatchObject({ isFenced });
   });
 
   test('when a small cluster restarts, no broker is unfenced until all re-registered brokers are ready (C1)', () => {

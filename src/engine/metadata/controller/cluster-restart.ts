@@ -3,7 +3,7 @@
  * batch. Otherwise, each broker would cause another leader and ISR change in every partition. A restart with thousands of partitions would
  * then take twice as long.
  */
-import type { BrokerImage, MetadataImage, PartitionImage } from '../image/image.ts';
+import type { BrokerImage } from '../image/image.ts';
 import type { JoiningBroker } from './fencing.ts';
 import type { ControllerState } from './state.ts';
 
@@ -16,8 +16,6 @@ const minPartitions = 1000;
 const maxStopWaitMs = 150;
 /** Maximum time for which a new controller delays unfencing while other brokers are still starting. */
 const maxStartWaitMs = 1000;
-/** The same for a last leader that has registered again. It is known to be starting, and may need seconds to open its logs. */
-const maxLastLeaderWaitMs = 10_000;
 
 /** Returns all unfenced brokers if all of them have requested a controlled shutdown. Returns undefined if some brokers keep running. */
 export function findStoppingBrokers({ image, sessions }: ControllerState, now: number): readonly BrokerImage[] | undefined {
@@ -27,7 +25,7 @@ export function findStoppingBrokers({ image, sessions }: ControllerState, now: n
 
 /** Whether to delay a broker's controlled shutdown, because the other brokers may be about to shut down too. */
 export function waitsForStoppingBrokers(state: ControllerState, { id }: BrokerImage, now: number): boolean {
-  return now - state.sessions.leavingSince(id)! < maxStopWaitMs && hasManyPartitions(state);
+  return now - state.sessions.stoppingSince(id)! < maxStopWaitMs && hasManyPartitions(state);
 }
 
 /** Finds all brokers that can be unfenced. */
@@ -43,30 +41,20 @@ export function findJoiningBrokers(state: ControllerState, now: number): readonl
 
 /**
  * Whether the controller should delay unfencing brokers. True if no broker is running yet, and some brokers are probably still starting.
- * With few partitions, the controller waits only for the last leader of each partition, and for brokers that have registered again. These
- * brokers may have records that the others lack.
+ * With few partitions, the controller waits only for brokers that have registered again.
  */
 export function waitsForStartingBrokers(state: ControllerState, now: number): boolean {
   const { image, sessions } = state;
-  const waitedMs = now - state.startedAt;
-  if (waitedMs >= maxLastLeaderWaitMs || state.replicaCounts.partitionCount === 0) return false;
+  if (now - state.startedAt >= maxStartWaitMs || state.replicaCounts.partitionCount === 0) return false;
   // After a crash of the whole cluster, the brokers are still unfenced in the metadata, but send no heartbeats.
   const isSilent = ({ id, epoch }: BrokerImage) => sessions.metadataOffset(id, epoch) < 0n;
   const isAwaited = ({ id, epoch, fenced, inControlledShutdown }: BrokerImage) => {
     if (sessions.isAboutToBeUnfenced(id, epoch, now)) return false;
     const hasSession = sessions.isLive(id, epoch, now);
-    if (waitedMs >= maxStartWaitMs) return fenced && hasSession && hasLedLast(image, id);
-    return hasManyPartitions(state) ? hasSession || inControlledShutdown : (fenced && hasSession) || hasLedLast(image, id);
+    return hasManyPartitions(state) ? hasSession || inControlledShutdown : fenced && hasSession;
   };
   const brokers = image.brokers.all();
   return brokers.every((broker) => broker.fenced || isSilent(broker)) && brokers.some(isAwaited);
-}
-
-/** Whether a broker was the most recent leader of some partition whose ELR contains another broker. */
-function hasLedLast({ topics }: MetadataImage, brokerId: number): boolean {
-  const hasLed = ({ leader, lastKnownElr, elr }: PartitionImage) =>
-    (leader === brokerId || lastKnownElr.includes(brokerId)) && elr.some((id) => id !== brokerId);
-  return topics.all().some(({ partitions }) => partitions.some(hasLed));
 }
 
 function hasManyPartitions({ replicaCounts }: ControllerState): boolean {

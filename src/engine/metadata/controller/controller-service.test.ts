@@ -601,7 +601,6 @@ test('a controller that lost leadership does not confirm an ISR that its success
       partitionEpoch: 0,
       successor: -2,
       lacksRecords: false,
-      upToDateFollowers: null,
     };
     const topicId = test.loader.image.topics.byName('orders')!.id;
     const request = { brokerId: 1, brokerEpoch: test.loader.image.brokers.get(1)!.epoch, topics: [{ topicId, partitions: [isrChange] }] };
@@ -639,7 +638,6 @@ test('the preferred replica becomes leader again after leader.imbalance.check.in
     partitionEpoch,
     successor: -2,
     lacksRecords: false,
-    upToDateFollowers: null,
   };
   const topicId = test.loader.image.topics.byName('orders')!.id;
   const brokerEpoch = test.loader.image.brokers.get(2)!.epoch;

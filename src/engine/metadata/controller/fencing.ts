@@ -45,7 +45,7 @@ export function applyToView(view: MetadataView, records: readonly MetadataRecord
 
 /**
  * Fences brokers, so that clients stop using them. Elects other in-sync replicas as leaders of their partitions. A partition without
- * another in-sync replica has no leader until an eligible replica returns. For a running broker with partitions, use `depart` instead.
+ * another in-sync replica has no leader until an eligible replica returns.
  */
 export function* fencingRecords(
   view: MetadataView,

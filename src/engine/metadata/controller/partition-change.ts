@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import type { PartitionChangeRecord } from '#protocol/stored/metadata-log.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { isSameList } from '#text';
@@ -23,8 +22,8 @@ export interface MetadataView {
 /**
  * How to elect a partition leader.
  * - `online`: keeps the current leader if it is live and in sync, unless it is damaged or its disk is full or slow. Otherwise elects the
- *   best live replica in the ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it also
- *   has the records that were acknowledged with acks=1.
+ *   best live replica in the ISR. If the ISR is empty, elects a live replica in the ELR: the last known leader if possible, because it has
+ *   the longest log, so that no replica must truncate.
  * - `preferred`: elects the first replica if it is in sync. Otherwise like `online`.
  * - `unclean`: like `online`. If no replica in the ISR or ELR is live, elects any live replica, which may lose records.
  */
@@ -43,11 +42,6 @@ export interface PartitionTarget {
    * -1 if the leader has cancelled the handover.
    */
   readonly handedOverTo?: number;
-  /**
-   * The followers that have every record which the leader has acknowledged, according to that leader. Required to replace a working leader.
-   * All other followers leave the ISR and the ELR, so that they cannot be elected after the next leader either.
-   */
-  readonly upToDateFollowers?: readonly number[] | undefined;
   /** New data directories of replicas, by broker id. */
   readonly directories?: ReadonlyMap<number, string>;
   /** Replicas that may have lost acknowledged records. The partition change removes these replicas from the ISR and the ELR. */
@@ -121,8 +115,8 @@ function isUncleanElectionEnabled(view: MetadataView, topic: string): boolean {
 /**
  * Changes a partition: completes its reassignment, updates the ELR and elects a leader. All changes to replicas and ISRs use this function,
  * so that the same election rules always apply (P4, P5, P7).
- * A working leader is never replaced directly, because it may have acknowledged records that no follower has yet (P17). Instead, the winner
- * of the election is stored as `successor`, and the leader hands the partition over with AlterPartition.
+ * An election does not replace a working leader directly, because that would fail its waiting writes (P17). Instead, the winner of the
+ * election is stored as `successor`, and the leader hands the partition over with AlterPartition.
  * @returns undefined if nothing changes
  */
 export function changePartition(
@@ -132,15 +126,14 @@ export function changePartition(
   target: PartitionTarget = {},
 ): MetadataRecord | undefined {
   const { image, configs } = view;
-  const { handedOverTo, upToDateFollowers, replicas = partition.replicas } = target;
-  const lagging = upToDateFollowers ? replicas.filter((id) => id !== partition.leader && !upToDateFollowers.includes(id)) : [];
+  const { handedOverTo, replicas = partition.replicas } = target;
   const requested: MutablePartition = {
     ...partition,
     replicas,
     directories: directoriesOf(image, partition, replicas, target.directories),
     addingReplicas: target.addingReplicas ?? partition.addingReplicas,
     removingReplicas: target.removingReplicas ?? partition.removingReplicas,
-    isr: (target.isr ?? partition.isr).filter((id) => !lagging.includes(id)),
+    isr: target.isr ?? partition.isr,
     leaderRecoveryState: target.leaderRecoveryState ?? partition.leaderRecoveryState,
     successor: -1,
   };
@@ -163,7 +156,7 @@ export function changePartition(
   draft.damagedReplicas = damaged.filter((id) => draft.replicas.includes(id));
   const needed = minInsyncReplicas(replicationFactorOf(draft));
   const withElr = isElrEnabled(image);
-  const lost = [...lagging, ...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
+  const lost = [...(target.uncleanReplicas ?? []), ...(target.emptyReplicas ?? [])];
   draft.elr = withElr ? findEligibleLeaders(partition, draft, lost) : [];
   if (target.designatedLeader !== undefined) electUncleanly(draft, target.designatedLeader, { isLossAccepted: true });
   if (target.recoveredLeader !== undefined) electUncleanly(draft, target.recoveredLeader, { isLossAccepted: false });
@@ -171,8 +164,6 @@ export function changePartition(
     const best = findBestLeader(reassigned, rules) ?? -1;
     if (best !== draft.leader) draft.successor = best;
   } else electLeader(draft, withElr, rules);
-  const deposes = draft.leader !== partition.leader && [partition, requested].every((each) => canLead(image, each, partition.leader));
-  assert(!deposes || upToDateFollowers !== undefined, 'a working leader may be replaced only after it has released the partition (P17)');
   if (draft.isr.length >= needed) draft.elr = [];
   if (draft.isr.length === draft.replicas.length) draft.uncleanLeaderEpoch = -1;
   if (!withElr && draft.isr.length === 0) draft.isr = partition.isr;

@@ -3,7 +3,7 @@ import type { BrokerHeartbeatRequest } from '#protocol/apis/broker-heartbeat.ts'
 /** The position of a replica's log, as its broker reports it in heartbeats while the partition needs an unclean recovery. */
 export type ReportedLog = BrokerHeartbeatRequest['logPositions'][number];
 
-type Heartbeat = Pick<BrokerHeartbeatRequest, 'brokerId' | 'brokerEpoch' | 'currentMetadataOffset' | 'sequence'>;
+type Heartbeat = Pick<BrokerHeartbeatRequest, 'brokerId' | 'brokerEpoch' | 'currentMetadataOffset'>;
 
 /** State change that a broker has requested with its last heartbeat. */
 export interface BrokerIntent {
@@ -11,8 +11,6 @@ export interface BrokerIntent {
   readonly joining?: { readonly cordoned: readonly string[] | null } | undefined;
   /** Whether the broker has requested a controlled shutdown. */
   readonly stopping?: boolean;
-  /** Whether the broker has asked to be fenced. */
-  readonly wantsFence?: boolean;
   /** Whether the broker has the role controller, so that it may become a voter. */
   readonly mayVote?: boolean;
 }
@@ -23,10 +21,8 @@ interface Session {
   expiresAt: number;
   metadataOffset: bigint;
   intent: BrokerIntent;
-  /** Monotonic time since which all heartbeats have requested a controlled shutdown, or fencing. */
-  leavingSince: number | undefined;
-  /** The number of the last heartbeat. */
-  sequence: bigint;
+  /** Monotonic time since which all heartbeats have requested a controlled shutdown. */
+  stoppingSince: number | undefined;
   /** The log positions that the last heartbeat has reported, by topic id and partition. */
   logs?: ReadonlyMap<string, ReportedLog>;
   /** The leaders that the broker could not reach at its last heartbeat. */
@@ -49,7 +45,7 @@ export class BrokerSessions {
   /** Starts the session of a broker that has just registered. The broker's metadata offset is unknown until its first heartbeat. */
   startSession(brokerId: number, brokerEpoch: bigint, now: number): void {
     const expiresAt = now + this.#timeoutMs;
-    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, leavingSince: undefined, sequence: 0n });
+    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt, metadataOffset: -1n, intent: {}, stoppingSince: undefined });
   }
 
   /** A counter that increases whenever a heartbeat has a different {@link BrokerIntent} than the same broker's previous heartbeat. */
@@ -57,18 +53,12 @@ export class BrokerSessions {
     return this.#intentChanges;
   }
 
-  /** Whether a later heartbeat of the same broker has arrived before this one. */
-  isOvertaken({ brokerId, brokerEpoch, sequence }: Heartbeat): boolean {
-    const session = this.#byBroker.get(brokerId);
-    return session?.brokerEpoch === brokerEpoch && sequence < session.sequence;
-  }
-
   /** Renews a session after a heartbeat. */
-  renew({ brokerId, brokerEpoch, currentMetadataOffset: metadataOffset, sequence }: Heartbeat, intent: BrokerIntent, now: number): void {
+  renew({ brokerId, brokerEpoch, currentMetadataOffset: metadataOffset }: Heartbeat, intent: BrokerIntent, now: number): void {
     const previous = this.#byBroker.get(brokerId);
-    const leavingSince = intent.stopping || intent.wantsFence ? (previous?.leavingSince ?? now) : undefined;
+    const stoppingSince = intent.stopping ? (previous?.stoppingSince ?? now) : undefined;
     if (JSON.stringify(previous?.intent) !== JSON.stringify(intent)) this.#intentChanges++;
-    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, leavingSince, sequence });
+    this.#byBroker.set(brokerId, { brokerEpoch, expiresAt: now + this.#timeoutMs, metadataOffset, intent, stoppingSince });
   }
 
   /** Stores the log positions that a heartbeat has reported. Call this after the heartbeat has renewed the session. */
@@ -119,9 +109,9 @@ export class BrokerSessions {
     return this.isLive(brokerId, brokerEpoch, now) ? this.#byBroker.get(brokerId)!.intent : {};
   }
 
-  /** Monotonic time when the broker requested a controlled shutdown, or fencing; undefined if it has not. */
-  leavingSince(brokerId: number): number | undefined {
-    return this.#byBroker.get(brokerId)?.leavingSince;
+  /** Monotonic time when the broker requested a controlled shutdown; undefined if it has not. */
+  stoppingSince(brokerId: number): number | undefined {
+    return this.#byBroker.get(brokerId)?.stoppingSince;
   }
 
   /** The last metadata offset that this incarnation of the broker has applied; -1 if unknown. */

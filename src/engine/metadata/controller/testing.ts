@@ -74,7 +74,6 @@ export interface AlterPartitionChanges {
   readonly successor?: number;
   readonly lacksRecords?: boolean;
   /** Default: all replicas, if the leader gives up the partition. */
-  readonly upToDateFollowers?: number[] | null;
   /** Broker epochs of the ISR members. Default: the epochs of their current registrations. */
   readonly epochs?: ReadonlyMap<number, bigint>;
   readonly version?: number;
@@ -149,8 +148,6 @@ export class TestCluster {
       typicalSyncMs?: number;
       unreachableLeaders?: number[];
       damageChanges?: BrokerHeartbeatRequest['damageChanges'];
-      releases?: BrokerHeartbeatRequest['releases'];
-      sequence?: bigint;
     } = {},
   ): BrokerHeartbeatResponseInput {
     const request = {
@@ -244,8 +241,6 @@ export class TestCluster {
     const partition = this.partitions(topic)[changes.partitionIndex ?? 0] ?? this.partition(topic);
     const brokerId = changes.brokerId ?? partition.leader;
     const epochOf = (member: number) => changes.epochs?.get(member) ?? this.image.brokers.get(member)?.epoch ?? -1n;
-    const leaves = changes.successor === undefined ? !isr.includes(brokerId) : changes.successor >= 0;
-    const { upToDateFollowers = leaves ? [...partition.replicas] : null } = changes;
     return {
       brokerId,
       brokerEpoch: this.image.brokers.get(brokerId)?.epoch ?? -1n,
@@ -262,7 +257,6 @@ export class TestCluster {
               partitionEpoch: changes.partitionEpoch ?? partition.partitionEpoch,
               successor: changes.successor ?? -2,
               lacksRecords: changes.lacksRecords ?? false,
-              upToDateFollowers,
             },
           ],
         },

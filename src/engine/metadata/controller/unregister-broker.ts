@@ -5,17 +5,12 @@ import {
 } from '#protocol/apis/unregister-broker.ts';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import type { Steps } from '#util';
-import type { PartitionImage } from '../image/image.ts';
 import { defineControllerApi } from './controller-api.ts';
-import { electableFollowers } from './departure.ts';
 import { applyToView, fencingRecords } from './fencing.ts';
 import { removeBrokersFromIsrs } from './partition-records.ts';
 import type { ControllerState, Decision } from './state.ts';
 
-/**
- * UnregisterBroker: removes a broker from the cluster metadata. A running broker is fenced first, and then registers again by itself.
- * Unlike in Kafka, the request fails if that would move one of its partitions, because the next leader may lack records (P17).
- */
+/** UnregisterBroker: removes a broker from the cluster metadata. A running broker is fenced first, and then registers again by itself. */
 export function* unregisterBroker(
   state: ControllerState,
   request: UnregisterBrokerRequest,
@@ -24,11 +19,6 @@ export function* unregisterBroker(
   if (broker === undefined) {
     const errorMessage = `no broker ${request.brokerId} is registered`;
     return { records: [], response: { throttleTimeMs: 0, errorCode: 'BROKER_ID_NOT_REGISTERED', errorMessage } };
-  }
-  const wouldMove = (partition: PartitionImage) => partition.leader === broker.id && electableFollowers(partition).length > 0;
-  if (state.image.topics.all().some(({ partitions }) => partitions.some(wouldMove))) {
-    const errorMessage = `broker ${broker.id} still leads partitions, and may have the only copy of their last records: stop it first`;
-    return { records: [], response: { throttleTimeMs: 0, errorCode: 'INVALID_REQUEST', errorMessage } };
   }
   const records: MetadataRecord[] = [
     ...(yield* fencingRecords(state, broker.fenced ? [] : [broker])),

@@ -244,7 +244,8 @@ describe('opening and closing a data directory', () => {
   test("a new partition's directory is renamed to -stray if a power failure has removed its topic id but left some records", async () => {
     const world = startWorld();
     const { log } = await createLog(world);
-    log.append(batchOf(['a']), { ...producerAppend, mustSurviveKill: true });
+    log.updateConfig({ ...log.config, flush: 'os' });
+    log.append(batchOf(['a']), producerAppend);
     world.disk.open('/data/orders-0/partition.metadata', 'create').close();
     world.disk = world.disk.restart();
 

@@ -1,5 +1,4 @@
 import type { Clock, Disk, Logger, Random } from '#platform';
-import { KafkaError } from '#protocol';
 import { NoSpaceError } from '../format/errors.ts';
 import { ownFiles } from '../format/own-files.ts';
 import { BallastFile } from './ballast-file.ts';
@@ -15,8 +14,8 @@ const stuckSyncMs = 30_000;
 const probeAfterIdleMs = 500;
 
 /**
- * State of the disk of a data directory. `full` and `hung`: new records are rejected. `low` (little free space) and `slow`: only a warning
- * is logged.
+ * State of the disk of a data directory. `full`: new records are rejected. `hung`: writes wait. `low` (little free space) and `slow`: only
+ * a warning is logged.
  */
 export type DiskState = 'ok' | 'low' | 'slow' | 'full' | 'hung';
 
@@ -75,8 +74,8 @@ export class DiskMonitor {
     return this.#syncs.sampler.typicalMs;
   }
 
-  /** Whether new records are rejected because the disk is full or hangs. */
-  get rejectsRecords(): boolean {
+  /** Whether the disk cannot store new records, because it is full or hangs (KIP-1066). */
+  get isCordoned(): boolean {
     return !acceptsRecords(this.#state);
   }
 
@@ -118,7 +117,7 @@ export class DiskMonitor {
     return problems[this.#state];
   }
 
-  /** Registers a callback for when {@link rejectsRecords} or {@link rejectsAllWrites} changes. */
+  /** Registers a callback for when {@link isCordoned} or {@link rejectsAllWrites} changes. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
@@ -130,7 +129,7 @@ export class DiskMonitor {
 
   /** Writes and syncs a small file if the disk is idle, so that {@link typicalSyncMs} stays known. */
   probeIfIdle(): void {
-    if (this.rejectsRecords || this.#syncs.sampler.idleMs < probeAfterIdleMs) return;
+    if (this.isCordoned || this.#syncs.sampler.idleMs < probeAfterIdleMs) return;
     const { disk, path, logger } = this.#options;
     this.trackSync(async () => {
       const file = disk.open(`${path}/${ownFiles.diskProbe}`, 'append-or-create');
@@ -144,13 +143,12 @@ export class DiskMonitor {
   }
 
   /**
-   * Call this before appending records. Subtracts their size from the free space.
+   * Call this before appending records. Subtracts their size from the free space. A hung disk refuses nothing, because a
+   * refusal between pipelined batches makes librdkafka write duplicates. The records wait for their fsync instead.
    * @throws NoSpaceError if only the space that is reserved for metadata and committed offsets is left
-   * @throws KafkaError KAFKA_STORAGE_ERROR if the disk hangs
    */
   allocateForRecords(bytes: number): void {
     const { path, clock } = this.#options;
-    if (this.#state === 'hung') throw new KafkaError('KAFKA_STORAGE_ERROR', this.problem);
     this.#syncs.sampler.appendedBytes += bytes;
     if (this.#space.allocate(bytes, clock.monotonic())) return;
     this.#updateState();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KafkaError } from '#protocol';
 import type { LogDirectoryOptions } from '../index.ts';
 import { contentAfterPowerFailure, delaySyncs, produce, produceAndSync, producer } from '../journal/testing.ts';
-import { batchOf, contentOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
+import { batchOf, createLog, openDirectory, startWorld, topicId, waitForDisk } from '../testing.ts';
 
 const largeText = 'x'.repeat(2000);
 
@@ -113,22 +113,4 @@ test('a short sync does not wait behind the first syncs of 100 new logs', async 
 
   expect(longSyncs).toBeLessThanOrEqual(4);
   await Promise.all(synced);
-});
-
-test.each([
-  { earlier: 'no records', texts: [], rolls: false },
-  { earlier: 'buffered records', texts: ['a', 'b'], rolls: false },
-  { earlier: 'buffered records and a segment roll', texts: ['a', 'b'], rolls: true },
-])('a record with mustSurviveKill survives a kill without any flush, after $earlier', async ({ texts, rolls }) => {
-  const world = startWorld();
-  const { log } = await createLog(world);
-  for (const text of texts) log.append(batchOf([text]), producer);
-  if (rolls) log.roll();
-  expect(world.disk.stat('/data/orders-0/00000000000000000000.log')?.size ?? 0).toBe(0);
-
-  log.append(batchOf(['acks=1']), { ...producer, mustSurviveKill: true });
-  world.disk = world.disk.restart();
-
-  const restarted = (await openDirectory(world)).partition('orders', 0)!;
-  expect(await contentOf(restarted)).toEqual([...texts, 'acks=1'].map((text, offset) => `${offset}:${text}`));
 });

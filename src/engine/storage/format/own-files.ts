@@ -25,8 +25,6 @@ export const ownFiles = {
   purgedTombstones: 'forgotten-deletions-checkpoint',
   /** Ties the leader epoch checkpoint to its topic. This file is in the directory of the partition. */
   epochStamp: 'leader-epoch-checkpoint.stamp',
-  /** The end of the uncommitted records that were acknowledged before a clean stop. This file is in the directory of the partition. */
-  acknowledgedOffset: 'acknowledged-offset',
   /** Marks an unfinished salvage. This file is in the directory of the corrupt partition. */
   salvageMarker: 'salvage-in-progress',
   /** The file in a `-stray` directory that says why the data was quarantined. */

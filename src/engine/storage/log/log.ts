@@ -115,7 +115,7 @@ export interface ReplicaLog extends Log {
   flushFor(waiter: Waiter): void;
   /** Like {@link flush}, for a leader that calls it after each append. Retries on a full disk. */
   flushInBackground(listener: FlushListener): void;
-  /** Checks that the disk can accept new records. @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full or hangs */
+  /** Checks that the disk can accept new records. @throws KafkaError KAFKA_STORAGE_ERROR while the disk is full */
   assertAcceptsRecords(): void;
   /**
    * Refuses a client's batch once if it may have overtaken the first batch of this log. Call this right before the append.
@@ -145,13 +145,9 @@ export interface ReplicaLog extends Log {
   /**
    * Copies the records of an offset range, and possibly more, into a `-stray` directory. `to` is exclusive. The copy is durable when the
    * promise resolves.
-   * @param evidence whether some of the records are known to be committed or acknowledged. If not, the copy is only a precaution
+   * @param evidence whether some of the records are known to be committed. If not, the copy is only a precaution
    */
   quarantine(range: { readonly from: bigint; readonly to: bigint }, reason: string, evidence: { isLoss: boolean }): Promise<void>;
-  /** Leaves a note for the next run: the records below `offset` were acknowledged. Ignores disk errors, because the note is only a hint. */
-  saveAcknowledgedOffset(offset: bigint): void;
-  /** Reads and removes the note of {@link saveAcknowledgedOffset}. Returns 0 if there is none. */
-  takeAcknowledgedOffset(): bigint;
   /** Registers a callback for when records are deleted: at the start by retention or DeleteRecords, or at the end by a truncation. */
   onRecordsRemoved(callback: () => void): void;
 }
@@ -175,11 +171,6 @@ export interface AppendOptions {
   transactionVersion?: number;
   /** True if the batches already have their final offsets. In this case, the first batch must start at the log end offset. */
   hasAssignedOffsets?: boolean;
-  /**
-   * True if the records are acknowledged before their flush (acks=1). They are then written to the page cache at once, so that they survive
-   * the end of the process. This costs one system call per append.
-   */
-  mustSurviveKill?: boolean;
 }
 
 export interface AppendInfo {

@@ -3,7 +3,6 @@ import { background } from '#platform';
 import { buildEmptyBatch, KafkaError, maxOffset, minOffset, RecordBatch } from '#protocol';
 import { awaitLater, type Waiter } from '#util';
 import { type FlushListener, LogFlusher } from '../durability/flusher.ts';
-import { takeAcknowledgedOffset, writeAcknowledgedOffset } from '../format/acknowledged-offset.ts';
 import { type EpochEntry, epochCheckpointFile } from '../format/checkpoint-files.ts';
 import { EpochCache } from '../format/epoch-cache.ts';
 import { writeEpochStamp } from '../format/epoch-stamp.ts';
@@ -214,7 +213,7 @@ export class PartitionLog implements ReplicaLog {
   }
 
   append(input: Buffer | RecordBatch, options: AppendOptions): AppendInfo {
-    const { origin, leaderEpoch, transactionVersion, hasAssignedOffsets, mustSurviveKill } = options;
+    const { origin, leaderEpoch, transactionVersion, hasAssignedOffsets } = options;
     const { producers, epochs, tail } = this.#usableParts();
     const { config, logEndOffset: firstOffset } = this;
     const records = input instanceof RecordBatch ? input.buffer : input;
@@ -249,7 +248,7 @@ export class PartitionLog implements ReplicaLog {
       position += batch.sizeInBytes;
       offset = batch.nextOffset;
     }
-    this.#write(staged, received, now, mustSurviveKill);
+    this.#write(staged, received, now);
     return this.#appendInfo(firstOffset, stampsTime ? now : -1);
   }
 
@@ -409,15 +408,6 @@ export class PartitionLog implements ReplicaLog {
       throw error instanceof KafkaError ? error : health.handleDiskError(error, this.directory);
     });
     if (item === undefined) throw new NoSpaceError(this.directory);
-  }
-
-  saveAcknowledgedOffset(offset: bigint): void {
-    writeAcknowledgedOffset(this.#host.disk, this.directory, offset);
-  }
-
-  takeAcknowledgedOffset(): bigint {
-    // Spare most logs the disk access. A log without uncommitted records has no note, or one that no longer matters.
-    return this.logEndOffset > this.highWatermark ? takeAcknowledgedOffset(this.#host.disk, this.directory) : 0n;
   }
 
   onRecordsRemoved(callback: () => void): void {
@@ -649,14 +639,14 @@ export class PartitionLog implements ReplicaLog {
   }
 
   /** Appends batches that are staged in the tail cache. */
-  #write(staged: Buffer, batches: readonly RecordBatch[], now: number, mustSurviveKill = false): void {
+  #write(staged: Buffer, batches: readonly RecordBatch[], now: number): void {
     const { segments, tail, epochs, producers, flusher } = this.#parts;
     const { hasFiles } = segments;
     let offset = segments.logEndOffset;
     try {
       const baseOffset = segments.baseOffsetOfNextSegment(batches, staged.length, now);
       if (baseOffset !== undefined) this.#roll(baseOffset, now);
-      segments.append(staged, batches, flusher.durability.mayDeferWrites && !mustSurviveKill ? tail.stagedMemory : undefined);
+      segments.append(staged, batches, flusher.durability.mayDeferWrites ? tail.stagedMemory : undefined);
     } catch (error) {
       tail.discard();
       throw error;

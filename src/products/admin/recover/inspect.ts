@@ -36,13 +36,12 @@ export async function inspectOfflinePartitions(cluster: Cluster, topics: readonl
 function findLeaderless({ name, id, partitions }: DescribedTopic): Leaderless[] {
   return partitions
     .filter(({ leader }) => leader < 0)
-    .map(({ partition, leaderEpoch, replicas, isr, elr, lastKnownElr }) => ({
+    .map(({ partition, leaderEpoch, replicas, isr, elr }) => ({
       topic: name,
       topicId: id,
       partition,
       leaderEpoch,
       eligible: [...isr, ...(elr ?? [])],
-      lastLeader: lastKnownElr?.[0] ?? (replicas.length === 1 ? replicas[0]! : null),
       brokers: replicas,
     }));
 }

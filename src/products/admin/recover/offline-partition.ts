@@ -28,8 +28,6 @@ export interface OfflinePartition {
   readonly leaderEpoch: number;
   /** The brokers in the ISR or the ELR. Their replicas had all committed records. */
   readonly eligible: readonly number[];
-  /** The last leader of the partition; null if the metadata does not say. */
-  readonly lastLeader: number | null;
   readonly replicas: readonly Replica[];
   /** The group with the highest committed offset, among those whose coordinators respond. */
   readonly furthestGroup: { readonly group: string; readonly offset: bigint } | null;

@@ -70,11 +70,11 @@ function countDamaged({ damagedRanges }: LiveReplica): bigint {
 }
 
 function findLoss(partition: OfflinePartition, leader: LiveReplica): Loss {
-  const { eligible, lastLeader, furthestGroup } = partition;
+  const { eligible, furthestGroup } = partition;
   const live = partition.replicas.filter(isLive);
   const hasCommittedRecords = ({ broker, state }: LiveReplica) => state !== 'replaced' && eligible.includes(broker);
-  // Only the log of the last leader counts as complete, because other replicas may lack records that were acknowledged with acks=1.
-  const complete = live.find((replica) => hasCommittedRecords(replica) && replica.broker === lastLeader && replica.isFormerEndExact);
+  // An eligible replica has every acknowledged record, so its log shows where a loss ends.
+  const complete = live.find((replica) => hasCommittedRecords(replica) && replica.isFormerEndExact);
 
   let startOffset = leader.logEndOffset;
   const evidence: Evidence[] = [];

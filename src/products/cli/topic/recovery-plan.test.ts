@@ -24,7 +24,7 @@ function live(broker: number, ends: Record<number, number>, changes: Partial<Liv
 
 /** Explains a partition that broker 1 has led in epoch 3, as its last in-sync replica. */
 function explain(replicas: Replica[], { elect, ...changes }: Partial<OfflinePartition> & { elect?: number } = {}): string[] {
-  const partition = { topic: 'orders', topicId: 'id', partition: 0, leaderEpoch: 4, eligible: [1], lastLeader: 1, furthestGroup: null };
+  const partition = { topic: 'orders', topicId: 'id', partition: 0, leaderEpoch: 4, eligible: [1], furthestGroup: null };
   const text = planAsText(planRecovery({ ...partition, replicas, ...changes }, elect));
   return text.match(/(Election|No election|Lost|Possibly lost|Warning): .*?(?=\. |\.$)/gm) ?? [];
 }

@@ -42,7 +42,7 @@ export const handleDescribeLogDirs = handler(
           totalBytes: BigInt(isOffline ? -1 : (totalBytes ?? -1)),
           usableBytes: BigInt(isOffline ? -1 : (freeBytes ?? -1)),
           damagedRanges: replicaManager.repairs.list(),
-          isCordoned: logDirectory.monitor.rejectsRecords,
+          isCordoned: logDirectory.monitor.isCordoned,
           hasSlowDisk: image().brokers.get(nodeId)?.hasSlowDisk ?? false,
           setAside: logDirectory.quarantine.items.map((item) => ({ ...item, bytes: BigInt(item.bytes), timeMs: BigInt(item.timeMs) })),
         },

@@ -307,7 +307,7 @@ describe('DescribeLogDirs', () => {
   test('DescribeLogDirs returns KAFKA_STORAGE_ERROR for an offline log directory', async () => {
     const broker = await startWithOrdersTopic();
     broker.disk.failNext('sync', 'EIO', { path: 'orders-0' });
-    await appendTo(broker.leader(), buildBatch(['x']), 1, 1000);
+    await appendTo(broker.leader(), buildBatch(['x']), 0, 1000);
     await broker.pass(100);
 
     expect((await broker.send(describeLogDirs, 4, { topics: null })).results).toMatchObject([

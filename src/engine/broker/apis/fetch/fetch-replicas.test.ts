@@ -32,7 +32,7 @@ function only(response: ResponseOf<typeof fetch>) {
 }
 
 async function appendTexts(broker: TestBroker, ...texts: string[]): Promise<void> {
-  for (const text of texts) appendTo(broker.leader(), buildBatch([text]), 1, 1000);
+  for (const text of texts) appendTo(broker.leader(), buildBatch([text]), 0, 1000);
   await broker.done(broker.leader().log.flush());
 }
 
@@ -128,7 +128,7 @@ describe('Fetch requests of followers', () => {
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, { replicaState: followerState, maxWaitMs: 500 }));
     await broker.pass(10);
 
-    appendTo(broker.leader(), buildBatch(['new']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['new']), 0, 1000);
 
     const result = decodeFrame(fetch, 18, await broker.done(Promise.resolve(waiting)));
     expect(recordTexts(only(result).records)).toEqual(['0:new']);
@@ -140,9 +140,9 @@ describe('Fetch requests of followers', () => {
     const waiting = broker.dispatch(fetch, 18, buildFetchRequest({ logStartOffset: 0n }, { replicaState: followerState, maxWaitMs: 500 }));
     await broker.pass(10);
 
-    appendTo(broker.leader(), buildBatch(['first']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['first']), 0, 1000);
     for (let microtask = 0; microtask < 50; microtask++) await Promise.resolve();
-    appendTo(broker.leader(), buildBatch(['second']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['second']), 0, 1000);
 
     const result = decodeFrame(fetch, 18, await broker.done(Promise.resolve(waiting)));
     expect(recordTexts(only(result).records)).toEqual(['0:first', '1:second']);
@@ -158,28 +158,6 @@ describe('Fetch requests of followers', () => {
     await broker.done(Promise.resolve(waiting));
 
     expect(broker.world.nowMs).toBeGreaterThanOrEqual(500);
-  });
-
-  test.each([
-    { fetchOffset: 1n, end: 1n, because: 'this fetch commits the record that was acknowledged with acks=1' },
-    { fetchOffset: 0n, end: 0n, because: 'a lagging follower delays ListOffsets for up to 500 ms' },
-  ])('after a follower fetches from offset $fetchOffset, ListOffsets returns $end: $because', async ({ fetchOffset, end }) => {
-    const broker = await startLeader();
-    await broker.send(fetch, 18, buildFetchRequest({}, { replicaState: followerState }));
-    appendTo(broker.leader(), buildBatch(['a']), 1, 1000);
-    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1n }] }];
-    const waiting = broker.dispatch(listOffsets, 11, { replicaId: -1, topics });
-    await broker.pass(10);
-
-    await broker.send(
-      fetch,
-      18,
-      buildFetchRequest({ fetchOffset, lastFetchedEpoch: fetchOffset === 0n ? -1 : 0 }, { replicaState: followerState }),
-    );
-
-    const found = decodeFrame(listOffsets, 11, await broker.done(Promise.resolve(waiting)));
-    expect(found.topics[0]!.partitions[0]!.offset).toBe(end);
-    expect(broker.world.nowMs).toBeLessThan(end > 0n ? 100 : 1000);
   });
 
   test('a follower with an outdated high watermark gets a fetch response within milliseconds (KIP-1166)', async () => {

@@ -126,8 +126,9 @@ export class FetchSessions {
     if (replicaEpoch !== session.replicaEpoch) session.targets.markAllChanged();
     session.replicaEpoch = replicaEpoch;
     const fits = session.targets.size <= maxSessionPartitions && (added <= 0 || this.#evictUntilFits(0, session));
-    if (session.targets.size > 0 && fits) return new SessionFetchContext(session);
-    const isEmpty = session.targets.size === 0;
+    // Keep the empty session of a follower, because its requests show that the follower only waits for its disk.
+    const isEmpty = session.targets.size === 0 && session.replicaId < 0;
+    if (fits && !isEmpty) return new SessionFetchContext(session);
     this.#end(sessionId);
     return isEmpty ? sessionlessFetchContext(new CachedPartitions(), this.#now()) : 'FETCH_SESSION_ID_NOT_FOUND';
   }

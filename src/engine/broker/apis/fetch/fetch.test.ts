@@ -115,7 +115,7 @@ describe('Fetch', () => {
   test('Fetch returns no records above the high watermark to a consumer (P10)', async () => {
     const broker = await startWithOrdersTopic();
     await broker.appendCommitted(buildBatch(['committed']));
-    appendTo(broker.leader(), buildBatch(['not yet']), 1, 1000);
+    appendTo(broker.leader(), buildBatch(['not yet']), 0, 1000);
 
     const response = await broker.dispatch(fetch, 12, buildFetchRequest(12));
 

@@ -77,7 +77,7 @@ export class FollowerReader extends FetchReader {
   /** @throws KafkaError as {@link findPartition} */
   #findLeader(requested: RequestedPartition): Partition {
     const partition = this.findPartition(requested, 'leader', -1);
-    partition.checkLeader(partition.epochOfFollower(requested));
+    partition.checkLeader(requested.currentLeaderEpoch);
     return partition;
   }
 
@@ -126,7 +126,7 @@ export class FollowerReader extends FetchReader {
 
     return andThen(partition.read(this.readOptionsOf(requested.fetchOffset, 'all', limits)), (read) => {
       // The leader may have changed while the read waited for the disk.
-      partition.checkLeader(partition.epochOfFollower(requested));
+      partition.checkLeader(requested.currentLeaderEpoch);
       const found = responseWithRecords(requested, read);
       if (read.download !== undefined) return this.#resultOf(requested, partition, found);
       const purgedTombstones = findPurgedTombstones(requested.fetchOffset, partition);

@@ -135,16 +135,6 @@ describe('ListOffsets', () => {
     expect(found.map(({ offset }) => offset)).toEqual([5n, -1n, -1n]);
   });
 
-  test('ListOffsets waits until a record that was acknowledged with acks=1 is below the high watermark', async () => {
-    const broker = await startWithOrdersTopic();
-    appendTo(broker.leader(), buildBatch(['later'], { timestamp: startTimeMs + 1000 }), 1, 1000);
-
-    const responses = [latestTimestamp, -3n].map((timestamp) => broker.dispatch(listOffsets, 11, buildListOffsetsRequest(11, timestamp)));
-    const found = (await broker.done(Promise.all(responses))).map((result) => only(decodeFrame(listOffsets, 11, result)));
-
-    expect(found.map(({ offset }) => offset)).toEqual([6n, 5n]);
-  });
-
   test('ListOffsets with read_committed returns the start of the first open transaction as the latest offset', async () => {
     const broker = await startWithOrdersTopic();
     await broker.appendCommitted(buildBatch(['open'], { isTransactional: true, producerId: 3n, producerEpoch: 0, baseSequence: 0 }));

@@ -14,8 +14,6 @@ const greatestTimestamp = -3n;
 const earliestLocalTimestamp = -4n;
 const latestTieredTimestamp = -5n;
 const earliestPendingUploadTimestamp = -6n;
-/** Maximum time to wait until the high watermark includes the records that were acknowledged with acks=1. */
-const maxCommitWaitMs = 500;
 
 /**
  * ListOffsets: returns the offset for a timestamp, or the start or end offset of a partition. Every caller is treated as a consumer,
@@ -89,8 +87,6 @@ async function find(
         `the new leader of ${partition.name} does not know the high watermark yet`,
       );
     }
-    await partition.waitUntilAcknowledgedRecordsAreCommitted(maxCommitWaitMs);
-    partition.checkLeader(requested.currentLeaderEpoch);
   }
   const search = offsetFor(requested.timestamp, partition, isolationLevel === 1);
   const bucketTimeoutMs = () => (timeoutMs > 0 ? timeoutMs : configs.broker(image(), 'remote.list.offsets.request.timeout.ms'));

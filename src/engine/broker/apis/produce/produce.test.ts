@@ -138,18 +138,13 @@ describe('Produce', () => {
     expect(JSON.stringify(broker.lines)).toContain('a producer has set the timestamp type LogAppendTime');
   });
 
-  test.each([
-    { acks: -1, durable: true },
-    { acks: 1, durable: false },
-  ])('Produce with acks=$acks waits for the flush of the batch: $durable', async ({ acks, durable }) => {
+  test.each([-1, 1])('Produce with acks=%i responds only when the batch is flushed and readable (P15)', async (acks) => {
     const broker = await startWithOrdersTopic();
 
-    const result = broker.dispatch(produce, 9, buildProduceRequest(9, buildBatch(['a']), { acks }));
+    const response = await broker.send(produce, 9, buildProduceRequest(9, buildBatch(['a']), { acks }));
 
-    expect(result instanceof Promise).toBe(durable);
-    const settled = await broker.done(Promise.resolve(result));
-    expect(only(decodeFrame(produce, 9, settled)).errorCode).toBe('NONE');
-    if (durable) expect(broker.leader().log.flushedOffset).toBe(1n);
+    expect(only(response).errorCode).toBe('NONE');
+    expect([broker.leader().log.flushedOffset, broker.leader().highWatermark]).toEqual([1n, 1n]);
   });
 
   test('a Produce request for thousands of partitions gets a result for each partition, and is appended before later requests', async () => {

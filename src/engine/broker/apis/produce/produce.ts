@@ -281,7 +281,8 @@ class Appends implements BatchSource, SchemaCheckSource {
       partition.checkLeader();
       partition.log.checkFirstBatch(batch);
     }
-    const { info, mustWait } = partition.append(batch, this.#request.acks, append);
+    // Treat acks=1 as acks=all, so that every acknowledgement means durable (P15).
+    const { info, mustWait } = partition.append(batch, this.#request.acks === 0 ? undefined : append);
     if (mustWait) this.#waitCount++;
     append.response.baseOffset = info.firstOffset;
     if (info.logAppendTimeMs !== -1) append.response.logAppendTimeMs = BigInt(info.logAppendTimeMs);

@@ -11,7 +11,7 @@ export interface ControllerSearchOptions {
 
 /**
  * Finds the controller for heartbeats. While the disk is stuck, tries the other voters in turn. Otherwise an election would cut the broker
- * off, and it would be fenced as silent before its followers have its records (P17).
+ * off, and its partitions would move only after its session has timed out.
  */
 export class ControllerSearch implements ControllerFinder {
   readonly #options: ControllerSearchOptions;

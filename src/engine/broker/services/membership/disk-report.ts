@@ -4,7 +4,7 @@ import type { DiskMonitor } from '#storage';
 export interface DiskReportOptions {
   readonly nodeId: number;
   readonly directoryId: string;
-  readonly monitor: Pick<DiskMonitor, 'rejectsRecords' | 'rejectsAllWrites' | 'typicalSyncMs' | 'probeIfIdle'>;
+  readonly monitor: Pick<DiskMonitor, 'isCordoned' | 'rejectsAllWrites' | 'typicalSyncMs' | 'probeIfIdle'>;
   readonly image: () => MetadataImage;
 }
 
@@ -23,7 +23,7 @@ export class DiskReport {
   /** Value of the field `cordonedLogDirs` in heartbeats: the log directory if its disk rejects new records. */
   get cordonedLogDirs(): string[] {
     const { monitor, directoryId } = this.#options;
-    return monitor.rejectsRecords ? [directoryId] : [];
+    return monitor.isCordoned ? [directoryId] : [];
   }
 
   /**

@@ -3,7 +3,6 @@ import { backoffMs, backoffs, type Clock, type Logger, LogLimiter, NetworkError,
 import { type ErrorName, KafkaError } from '#protocol';
 import { type BrokerHeartbeatRequest, brokerHeartbeat } from '#protocol/apis/broker-heartbeat.ts';
 import { type BrokerRegistrationRequest, brokerRegistration } from '#protocol/apis/broker-registration.ts';
-import type { ReplicaManager } from '#replication';
 import { commandLine } from '#util';
 import type { Endpoint } from '../../config/broker-config.ts';
 import type { ControllerChannel } from '../../requests/controller-channel.ts';
@@ -49,7 +48,6 @@ export interface LifecycleOptions {
   /** Offset of the last metadata record that this broker has applied. */
   readonly appliedOffset: () => bigint;
   readonly disk: Pick<DiskReport, 'cordonedLogDirs' | 'wantsFence' | 'measureSyncMs'>;
-  readonly leaders: Pick<ReplicaManager, 'releaseAll' | 'withdrawRelease'>;
   /**
    * Called when a heartbeat response says that the controller has fenced this broker. This broker must stop leading partitions immediately,
    * even before it reads the new leaders from the metadata log.
@@ -82,11 +80,8 @@ export class BrokerLifecycle {
   /** Whether the controller delays unfencing this broker until other brokers have started. */
   #waitsForOthers = false;
   #cutOffFollowers: readonly number[] = [];
-  #heartbeats = 0n;
   /** Whether the disk already accepted no writes at the last heartbeat that the controller has answered. */
   #hasReportedDisk = false;
-  /** The controller's metadata offset when it answered the first heartbeat that no longer asked to leave. */
-  #withdrawnAt: bigint | undefined;
   #inFlight = false;
   #reportAgain = false;
   #failures = 0;
@@ -276,23 +271,18 @@ export class BrokerLifecycle {
 
   async #sendHeartbeat(): Promise<void> {
     const sentAt = this.#options.clock.monotonic();
-    const { disk, leaders } = this.#options;
+    const { disk } = this.#options;
     const { wantsFence, cordonedLogDirs } = disk;
     // Report the disk first, and ask to be fenced only after the response. If a shared disk pauses, that response comes when it is over.
     const wantFence = wantsFence && (this.#hasReportedDisk || !this.isRunning);
-    const wantShutDown = this.#state === 'stopping';
-    const isLeaving = wantFence || wantShutDown;
-    if (isLeaving) this.#withdrawnAt = undefined;
     const response = await this.#options.channel.send(
       brokerHeartbeat,
       {
         brokerId: this.#options.nodeId,
         brokerEpoch: this.#brokerEpoch,
         currentMetadataOffset: this.#options.appliedOffset(),
-        sequence: ++this.#heartbeats,
         wantFence,
-        wantShutDown,
-        releases: isLeaving ? leaders.releaseAll() : [],
+        wantShutDown: this.#state === 'stopping',
         cordonedLogDirs,
         typicalSyncMs: disk.measureSyncMs(),
         mayVote: this.#options.mayVote,
@@ -315,9 +305,6 @@ export class BrokerLifecycle {
     this.#cutOffFollowers = response.cutOffFollowers;
     this.#hasReportedDisk = wantsFence;
     if (wantsFence && !wantFence) this.#reportAgain = true;
-    // Some partitions may have moved although this broker is not fenced. So it must first read the metadata up to its withdrawal.
-    if (!isLeaving) this.#withdrawnAt ??= response.metadataOffset;
-    if (this.#withdrawnAt !== undefined && this.#options.appliedOffset() >= this.#withdrawnAt) leaders.withdrawRelease();
     this.#waitsForOthers = response.isFenced && response.isCaughtUp && !wantsFence;
     if (!response.isFenced) this.#sessionEndMs = sentAt + this.#options.sessionTimeoutMs * safeSessionFraction;
     if (response.shouldShutDown) this.#mayStop.resolve();

@@ -103,7 +103,6 @@ export class Membership {
       log,
       appliedOffset: () => replicaManager.appliedOffset,
       disk: this.#disk,
-      leaders: replicaManager,
       onFenced: () => {
         replicaManager.resign();
         this.#resignController();
