@@ -30,7 +30,7 @@ export interface OffsetAndValue {
 }
 
 /**
- * Compares the records that producers sent with the records that consumers read (P1, P2, P12, P13, P15, P16, I1, I2). Each value is unique,
+ * Compares the records that producers sent with the records that consumers read (P1, P2, P12, P13, P16, I1, I2). Each value is unique,
  * and must not appear at two offsets. The value at an offset must never change. Consumers must not read values that were never sent, or
  * that a broker rejected. Acknowledged records must not be lost. A record that is sent after another record was acknowledged must get a
  * higher offset.

@@ -38,7 +38,7 @@ class Writer {
   }
 
   /** Like {@link expectNoLoss}, and expects that no waiting write has failed: a retry of a refused record would be no duplicate. */
-  async expectCleanHandover(): Promise<void> {
+  async expectNoFailedWrite(): Promise<void> {
     const stored = await this.expectNoLoss();
     expect(
       [...this.refused.keys()].filter((value) => stored.has(value)),
@@ -145,7 +145,7 @@ for (const [name, move] of Object.entries(moves)) {
     await move(cluster, leader);
     await cluster.waitUntil(() => cluster.leaderOf('orders') === successor);
 
-    await writer.expectCleanHandover();
+    await writer.expectNoFailedWrite();
     expect(writer.longestPauseMs).toBeLessThan(400);
   });
 }
@@ -166,7 +166,7 @@ for (const [name, cause] of Object.entries(diskFaults)) {
     await cluster.waitUntil(() => !cluster.partitionImage('orders').isr.includes(idOf(cluster, leader)));
 
     cluster.world.node(leader).disk.setFreeBytes(undefined);
-    await writer.expectCleanHandover();
+    await writer.expectNoFailedWrite();
   });
 }
 
@@ -202,6 +202,19 @@ for (const [disks, ms] of [
 
     await writer.expectNoLoss();
   });
+
+scenario('writes that wait while the ISR is too small succeed when the followers are back', { ...manual, seeds: 2 }, async (cluster) => {
+  const [, ...followers] = await setUp(cluster);
+  const writer = new Writer(cluster, { intervalMs: 100 });
+  await cluster.runForMs(1500);
+
+  const ends = followers.map((follower) => delay(cluster, follower, 15_000));
+  await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
+  for (const end of ends) end();
+  await cluster.runForMs(6000);
+
+  await writer.expectNoFailedWrite();
+});
 
 scenario('while the disk of the only broker hangs, writes wait, and then succeed', { brokers: 1, seeds: 1 }, async (cluster) => {
   await cluster.createTopic('orders');
@@ -363,7 +376,7 @@ scenario('P17: a stopping leader waits for followers that need seconds', manual,
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
-  await writer.expectCleanHandover();
+  await writer.expectNoFailedWrite();
 });
 
 scenario('P17: a stopping leader waits for followers that were silent for seconds, because of their disks', manual, async (cluster) => {
@@ -376,7 +389,7 @@ scenario('P17: a stopping leader waits for followers that were silent for second
 
   await cluster.waitFor(cluster.cluster.stop(leader));
 
-  await writer.expectCleanHandover();
+  await writer.expectNoFailedWrite();
 });
 
 scenario('followers that wait 15 s for their disks depose no leader, and delay no other topic', manual, async (cluster) => {
@@ -538,7 +551,7 @@ scenario(
 
     await cluster.reassign('orders', original);
 
-    await writer.expectCleanHandover();
+    await writer.expectNoFailedWrite();
   },
 );
 
@@ -571,7 +584,7 @@ scenario(
     expect(cluster.partitionImage('orders')).toMatchObject({ leaderEpoch, damagedReplicas: [idOf(cluster, leader)] });
     damagedLogs.repair = repair;
     await cluster.waitUntil(() => cluster.leaderOf('orders') === leader);
-    await writer.expectCleanHandover();
+    await writer.expectNoFailedWrite();
     cluster.cluster.damagedReplicas.clear();
   },
 );

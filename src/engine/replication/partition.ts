@@ -666,7 +666,7 @@ export class Partition implements FlushListener {
     if (mustCommit && !leader.hasEnoughReplicas) {
       // If the disk of this broker is full, throw the disk error instead of NOT_ENOUGH_REPLICAS, so that the producer learns the cause.
       this.log.assertAcceptsRecords();
-      throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
+      throw this.#isrTooSmallError(leader);
     }
     if (leader.followers.length > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
     const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
@@ -737,8 +737,10 @@ export class Partition implements FlushListener {
     return new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker may no longer be the leader of ${this.name}: ${reason}`);
   }
 
-  #isrTooSmallMessage({ isr }: Leader): string {
-    return `${this.name} has ${isr.length} in-sync replicas (${isr.join(', ')}), but min.insync.replicas is ${this.#host.minInsyncReplicas(this.index)}`;
+  #isrTooSmallError({ isr }: Leader): KafkaError {
+    const problem = `${this.name} has ${isr.length} in-sync replicas (${isr.join(', ')})`;
+    const rule = `min.insync.replicas is ${this.#host.minInsyncReplicas(this.index)}`;
+    return new KafkaError('NOT_ENOUGH_REPLICAS', `${problem}, but ${rule}: start the brokers of the other replicas, or lower that setting`);
   }
 
   #shrinkIsr(): void {
@@ -757,14 +759,10 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Called when the ISR has changed. If it is now smaller than min.insync.replicas, fails waiting produce requests immediately. Their records
-   * stay in the log and may be committed later.
+   * Called when the ISR has changed. Writes keep waiting even below min.insync.replicas, as in Kafka. Their records are committed when the
+   * followers return, so a retry would be a duplicate.
    */
   #handleIsrChange(): void {
-    const leader = this.#leader!;
-    if (!leader.hasEnoughReplicas) {
-      this.#createdWrites?.producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', this.#isrTooSmallMessage(leader)));
-    }
     this.#raiseHighWatermark();
     this.#completeDeletions();
     this.advanceHandover();

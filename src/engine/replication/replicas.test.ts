@@ -55,7 +55,7 @@ describe('followers and leaders on this broker', () => {
     expect([partition.following, partition.leader!.isr]).toEqual([undefined, [nodeId]]);
   });
 
-  test('waiting producers fail immediately when the ISR becomes smaller than min.insync.replicas', async () => {
+  test('when the ISR becomes smaller than min.insync.replicas, new writes fail, and earlier ones keep waiting', async () => {
     const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => 2 });
     metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2, 3]));
     await waitUntilApplied(host, manager, metadata);
@@ -64,7 +64,7 @@ describe('followers and leaders on this broker', () => {
     metadata.commit(partitionChangeRecord(ordersId, { isr: [nodeId] }));
     await Promise.resolve();
 
-    expect(waiting.errorName).toBe('NOT_ENOUGH_REPLICAS_AFTER_APPEND');
+    expect(waiting.state).toBe('waiting');
     expect(() => appendTo(manager.partitions.leader('orders', 0), batchOf(['!']), -1, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'NOT_ENOUGH_REPLICAS' }),
     );
