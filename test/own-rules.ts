@@ -6,16 +6,15 @@ const writes: readonly Row[] = [
   ['You write with `acks=all`', 'The response waits for an fsync on all in-sync replicas.', 'It waits for their page caches.'],
   [
     'You write with `acks=1`',
-    '[Some failures can lose the record](../operating/reliability.md#what-a-failure-can-cost). Consumers see it after the fsyncs, and ListOffsets waits up to 0.5 s for them.',
-    'Consumers wait for no fsync.',
+    'It is the same as `acks=all`: as [durable](../operating/reliability.md#what-is-guaranteed) and as slow, and it needs `min.insync.replicas` replicas.',
+    'The leader responds alone, and a failover can lose the record.',
   ],
   [
     "A batch overtakes its producer's first batch in an empty partition, or the topic was recreated",
     'It gets the retriable error NOT_ENOUGH_REPLICAS once, [except from kafkajs](../internals/storage.md#producers).',
     'Kafka 4.4 accepts it. An overtaken batch then fails.',
   ],
-  ['The ISR becomes too small', 'Waiting writes fail at once.', 'They wait for their timeout.'],
-  ['A leader has just started', 'Writes wait up to 3 s, until each running follower has fetched once.', '`acks=1` does not wait.'],
+  ['A leader has just started', 'Writes wait up to 3 s, until each running follower has fetched once.', 'They wait only for the ISR.'],
   [
     'A restarted leader finds a gap in the sequence numbers of a producer',
     'It returns the retriable error NOT_ENOUGH_REPLICAS until each running follower has fetched once, and while it steps down.',
@@ -26,18 +25,14 @@ const writes: readonly Row[] = [
 const leaders: readonly Row[] = [
   [
     'A leader moves as planned, or its broker stops',
-    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stopping broker waits up to 5 s for its followers. ElectLeaders fails if the preferred replica lags, and UnregisterBroker if the broker still leads a replicated partition.',
-    'The last records with `acks=1` can be lost.',
+    'Writes pause until the next leader has all records and is elected, usually below 0.5 s. A stopping broker waits up to 5 s for its followers. ElectLeaders fails if the preferred replica lags.',
+    'Waiting writes fail, and their retries can be duplicates.',
   ],
   ['A broker dies or freezes', 'It is fenced at once if its port is closed, and otherwise after 3 s.', 'It is fenced after 9 s.'],
-  [
-    'Followers cannot connect to their leader',
-    'The leader steps down after 10 s, unless it has the only copy of a record with `acks=1`.',
-    'It stays, and refuses `acks=all`.',
-  ],
+  ['Followers cannot connect to their leader', 'The leader steps down after 10 s.', 'It stays, and refuses `acks=all`.'],
   [
     'A leader hears neither the controller nor its followers',
-    'After 3 s it sends clients to other brokers. If the other replicas are dead, `acks=1` and reads continue in the partitions that it leads.',
+    'After 3 s it sends clients to other brokers. If the other replicas are dead, reads and `acks=0` continue in the partitions that it leads.',
     'It keeps its clients.',
   ],
   ['A broker has no controller', 'It delivers no records of share groups.', 'It continues.'],
@@ -56,11 +51,7 @@ const leaders: readonly Row[] = [
 
 const disks: readonly Row[] = [
   ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
-  [
-    'No fsync succeeds for 2.5 s, or one takes 30 s',
-    'The broker refuses records until the disk responds. Others lead as soon as they have its records, or after 30 s.',
-    'Nothing.',
-  ],
+  ['No fsync succeeds for 2.5 s, or one takes 30 s', 'Writes wait, and other brokers take over its partitions if they can.', 'Nothing.'],
   [
     'For 12 s, fsyncs take 100 ms, and [five times as long](../operating/lost-disks.md#a-slow-disk) as on the other brokers',
     'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',
