@@ -75,6 +75,7 @@ export { filterBatch, recompressBatch } from './records/rewrite.ts';
 export type { RecordObserver } from './records/scan-records.ts';
 export { addToSequence, firstDerivedProducerId } from './records/sequence.ts';
 export { VarintReader, writeVarint, writeVarlong } from './records/varint.ts';
+export { isExpectedError, toCoordinatorError, toExpectedError } from './response-errors.ts';
 export {
   type Api,
   type DecodedOf,

@@ -1,4 +1,5 @@
 import { apiByKey } from '../apis/index.ts';
+import { type ErrorName, errorName } from '../errors.ts';
 import {
   type Api,
   InputMeter,
@@ -77,7 +78,7 @@ export function encodeRequest<A extends Api>(
 
 /**
  * Encodes a response, including its length prefix. Like {@link encodeRequest}, it does not copy large byte fields.
- * @param onError called if the response contains an error code, even if it is the code of a single partition
+ * @param onError called with the different errors if the response contains any, even for a single partition
  * @param originalNames from the {@link InputMeter} of the request
  */
 export function encodeResponse<A extends Api>(
@@ -85,7 +86,7 @@ export function encodeResponse<A extends Api>(
   version: number,
   correlationId: number,
   response: ResponseInput<A>,
-  onError?: () => void,
+  onError?: (errors: readonly ErrorName[]) => void,
   originalNames?: ReadonlyMap<string, string>,
 ): Buffer[] {
   const writer = startResponse(api, version, correlationId, originalNames);
@@ -99,7 +100,7 @@ export function* encodeResponseInSteps<A extends Api>(
   version: number,
   correlationId: number,
   response: ResponseInput<A>,
-  onError?: () => void,
+  onError?: (errors: readonly ErrorName[]) => void,
   originalNames?: ReadonlyMap<string, string>,
 ): Generator<void, Buffer[], void> {
   const writer = startResponse(api, version, correlationId, originalNames);
@@ -143,8 +144,8 @@ function startFrame(): Writer {
 }
 
 /** Writes the length prefix. */
-function finishFrame(writer: Writer, onError?: () => void): Buffer[] {
-  if (writer.hasError) onError?.();
+function finishFrame(writer: Writer, onError?: (errors: readonly ErrorName[]) => void): Buffer[] {
+  if (writer.errorCodes !== undefined) onError?.(Array.from(writer.errorCodes, errorName));
   const size = writer.size - 4;
   const buffers = writer.finish();
   buffers[0]!.writeInt32BE(size, 0);

@@ -18,8 +18,8 @@ const maxFastStringLength = 40;
  * string comes from a client.
  */
 export class Writer {
-  /** Whether an error code other than NONE was written. */
-  hasError = false;
+  /** The error codes that were written, except NONE. Undefined if there are none. */
+  errorCodes: Set<number> | undefined;
   /** Number of characters in the error messages that were written. */
   errorMessageLength = 0;
   /**
@@ -63,7 +63,7 @@ export class Writer {
   }
 
   errorCode(code: number): void {
-    if (code !== 0) this.hasError = true;
+    if (code !== 0) (this.errorCodes ??= new Set()).add(code);
     this.int16(code);
   }
 

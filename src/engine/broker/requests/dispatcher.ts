@@ -4,11 +4,13 @@ import {
   apiByKey,
   decodeRequest,
   decodeRequestHeader,
+  type ErrorName,
   encodeResponse,
   encodeResponseInSteps,
   InputLimitError,
   type InputLimits,
   InputMeter,
+  isExpectedError,
   KafkaError,
   maxInputLimits,
   ProtocolError,
@@ -255,7 +257,7 @@ export class Dispatcher {
     if (!handler.mirrorsRequest || meter!.decodedBytes > smallRequestBytes)
       return this.clock.scheduler.run(this.#encodeInSteps(request, header, response), request.context.caller.principal.name);
     try {
-      const onError = () => this.#rememberErrors(request, response as object);
+      const onError = (errors: readonly ErrorName[]) => this.#reportErrors(request, response as object, errors);
       return encodeResponse(handler.api, header.apiVersion, header.correlationId, response, onError, meter!.originalNames);
     } catch (error) {
       return this.#encodeFailure(request, header, error);
@@ -265,7 +267,7 @@ export class Dispatcher {
   *#encodeInSteps(request: Request, header: RequestHeader, response: ResponseInput<Api>): Steps<RawResponse> {
     const { handler, meter } = request;
     try {
-      const onError = () => this.#rememberErrors(request, response as object);
+      const onError = (errors: readonly ErrorName[]) => this.#reportErrors(request, response as object, errors);
       return yield* encodeResponseInSteps(handler.api, header.apiVersion, header.correlationId, response, onError, meter?.originalNames);
     } catch (error) {
       return this.#encodeFailure(request, header, error);
@@ -286,10 +288,16 @@ export class Dispatcher {
     return failed === 'close' ? failed : encodeResponse(api, apiVersion, correlationId, failed);
   }
 
-  /** Records the errors of a response, so that the list of clients can show them. Called only for responses with errors. */
-  #rememberErrors({ handler, body, context: { caller } }: Request, response: object): void {
+  /** Records the errors of a response for the list of clients, and logs those that clients do not expect (K1). */
+  #reportErrors({ handler, body, context: { apiVersion, caller } }: Request, response: object, errors: readonly ErrorName[]): void {
     if (caller.connection === undefined || caller.brokerId !== undefined) return;
-    const { clientProblems, image } = this.#options;
+    const { clientProblems, image, intercept, log } = this.#options;
+    // Skip the check in an embedded cluster, because a test may inject any error.
+    for (const error of intercept === undefined ? errors : []) {
+      if (isExpectedError(handler.api, apiVersion, error)) continue;
+      const message = `${handler.api.name} v${apiVersion} returned ${error}, which Kafka clients do not expect; report this as a bug`;
+      log.error({ clientId: caller.clientId }, message);
+    }
     const { groupId } = body as { readonly groupId?: string };
     clientProblems.addErrors(
       caller.connection,

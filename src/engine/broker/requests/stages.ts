@@ -1,7 +1,7 @@
 import { AssertionError } from 'node:assert/strict';
 import type { MetadataImage } from '#metadata';
 import { type Clock, type Logger, NetworkError } from '#platform';
-import { type Api, asKafkaError, decodeResponse, encodeRequest, isTooLargeError, KafkaError } from '#protocol';
+import { type Api, asKafkaError, decodeResponse, encodeRequest, isTooLargeError, KafkaError, toExpectedError } from '#protocol';
 import type { AuditLog, Authorizer } from '#security';
 import { andThen, orElse } from '#util';
 import { auditResponse, isAudited } from './audited-changes.ts';
@@ -212,7 +212,7 @@ function auditChanges(next: Serve, dependencies: StageDependencies, handler: Han
   };
 }
 
-/** Converts a thrown error to the error response of the API. */
+/** Converts a thrown error to the error response of the API, with a code that the clients of this API and version expect (K1). */
 function respondWithErrors(next: Serve, dependencies: StageDependencies): Serve {
   return (request) =>
     orElse(
@@ -247,7 +247,8 @@ function respondWithError(request: Request, thrown: unknown, { log, onFatalError
   // and the error does not indicate a bug.
   if (error.errorName === 'UNKNOWN_SERVER_ERROR' && !isTooLargeError(error.cause))
     log.error({ api, error: String(thrown), stack: (thrown as Error)?.stack }, 'unexpected error in a request handler');
-  return errorResponseTo(request, error);
+  const expected = toExpectedError(request.handler.api, request.context.apiVersion, error.errorName);
+  return errorResponseTo(request, expected === error.errorName ? error : new KafkaError(expected, error.message, { cause: error }));
 }
 
 /** Converts a network error between brokers to REQUEST_TIMED_OUT, which tells the client that the request may have taken effect. */

@@ -1,6 +1,6 @@
 import assert, { AssertionError } from 'node:assert/strict';
 import { backoffMs, backoffs, type Clock, type Logger, type Timer } from '#platform';
-import { asKafkaError, buildEndTransactionMarker, type ErrorName, KafkaError, RecordBatchBuilder } from '#protocol';
+import { asKafkaError, buildEndTransactionMarker, KafkaError, RecordBatchBuilder, toCoordinatorError } from '#protocol';
 import type { Steps } from '#util';
 import type { CoordinatorCore, CoordinatorLog, EndTransactionMarker, RecordCodec } from './core.ts';
 import type { Decide, Decision, DecisionContext, DeferredResponse, RequestId } from './decision.ts';
@@ -8,21 +8,6 @@ import { loadCoordinator } from './load.ts';
 import { Outbox } from './outbox.ts';
 import type { StateSize } from './state-size.ts';
 import { TaskQueue } from './task-queue.ts';
-
-/**
- * Maps each error of an append to the error that the client gets. After COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR, clients send
- * FindCoordinator and retry.
- */
-const coordinatorErrorByPartitionError: Partial<Record<ErrorName, ErrorName>> = {
-  NOT_ENOUGH_REPLICAS: 'COORDINATOR_NOT_AVAILABLE',
-  NOT_ENOUGH_REPLICAS_AFTER_APPEND: 'COORDINATOR_NOT_AVAILABLE',
-  REQUEST_TIMED_OUT: 'COORDINATOR_NOT_AVAILABLE',
-  UNKNOWN_TOPIC_OR_PARTITION: 'COORDINATOR_NOT_AVAILABLE',
-  NOT_LEADER_OR_FOLLOWER: 'NOT_COORDINATOR',
-  KAFKA_STORAGE_ERROR: 'NOT_COORDINATOR',
-  MESSAGE_TOO_LARGE: 'UNKNOWN_SERVER_ERROR',
-  RECORD_LIST_TOO_LARGE: 'UNKNOWN_SERVER_ERROR',
-};
 
 export interface ShardOptions<Core, CoordinatorRecord, Effect> {
   /** Name of the partition, such as `__consumer_offsets-7`. */
@@ -263,7 +248,7 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
       if (records.length > 0) yield* this.#append(records, decision);
     } catch (thrown) {
       if (thrown instanceof AssertionError) throw thrown;
-      const error = toCoordinatorError(thrown);
+      const error = toCoordinatorError(asKafkaError(thrown));
       request?.reject(error);
       this.#sendDeferred(decision.onAppendFailure?.(error, scope) ?? [], []);
       return;
@@ -397,11 +382,4 @@ export class Shard<Core extends CoordinatorCore<CoordinatorRecord, Effect>, Coor
 function earlierOf(a: number | undefined, b: number | undefined): number | undefined {
   if (a === undefined) return b;
   return b === undefined ? a : Math.min(a, b);
-}
-
-/** Converts an append error to the error that Kafka clients expect from a coordinator. */
-function toCoordinatorError(thrown: unknown): KafkaError {
-  const error = asKafkaError(thrown);
-  const name = coordinatorErrorByPartitionError[error.errorName];
-  return name === undefined ? error : new KafkaError(name, error.message, { cause: error });
 }

@@ -1,5 +1,5 @@
 import { isInternalTopic } from '#metadata';
-import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
+import { asKafkaError, type ErrorName, KafkaError, type ResponseInput, toExpectedError } from '#protocol';
 import { deleteRecords } from '#protocol/apis/delete-records.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import type { AdminDependencies } from './dependencies.ts';
@@ -12,11 +12,11 @@ export const handleDeleteRecords = handler(
   {
     versions: '0-2',
     access: 'per resource',
-    failed: (request, error) => ({
+    failed: (request, { errorName }) => ({
       throttleTimeMs: 0,
       topics: request.topics.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map(({ partitionIndex }) => partitionErrorResponse(partitionIndex, error)),
+        partitions: partitions.map(({ partitionIndex }) => partitionErrorResponse(partitionIndex, errorName)),
       })),
     }),
   },
@@ -37,7 +37,7 @@ async function deletePartitionRecords(
   index: number,
   offset: bigint,
   timeoutMs: number,
-  { caller }: Context,
+  { apiVersion, caller }: Context,
   { partitions }: AdminDependencies,
 ): Promise<PartitionResponse> {
   try {
@@ -47,10 +47,10 @@ async function deletePartitionRecords(
     const lowWatermark = await partitions.leader(topic, index).deleteRecordsBefore(offset, timeoutMs);
     return { partitionIndex: index, lowWatermark, errorCode: 'NONE' };
   } catch (error) {
-    return partitionErrorResponse(index, error);
+    return partitionErrorResponse(index, toExpectedError(deleteRecords, apiVersion, asKafkaError(error).errorName));
   }
 }
 
-function partitionErrorResponse(index: number, error: unknown): PartitionResponse {
-  return { partitionIndex: index, lowWatermark: -1n, errorCode: asKafkaError(error).errorName };
+function partitionErrorResponse(index: number, errorCode: ErrorName): PartitionResponse {
+  return { partitionIndex: index, lowWatermark: -1n, errorCode };
 }

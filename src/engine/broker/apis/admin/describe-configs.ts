@@ -37,7 +37,7 @@ export const handleDescribeConfigs = handler(
     );
     if (groups.length > maxGroups)
       throw new KafkaError(
-        'POLICY_VIOLATION',
+        'INVALID_REQUEST',
         `a request can describe the configs of at most ${maxGroups} groups; split it into several requests`,
       );
     return {

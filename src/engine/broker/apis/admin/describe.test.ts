@@ -247,7 +247,7 @@ describe('DescribeConfigs', () => {
 
     const { results } = await broker.send(describeConfigs, 4, { resources, includeSynonyms: true, includeDocumentation: true });
 
-    expect(new Set(results.map(({ errorCode }) => errorCode))).toEqual(new Set(['POLICY_VIOLATION']));
+    expect(new Set(results.map(({ errorCode }) => errorCode))).toEqual(new Set(['INVALID_REQUEST']));
   });
 
   test('DescribeConfigs returns only the requested configs, and each requested resource only once', async () => {

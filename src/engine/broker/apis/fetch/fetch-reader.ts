@@ -1,7 +1,7 @@
 import { TieredReadError } from '#bucket';
 import type { MetadataImage } from '#metadata';
-import { asKafkaError, type KafkaError } from '#protocol';
-import type { FetchRequest } from '#protocol/apis/fetch.ts';
+import { asKafkaError, type KafkaError, toExpectedError } from '#protocol';
+import { type FetchRequest, fetch } from '#protocol/apis/fetch.ts';
 import type { Partition, ReadOptions, ReadResult } from '#replication';
 import type { FileBatches } from '#storage';
 import type { MaybePromise } from '#util';
@@ -85,7 +85,7 @@ export abstract class FetchReader {
     const known = error.errorName === 'OFFSET_OUT_OF_RANGE' ? partition : undefined;
     return {
       partitionIndex: target.partition,
-      errorCode: error.errorName,
+      errorCode: toExpectedError(fetch, this.context.apiVersion, error.errorName),
       highWatermark: known?.highWatermark ?? -1n,
       lastStableOffset: known?.lastStableOffset ?? -1n,
       logStartOffset: known?.logStartOffset ?? -1n,

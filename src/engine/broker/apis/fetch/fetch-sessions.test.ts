@@ -451,8 +451,8 @@ test('topic names that are too long to exist do not fill the memory of the sessi
   const { sessionId } = world.startSession([0]);
   const incremental = planFetch(world.sessions, buildFetchRequest([], { topics, sessionId, sessionEpoch: 1 }), fetchVersion);
 
-  expect([full.sessionId, full.targets.size, incremental]).toEqual([0, 1, 'INVALID_TOPIC_EXCEPTION']);
-  expect(world.sessions.partitionCount).toBe(1);
+  expect([full.sessionId, full.targets.size, incremental]).toEqual([0, 1, 'FETCH_SESSION_ID_NOT_FOUND']);
+  expect(world.sessions.partitionCount).toBe(0);
 });
 
 test('the planning of a full fetch can yield to the event loop after each partition', () => {

@@ -111,8 +111,8 @@ export class FetchSessions {
     if (session === undefined) return 'FETCH_SESSION_ID_NOT_FOUND';
     if (session.usesTopicIds !== usesTopicIds(apiVersion)) return 'FETCH_SESSION_TOPIC_ID_ERROR';
     if (sessionEpoch !== session.epoch) return 'INVALID_FETCH_SESSION_EPOCH';
-    if (hasLongName(request)) return 'INVALID_TOPIC_EXCEPTION';
-    if (countPartitions(request.topics) > maxSessionPartitions || countPartitions(request.forgottenTopicsData) > maxSessionPartitions) {
+    const partitions = Math.max(countPartitions(request.topics), countPartitions(request.forgottenTopicsData));
+    if (partitions > maxSessionPartitions || hasLongName(request)) {
       this.#end(sessionId);
       return 'FETCH_SESSION_ID_NOT_FOUND';
     }

@@ -1,4 +1,4 @@
-import { asKafkaError } from '#protocol';
+import { asKafkaError, toExpectedError } from '#protocol';
 import { deleteGroups } from '#protocol/apis/delete-groups.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import type { GroupDependencies } from './dependencies.ts';
@@ -24,13 +24,13 @@ export const handleDeleteGroups = handler(
   },
 );
 
-async function deleteGroup(groupId: string, startedAt: number, { caller }: Context, dependencies: GroupDependencies) {
+async function deleteGroup(groupId: string, startedAt: number, { apiVersion, caller }: Context, dependencies: GroupDependencies) {
   try {
     while (!(await dependencies.groups.run('delete', groupId, caller, (groups, scope) => groups.deleteGroup(groupId, scope))))
       await dependencies.share.deleteStates(groupId, 'delete', startedAt, caller);
     return { groupId, errorCode: 'NONE' as const, errorMessage: null };
   } catch (error) {
     const { errorName, message } = asKafkaError(error);
-    return { groupId, errorCode: errorName, errorMessage: message };
+    return { groupId, errorCode: toExpectedError(deleteGroups, apiVersion, errorName), errorMessage: message };
   }
 }

@@ -1,5 +1,5 @@
 import type { FetchedTopic, TopicToFetch } from '#coordinators';
-import { asKafkaError, type ErrorName, zeroUuid } from '#protocol';
+import { asKafkaError, type ErrorName, toExpectedError, zeroUuid } from '#protocol';
 import { type OffsetFetchRequest, type OffsetFetchResponseInput, offsetFetch } from '#protocol/apis/offset-fetch.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import type { GroupDependencies } from './dependencies.ts';
@@ -87,7 +87,7 @@ async function fetchGroupOffsets(
           );
     return { groupId, topics: answered, errorCode: 'NONE' };
   } catch (error) {
-    return { groupId, topics: [], errorCode: asKafkaError(error).errorName };
+    return { groupId, topics: [], errorCode: toExpectedError(offsetFetch, apiVersion, asKafkaError(error).errorName) };
   }
 }
 

@@ -3,7 +3,6 @@ import { syncGroup } from '#protocol/apis/sync-group.ts';
 import { handler } from '../../requests/handler.ts';
 import { readBeforeWaiting } from '../../requests/only-waits.ts';
 import type { GroupDependencies } from './dependencies.ts';
-import { memberErrorOf } from './member-error.ts';
 
 /** The first SyncGroup version in which members must send their protocol type and protocol name. */
 const firstVersionWithProtocol = 5;
@@ -15,7 +14,7 @@ export const handleSyncGroup = handler(
     versions: '0-5',
     access: 'per resource',
     cannotPause: true,
-    failed: (_, error) => ({ errorCode: memberErrorOf(error), assignment: Buffer.alloc(0) }),
+    failed: (_, error) => ({ errorCode: error.errorName, assignment: Buffer.alloc(0) }),
   },
   (request, context, dependencies: GroupDependencies) => {
     const { apiVersion, caller } = context;

@@ -132,10 +132,10 @@ export class ShareStateClient {
         if (result === undefined) throw new KafkaError('UNKNOWN_SERVER_ERROR', `the response to ${api.name} lacks the partition`);
         if (result.errorCode !== 'NONE') throw new KafkaError(result.errorCode, result.errorMessage ?? undefined);
         return result as never;
-      } catch (error) {
-        throw error instanceof NetworkError
-          ? new KafkaError('COORDINATOR_NOT_AVAILABLE', error.message, { cause: error })
-          : asKafkaError(error);
+      } catch (cause) {
+        const error = asKafkaError(cause);
+        const isUnreachable = cause instanceof NetworkError || error.errorName === 'BROKER_NOT_AVAILABLE';
+        throw isUnreachable ? new KafkaError('COORDINATOR_NOT_AVAILABLE', error.message, { cause }) : error;
       }
     });
   }

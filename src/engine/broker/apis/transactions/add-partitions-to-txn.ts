@@ -1,4 +1,4 @@
-import { asKafkaError, type ErrorName, type ResponseInput } from '#protocol';
+import { asKafkaError, type ErrorName, type ResponseInput, toExpectedError } from '#protocol';
 import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from '#protocol/apis/add-partitions-to-txn.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import { anyBroker } from '../../requests/sender.ts';
@@ -44,7 +44,8 @@ export const handleAddPartitionsToTxn = handler(
       producerEpoch: v3AndBelowProducerEpoch,
     };
     const response = await addPartitions({ ...producer, topics: v3AndBelowTopics }, 0, context, dependencies);
-    const lookup: PartitionErrorLookup = (topic, partition) => convertFencedError(context.apiVersion, response(topic, partition));
+    const lookup: PartitionErrorLookup = (topic, partition) =>
+      toExpectedError(addPartitionsToTxn, context.apiVersion, response(topic, partition));
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow: buildTopicResults(v3AndBelowTopics, lookup) };
   },
 );
@@ -124,12 +125,4 @@ async function errorNameOf(act: () => Promise<void>): Promise<ErrorName> {
   } catch (error) {
     return asKafkaError(error).errorName;
   }
-}
-
-/**
- * Converts PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for request versions below 2, because clients that send them do not know
- * PRODUCER_FENCED.
- */
-function convertFencedError(apiVersion: number, errorName: ErrorName): ErrorName {
-  return errorName === 'PRODUCER_FENCED' && apiVersion < 2 ? 'INVALID_PRODUCER_EPOCH' : errorName;
 }

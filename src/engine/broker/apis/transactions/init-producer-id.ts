@@ -4,7 +4,6 @@ import { auditChanges } from '../../requests/audited-changes.ts';
 import { abortByFencing } from '../../requests/change-descriptions.ts';
 import { type Context, handler } from '../../requests/handler.ts';
 import type { TransactionDependencies } from './dependencies.ts';
-import { convertFencedError } from './transactions.ts';
 
 type ProducerIdResponse = ResponseInput<typeof initProducerId>;
 
@@ -41,11 +40,7 @@ async function initTransactionalProducer(
   if (transactionalId === '') throw new KafkaError('INVALID_REQUEST', 'the transactional id of InitProducerId is empty');
   const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
   const known = producerId >= 0n ? { producerId, producerEpoch } : undefined;
-  const { errorCode, producer = noProducerId } = await convertFencedError(
-    4,
-    context,
-    transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known }),
-  );
+  const { errorCode, producer = noProducerId } = await transactions.initProducerId({ transactionalId, timeoutMs, currentProducer: known });
   // Audit the abort. The coordinator returns CONCURRENT_TRANSACTIONS only if it has aborted a transaction. If the coordinator is merely
   // busy, it throws the error instead.
   if (errorCode === 'CONCURRENT_TRANSACTIONS' && known === undefined)

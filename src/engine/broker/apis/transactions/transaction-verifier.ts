@@ -98,22 +98,20 @@ export class TransactionVerifier {
           return { transactionalId, producerId, producerEpoch, verifyOnly: !adds, topics: partitionsByTopic(pending) };
         }),
       });
-      if (errorCode !== 'NONE') throw new KafkaError(errorCode);
       for (const { check, resolve, reject } of transactions.flat()) {
         const result = resultsByTransaction
           .find(({ transactionalId }) => transactionalId === check.transactionalId)
           ?.topicResults.find(({ name }) => name === check.topic)
           ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === check.partition);
-        if (result?.partitionErrorCode === 'NONE') resolve();
-        else reject(new KafkaError(result?.partitionErrorCode ?? 'UNKNOWN_SERVER_ERROR'));
+        const error = errorCode === 'NONE' ? (result?.partitionErrorCode ?? 'UNKNOWN_SERVER_ERROR') : errorCode;
+        if (error === 'NONE') resolve();
+        // OPERATION_NOT_ATTEMPTED means that another partition of the request has failed. Make it retriable, because producers give up.
+        else reject(new KafkaError(error === 'OPERATION_NOT_ATTEMPTED' ? 'COORDINATOR_LOAD_IN_PROGRESS' : error));
       }
-    } catch (thrown) {
-      const error =
-        thrown instanceof KafkaError
-          ? thrown
-          : new KafkaError('NETWORK_EXCEPTION', `the transaction coordinator, broker ${brokerId}, did not respond`, { cause: thrown });
+    } catch (cause) {
+      const error = new KafkaError('NETWORK_EXCEPTION', `the transaction coordinator, broker ${brokerId}, did not respond`, { cause });
       this.#options.log.debug(
-        { coordinator: brokerId, error: asKafkaError(error).message },
+        { coordinator: brokerId, error: String(cause) },
         'the transaction coordinator could not verify that partitions were added to transactions',
       );
       for (const { reject } of transactions.flat()) reject(error);

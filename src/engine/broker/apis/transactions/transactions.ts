@@ -1,6 +1,6 @@
 import { type Transaction, type TransactionFilter, transactionStatuses } from '#coordinators';
 import { compileNamePattern } from '#metadata';
-import { asKafkaError, KafkaError, type ResponseInput } from '#protocol';
+import { asKafkaError, type ResponseInput } from '#protocol';
 import { addOffsetsToTxn } from '#protocol/apis/add-offsets-to-txn.ts';
 import { describeTransactions } from '#protocol/apis/describe-transactions.ts';
 import { endTxn } from '#protocol/apis/end-txn.ts';
@@ -31,11 +31,7 @@ export const handleAddOffsetsToTxn = handler(
     // group.
     await topicCreator.waitForCoordinatorTopic(0, context.caller);
     const partitions = new Map([[offsetsTopic.name, new Set([coordinators.partitionOf('group', groupId)])]]);
-    await convertFencedError(
-      2,
-      context,
-      transactions.addPartitions({ transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 }),
-    );
+    await transactions.addPartitions({ transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 });
     return { throttleTimeMs: 0, errorCode: 'NONE' };
   },
 );
@@ -56,7 +52,7 @@ export const handleEndTxn = handler(
     const clientVersion = context.apiVersion >= firstVersionWithEpochBump ? 2 : 0;
     const { connection } = context.caller;
     const ended = transactions.endTxn({ transactionalId, producerId, producerEpoch, committed, clientVersion, connection });
-    const { errorCode, producer = noProducerId } = await convertFencedError(2, context, ended);
+    const { errorCode, producer = noProducerId } = await ended;
     return { throttleTimeMs: 0, errorCode, ...producer };
   },
 );
@@ -154,17 +150,4 @@ function buildTransactionFilter({ stateFilters, producerIdFilters, durationFilte
 
 function authorizeWrite(transactionalId: string, { caller }: Context): void {
   caller.authorize('write', { transactionalId });
-}
-
-/**
- * Converts PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for request versions below `since`, because clients that send them do not know
- * PRODUCER_FENCED.
- */
-export async function convertFencedError<T>(since: number, { apiVersion }: Context, outcome: Promise<T>): Promise<T> {
-  try {
-    return await outcome;
-  } catch (error) {
-    if (apiVersion >= since || asKafkaError(error).errorName !== 'PRODUCER_FENCED') throw error;
-    throw new KafkaError('INVALID_PRODUCER_EPOCH', (error as KafkaError).message);
-  }
 }

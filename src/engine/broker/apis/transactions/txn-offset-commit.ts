@@ -1,5 +1,5 @@
 import type { TopicToCommit } from '#coordinators';
-import { asKafkaError, type ErrorName, KafkaError } from '#protocol';
+import { asKafkaError, KafkaError } from '#protocol';
 import { type TxnOffsetCommitRequest, txnOffsetCommit } from '#protocol/apis/txn-offset-commit.ts';
 import type { TransactionVerification } from '#replication';
 import { type Context, handler } from '../../requests/handler.ts';
@@ -48,25 +48,14 @@ async function commitInTransaction(
   const index = dependencies.coordinators.partitionOf('group', groupId);
   const transaction = { producerId, producerEpoch };
   const committer = { memberId, groupInstanceId, generationIdOrMemberEpoch };
-  return findOffsetsPartition(index, dependencies).appendWhenVerified(
-    transaction,
-    buildVerification(request, index, context, dependencies),
-    (checkAgain) =>
+  return dependencies.partitions
+    .leader(offsetsTopic.name, index)
+    .appendWhenVerified(transaction, buildVerification(request, index, context, dependencies), (checkAgain) =>
       dependencies.groups.run('read', groupId, context.caller, (groups, scope) => {
         checkAgain();
         return groups.offsets.commit(groupId, committer, topics, { transaction }, scope);
       }),
-  );
-}
-
-function findOffsetsPartition(index: number, { partitions }: TransactionDependencies) {
-  try {
-    return partitions.leader(offsetsTopic.name, index);
-  } catch (error) {
-    throw new KafkaError('NOT_COORDINATOR', `this broker does not coordinate the group: it does not lead ${offsetsTopic.name}-${index}`, {
-      cause: error,
-    });
-  }
+    );
 }
 
 function buildVerification(
@@ -83,29 +72,9 @@ function buildVerification(
     verify: () =>
       transactionVerifier.verify(check).catch((thrown: unknown) => {
         const { errorName, message } = asKafkaError(thrown);
-        throw new KafkaError(convertVerificationError(errorName, apiVersion), message);
+        // Hide that the transaction coordinator is missing, because the producer would look for another group coordinator.
+        const isMissing = errorName === 'NOT_COORDINATOR' || errorName === 'COORDINATOR_NOT_AVAILABLE';
+        throw isMissing ? new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', message) : thrown;
       }),
   };
-}
-
-/**
- * Converts an error of the transaction coordinator to an error that producers of this request version know. The producer must not get the
- * transaction coordinator's NOT_COORDINATOR error, because it would look for another group coordinator.
- */
-function convertVerificationError(error: ErrorName, apiVersion: number): ErrorName {
-  switch (error) {
-    case 'PRODUCER_FENCED':
-      return 'INVALID_PRODUCER_EPOCH';
-    case 'TRANSACTION_ABORTABLE':
-      return apiVersion >= 4 ? error : 'INVALID_TXN_STATE';
-    case 'CONCURRENT_TRANSACTIONS':
-      return apiVersion >= firstVersionAddingPartition ? error : 'COORDINATOR_LOAD_IN_PROGRESS';
-    case 'NETWORK_EXCEPTION':
-    case 'REQUEST_TIMED_OUT':
-    case 'COORDINATOR_NOT_AVAILABLE':
-    case 'NOT_COORDINATOR':
-      return 'COORDINATOR_LOAD_IN_PROGRESS';
-    default:
-      return error;
-  }
 }

@@ -80,7 +80,7 @@ function createMemberId(name: string, builder: DecisionBuilder): string {
 
 function joinPendingMember(group: RebalancingGroup, join: JoinRequest, builder: DecisionBuilder): void {
   if (join.groupInstanceId !== null)
-    throw new KafkaError('INVALID_REQUEST', 'a static member must send its first JoinGroup without a member id');
+    throw new KafkaError('UNKNOWN_MEMBER_ID', 'a static member must send its first JoinGroup without a member id');
   addMember(group, join.memberId, join, builder);
 }
 
