@@ -5,7 +5,7 @@ import type { Address, CrashMode, Logger, SimulatedWorld } from '#platform';
 import type { Raft } from '#raft';
 import { copyFiles, dataDirectory, type Files, writeFile } from './data-files.ts';
 import type { BrokerPlan } from './plan/plan.ts';
-import { reportSurvivedViolations } from './survived-violations.ts';
+import { reportSurvivedViolations, reportUnexpectedErrorCodes } from './survived-violations.ts';
 import { findSyncedLogFiles, type SyncedLogFile } from './synced-log-files.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -244,7 +244,7 @@ export class SimulatedCluster {
     for (const observer of this.#options.observers ?? []) observer.brokerStarting?.(name);
     const node = this.world.node(name);
     const log = reportSurvivedViolations(
-      node.platform.log,
+      reportUnexpectedErrorCodes(node.platform.log, (violation) => this.unexpectedErrors.push(violation)),
       (violation) => this.#brokerFailed(member, incarnation, violation),
       (message) => {
         for (const observer of this.#options.observers ?? []) observer.errorLogged?.(name, message);

@@ -26,3 +26,11 @@ export function reportSurvivedViolations(
     child: (fields) => reportSurvivedViolations(log.child(fields), report, onError, onWarning),
   };
 }
+
+/** Creates a logger that also reports each error code that clients do not expect (K1). No fault excuses such a code. */
+export function reportUnexpectedErrorCodes(log: Logger, report: (violation: Error) => void): Logger {
+  const onError = (message: string) => {
+    if (message.includes('which Kafka clients do not expect')) report(new Error(`K1: ${message}`));
+  };
+  return reportSurvivedViolations(log, () => {}, onError);
+}

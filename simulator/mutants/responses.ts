@@ -1,9 +1,11 @@
+import { topicErrorResponse } from '#broker/apis/groups/offset-commit.ts';
 import { featureHandlers } from '#broker/assembly/handlers.ts';
 import type { Context, Handler } from '#broker/requests/handler.ts';
-import { type Api, KafkaError, type ResponseOf } from '#protocol';
+import { type Api, KafkaError, type RequestOf, type ResponseOf } from '#protocol';
 import { createPartitions } from '#protocol/apis/create-partitions.ts';
 import { listTransactions } from '#protocol/apis/list-transactions.ts';
 import { shareFetch } from '#protocol/apis/share-fetch.ts';
+import { txnOffsetCommit } from '#protocol/apis/txn-offset-commit.ts';
 import { alterClusterGoals } from '#protocol/extensions/cluster-goals.ts';
 import { Partition } from '#replication';
 import type { ReadOptions, ReadResult } from '#replication/read-log.ts';
@@ -77,6 +79,32 @@ export const responseMutants: Readonly<Record<string, Mutant>> = {
         }));
         return { ...response, responses };
       }),
+  },
+  'offsets-in-transaction-get-partition-error': {
+    breaks: 'TxnOffsetCommit returns NOT_LEADER_OR_FOLLOWER if the group coordinator moves while it verifies the transaction',
+    plant() {
+      const untranslated = new WeakSet<KafkaError>();
+      replaceMethod(
+        Partition.prototype,
+        'appendWhenVerified',
+        (append) =>
+          function (this: Partition, ...args: unknown[]) {
+            return append.apply(this, args).catch((error: KafkaError) => {
+              if (error.errorName === 'NOT_LEADER_OR_FOLLOWER') untranslated.add(error);
+              throw error;
+            });
+          },
+      );
+      changeHandler(txnOffsetCommit, async (handle, request) => {
+        try {
+          return await handle(request);
+        } catch (error) {
+          if (!untranslated.has(error as KafkaError)) throw error;
+          const { topics } = request as RequestOf<typeof txnOffsetCommit>;
+          return { topics: topics.map((topic) => topicErrorResponse(topic, 'NOT_LEADER_OR_FOLLOWER')) };
+        }
+      });
+    },
   },
   'retirement-is-dropped': {
     breaks: 'the controller confirms a retirement, but only balances the cluster',

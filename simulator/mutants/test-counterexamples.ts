@@ -13,6 +13,11 @@ export const testCounterexamples: Readonly<Record<string, TestCounterexample>> =
   'fetch-of-any-incarnation': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-15221', failsWith: 'P6: ' },
   'join-below-epoch-start': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KAFKA-7128', failsWith: 'P6: ' },
   'truncate-by-one-epoch': { file: 'simulator/scenarios/in-sync-sets.test.ts', name: 'KIP-279', failsWith: 'has ISR' },
+  'offsets-in-transaction-get-partition-error': {
+    file: 'simulator/scenarios/transactions.test.ts',
+    name: 'group coordinator stops while it verifies',
+    failsWith: 'returned NOT_LEADER_OR_FOLLOWER',
+  },
   'cold-start-does-not-wait': {
     file: 'simulator/scenarios/identity.test.ts',
     name: 'copies of different ages',

@@ -5,6 +5,7 @@ import { type Address, ignoreError, ObjectStoreError, type SimulatedObjectServer
 import { dataDirectory } from '../data-files.ts';
 import type { Configuration } from '../plan/plan.ts';
 import { brokerPort } from '../simulated-cluster.ts';
+import { reportUnexpectedErrorCodes } from '../survived-violations.ts';
 import type { Ending } from './steps.ts';
 
 /** The values of `--bucket` and `--bucket-key-file`. */
@@ -129,7 +130,7 @@ export class Deployment {
     const announcement = head ? await readAnnouncement(this.#connect(host, access), head.prefixId).catch(ignoreError) : undefined;
     note(`${host} starts`);
     const broker = await Broker.start({
-      platform,
+      platform: { ...platform, log: reportUnexpectedErrorCodes(platform.log, onError) },
       config: {
         nodeId: this.hosts.indexOf(host) + 1,
         port: brokerPort,

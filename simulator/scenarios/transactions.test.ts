@@ -324,3 +324,35 @@ scenario(
     expect(await bench.readAndCheckAll()).toEqual(values);
   },
 );
+
+scenario(
+  'TxnOffsetCommit returns only the errors of a coordinator if the group coordinator stops while it verifies transactions (K1)',
+  threeBrokers,
+  async (cluster) => {
+    const bench = await TransactionTestBench.createWithOrdersTopic(cluster);
+    const producers = [];
+    for (let index = 0; index < 8; index++) producers.push(await bench.startProducer(`copier-${index}`, { version: 1 }));
+    let isRunning = true;
+    const commits = producers.map(async (producer) => {
+      let offset = 0n;
+      for (; isRunning; offset++) {
+        producer.beginTransaction();
+        await producer.sendOffsets({ group: producer.transactionalId, topic: 'orders', offsets: new Map([[0, offset]]) });
+        await producer.endTransaction(true);
+      }
+      return offset;
+    });
+
+    for (let restarts = 0; restarts < 4; restarts++) {
+      await cluster.runForMs(500);
+      const coordinator = bench.coordinatorOf('__consumer_offsets');
+      await cluster.waitFor(cluster.cluster.stop(coordinator));
+      cluster.start(coordinator);
+      await cluster.waitUntilReady();
+    }
+    isRunning = false;
+
+    // The scenario also fails if a broker reports an unexpected error code.
+    expect(await cluster.waitFor(Promise.all(commits))).not.toContain(0n);
+  },
+);

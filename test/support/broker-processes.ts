@@ -8,6 +8,7 @@ import type { Machine } from './namespaces.ts';
 import { freePorts } from './ports.ts';
 import { collectOutput } from './processes.ts';
 import type { Retained } from './report-closed-connections.ts';
+import { checkErrorCodes } from './unexpected-error-codes.ts';
 import { until } from './until.ts';
 
 interface BrokerProcess {
@@ -55,6 +56,8 @@ export class BrokerProcesses {
   readonly directory: string;
   readonly #members: BrokerProcess[];
   readonly #options: BrokerProcessOptions;
+  /** The log lines about unexpected error codes, from brokers that have been started again since. */
+  readonly #unexpectedErrorCodes: string[] = [];
 
   private constructor(members: BrokerProcess[], directory: string, options: BrokerProcessOptions) {
     this.#members = members;
@@ -152,6 +155,7 @@ export class BrokerProcesses {
   startBroker(id: number): void {
     const member = this.#processOf(id);
     member.isKilled = false;
+    this.#unexpectedErrorCodes.push(...checkErrorCodes(member.stderr()));
     const { nodeArgs, env, wrapper = [] } = this.#options.launch?.(id) ?? { nodeArgs: [], env: {} };
     const { program = mainFile, openFilesLimit } = this.#options;
     const command = [
@@ -221,16 +225,20 @@ export class BrokerProcesses {
     return this.waitUntilReady(this.ids, 120_000, ({ trouble }) => trouble === null);
   }
 
-  /** Stops all brokers and deletes their data. @throws if a broker has exited unexpectedly, with its output */
+  /**
+   * Stops all brokers and deletes their data.
+   * @throws if a broker has exited unexpectedly, with its output; or if it has returned an error code that clients do not expect
+   */
   async stop(options: { keep?: boolean } = {}): Promise<void> {
     const crashed = this.#members.filter(({ id, child, isKilled }) => child !== undefined && !isKilled && !this.isRunning(id));
     const leaks = this.#findsRetainedConnections ? await Promise.all(this.ids.map((id) => this.#describeRetainedConnections(id))) : [];
     await Promise.all(this.ids.map((id) => this.kill(id)));
+    const errorCodes = [...this.#unexpectedErrorCodes, ...this.ids.flatMap((id) => checkErrorCodes(this.stderr(id)))];
     if (!options.keep) rmSync(this.directory, { recursive: true, force: true });
     const logs = crashed.map(
       ({ id, child }) => `broker ${id} exited unexpectedly (${child?.exitCode ?? child?.signalCode})\n${this.stderr(id).slice(-4000)}`,
     );
-    logs.push(...leaks.flat());
+    logs.push(...leaks.flat(), ...errorCodes);
     if (logs.length > 0) throw new Error(logs.join('\n'));
   }
 

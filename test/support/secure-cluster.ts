@@ -11,6 +11,7 @@ import type { Address } from '#platform';
 import type { KafkaClient } from './kafka-client.ts';
 import { LoadClients } from './load/clients.ts';
 import { runSuccessfully } from './processes.ts';
+import { checkErrorCodes } from './unexpected-error-codes.ts';
 
 /** The brokers that clients bootstrap from. */
 export const brokerIds = [1, 2, 3];
@@ -80,6 +81,7 @@ export class SecureCluster {
     await broker.ended;
     this.brokers.delete(id);
     appendFileSync(join(this.directory, `broker-${id}.log`), broker.errors);
+    checkErrorCodes(broker.errors);
   }
 
   /** Kills all brokers and deletes their data. @throws if a broker has exited unexpectedly, with its output */

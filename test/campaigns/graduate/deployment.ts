@@ -13,6 +13,7 @@ import type { BrokerClient } from '#transport';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
 import { freePorts } from '../../support/ports.ts';
 import { collectOutput, runSuccessfully } from '../../support/processes.ts';
+import { checkErrorCodes } from '../../support/unexpected-error-codes.ts';
 
 /** Ports for clients, controllers and, in a secure cluster, brokers. */
 const portsPerBroker = 3;
@@ -171,6 +172,7 @@ export class Deployment {
     });
     this.#children.push(child);
     const [stdout, stderr] = [collectOutput(child, 'stdout'), collectOutput(child, 'stderr')];
+    child.once('close', () => checkErrorCodes(stderr()));
     const deadline = performance.now() + startTimeoutMs;
     // A single broker prints only one line, with "ready":false if it still waits for the others.
     const expected = args[0] === 'broker' ? '"ready":' : '"ready":true';

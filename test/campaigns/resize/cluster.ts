@@ -5,6 +5,7 @@ import { mainFile, type Program, runMain } from '#cli/testing.ts';
 import { LoadClients } from '../../support/load/clients.ts';
 import { freePorts } from '../../support/ports.ts';
 import { runSuccessfully } from '../../support/processes.ts';
+import { checkErrorCodes } from '../../support/unexpected-error-codes.ts';
 
 export const timeoutMs = 120_000;
 /** With the default of 10 MiB, one fetch response could copy all replicas of a small run, and the throttle would not show. */
@@ -92,6 +93,7 @@ export class ResizedCluster {
     broker.signal(signal);
     const result = await broker.ended;
     appendFileSync(join(this.directory, `broker-${id}.log`), broker.errors);
+    checkErrorCodes(broker.errors);
     return result;
   }
 
