@@ -22,6 +22,10 @@ const large = { inFlight: 5, batches: 3, records: 150 };
 export const loads = {
   small: { summary: '50 connections per broker, each with 1 request in flight: 1 record of 100 B', sessions: producers(50, small) },
   idempotent: { summary: 'like `small`, with 50 idempotent producers', sessions: producers(50, { ...small, isIdempotent: true }) },
+  acks1: {
+    summary: '16 connections per broker, each with 1 request in flight: 1 record of 100 B, with `acks=1`',
+    sessions: producers(16, { ...small, acks: 1 }),
+  },
   large: {
     summary: '4 connections per broker, each with 5 requests in flight: 3 batches of 150 records of 100 B',
     sessions: producers(4, large),

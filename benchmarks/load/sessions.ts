@@ -31,6 +31,8 @@ export interface ProducerShape {
   readonly batches: number;
   /** Records per batch. */
   readonly records: number;
+  /** Default: -1, which means all. */
+  readonly acks?: 1 | -1;
   readonly isIdempotent?: boolean;
   /** The size of a JSON record. By default, a record has 100 random bytes. */
   readonly jsonBytes?: number;
@@ -41,11 +43,11 @@ function expectNoError(errorCode: ErrorName): void {
   if (errorCode !== 'NONE') throw new KafkaError(errorCode, `a response contains the error ${errorCode}`);
 }
 
-/** Produces to the partitions in turn, with acks=all. @param first index of the first request, so that producers do not move in step */
+/** Produces to the partitions in turn. @param first index of the first request, so that producers do not move in step */
 export async function producerSession(
   cluster: RemoteCluster,
   { address, topic, partitions }: LedPartitions,
-  { inFlight, batches, records, isIdempotent, jsonBytes, compression = 'none' }: ProducerShape,
+  { inFlight, batches, records, acks = -1, isIdempotent, jsonBytes, compression = 'none' }: ProducerShape,
   first: number,
 ): Promise<Session> {
   const timestamp = BigInt(Date.now());
@@ -66,7 +68,7 @@ export async function producerSession(
   const ring = Array.from({ length: ringLength }, (_, position) => {
     const indexes = Array.from({ length: batchCount }, (_, batch) => partitions[(position * batchCount + batch) % partitions.length]!);
     const topicData = [{ name: topic, partitionData: indexes.map((index) => ({ index, records: template })) }];
-    const request = prepareRequest(produce, versions.produce, { acks: -1, timeoutMs: 30_000, topicData });
+    const request = prepareRequest(produce, versions.produce, { acks, timeoutMs: 30_000, topicData });
     let end = 0;
     const parts = indexes.map((index) => {
       end = request.indexOf(template, end) + template.length;

@@ -29,10 +29,16 @@ import { startStackAtRest } from './stack-at-rest.ts';
 import { isRising, warmUp } from './warm-up.ts';
 import { runScript, runUpInMemory } from './whole-programs.ts';
 
+/** The cases that can run alone. Each gets three new brokers of both programs, so it needs no other case as its warm-up. */
+export const separateCases = ['acks1', 'failover'] as const satisfies readonly CaseName[];
+type SeparateCase = (typeof separateCases)[number];
+
 export interface Plan {
   readonly rounds: number;
   /** Multiplies all durations, the numbers of records, and the number of partitions of the load `partitions`. */
   readonly scale: number;
+  /** Skips all other cases. */
+  readonly only?: SeparateCase | undefined;
   /** Ends the run before the next measurement. */
   readonly interrupt: AbortSignal;
   /** Called after each case. */
@@ -50,6 +56,8 @@ const minRunSeconds = 0.3;
 /** The warm-up with fsync is short, because the same JVM has just run the load without it. */
 const fsyncWarmupSeconds = 9;
 const transactionSeconds = 3;
+/** Three JVMs on two cores need about 100 s to reach their rate. */
+const acks1Seconds = { warmup: 120, round: 3 };
 /** For the cases in which each round starts a JVM or many clients. */
 const maxSlowRounds = 3;
 const atRestSeconds = { warmup: 120, round: 15 };
@@ -64,7 +72,7 @@ const oneBrokerLoads = { small: 40, single: 9, tls: 24, commit: 18, lz4: 12, lar
 /** The loads whose requests a broker writes to disk. */
 const durableLoads: readonly LoadName[] = ['small', 'single', 'commit', 'large'];
 
-/** Measures all cases. A failed case does not end the run, and an interrupt returns the finished cases. */
+/** Measures the cases of a plan. A failed case does not end the run, and an interrupt returns the finished cases. */
 export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'failures'>> {
   const cases: Results['cases'] = {};
   const failures: string[] = [];
@@ -89,6 +97,19 @@ export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'f
   };
   const stop = (cluster: BenchmarkedCluster) => cluster.stop();
   const slowPlan = { ...plan, rounds: Math.min(plan.rounds, maxSlowRounds) };
+  const onThreeBrokers: Record<SeparateCase, (clusters: Clusters) => Promise<CaseResult>> = {
+    acks1: (clusters) => measureAcks1(clusters, plan),
+    failover: ({ ours, kafka }) => alternate({ ours: () => measureFailover(ours), kafka: () => measureFailover(kafka) }, slowPlan),
+  };
+  const measureSeparately = (name: SeparateCase) =>
+    measureGroup(name, async (cleanup) => {
+      const clusters = { ours: cleanup.adopt(await startLiteCluster(3), stop), kafka: cleanup.adopt(await startApacheKafka(3), stop) };
+      await measure(name, () => onThreeBrokers[name](clusters));
+    });
+  if (plan.only !== undefined) {
+    await measureSeparately(plan.only);
+    return { cases, failures };
+  }
 
   const starts = { ours: () => measureStart(startLiteCluster, plan), kafka: () => measureStart(startApacheKafka, plan) };
   await measure('embedded', () => alternate({ ours: () => measureEmbeddedCluster(3) }, plan));
@@ -118,10 +139,7 @@ export async function measureAll(plan: Plan): Promise<Pick<Results, 'cases' | 'f
     // This case is last, so that the others run on brokers with few partitions.
     await measure('partitions', () => measureLoad(clusters, 'partitions', 12, plan));
   });
-  await measureGroup('three brokers', async (cleanup) => {
-    const [ours, kafka] = [cleanup.adopt(await startLiteCluster(3), stop), cleanup.adopt(await startApacheKafka(3), stop)];
-    await measure('failover', () => alternate({ ours: () => measureFailover(ours), kafka: () => measureFailover(kafka) }, slowPlan));
-  });
+  for (const name of separateCases) await measureSeparately(name);
   return { cases, failures };
 }
 
@@ -169,6 +187,22 @@ async function measureLoad({ ours, kafka }: Clusters, load: LoadName, warmupSeco
   } finally {
     bare.stop();
   }
+}
+
+async function measureAcks1({ ours, kafka }: Clusters, plan: Plan): Promise<CaseResult> {
+  const roundSeconds = Math.max(minRunSeconds, acks1Seconds.round * plan.scale);
+  const warmupSeconds = acks1Seconds.warmup * plan.scale;
+  const prepare = async (cluster: BenchmarkedCluster, configs = {}) => {
+    const sessions = await prepareLoad('acks1', cluster.bootstrap, { replicationFactor: 3, configs });
+    return (seconds = roundSeconds) => runLoad(sessions, cluster.pids, seconds);
+  };
+  const [runOurs, runKafka, runWithoutFsync] = [await prepare(ours), await prepare(kafka), await prepare(ours, { 'flush.mode': 'os' })];
+
+  const kafkaWarmup = await warmUp(warmupSeconds, async (seconds) => (await runKafka(seconds)).rate);
+  await flushPageCache();
+  for (const run of [runOurs, runWithoutFsync]) await run(warmupSeconds / 10);
+  const runners: Runners = { ours: () => runOurs(), kafka: () => runKafka(), withoutFsync: () => runWithoutFsync() };
+  return { ...(await alternate(runners, plan)), kafkaWarmup };
 }
 
 async function measureDelivery(

@@ -56,14 +56,20 @@ export interface CaseResult {
   readonly rounds: readonly Round[];
   readonly kafkaWarmup?: Warmup;
   readonly kafkaWithFsyncWarmup?: Warmup;
+  /** Set if `--only` measured this case after the others. */
+  readonly laterRun?: Run;
 }
 
-export interface Results {
+/** When and where a run took place, and what it measured. */
+export interface Run {
   readonly date: string;
-  /** True for a run that only shows that every case works. */
-  readonly isSmokeTest: boolean;
   readonly versions: Readonly<Record<'ours' | 'kafka' | 'node' | 'java', string>>;
   readonly machine: { readonly cpu: string; readonly cores: number; readonly memoryGb: number; readonly system: string };
+}
+
+export interface Results extends Run {
+  /** True for a run that only shows that every case works. */
+  readonly isSmokeTest: boolean;
   readonly cases: Partial<Record<CaseName, CaseResult>>;
   /** The cases without a result, each with the reason. */
   readonly failures: readonly string[];
@@ -71,6 +77,17 @@ export interface Results {
 
 export function readResults(): Results {
   return JSON.parse(readFileSync(join(import.meta.dirname, '..', '..', resultsPath), 'utf8')) as Results;
+}
+
+/** Adds or replaces the cases of a later run. Each of them keeps the date, the versions and the machine of that run. */
+export function addLaterRun(earlier: Results, { date, versions, machine, isSmokeTest, cases }: Results): Results {
+  const added = Object.entries(cases).map(([name, result]) => [name, { ...result, laterRun: { date, versions, machine } }] as const);
+  return {
+    ...earlier,
+    isSmokeTest: earlier.isSmokeTest || isSmokeTest,
+    cases: { ...earlier.cases, ...Object.fromEntries(added) },
+    failures: earlier.failures.filter((failure) => !added.some(([name]) => failure.startsWith(`${name}:`))),
+  };
 }
 
 /** Returns the value of each round that has one. */

@@ -47,6 +47,7 @@ export const rows = {
   tls: { label: 'Small requests, TLS', name: 'tls', metric: 'rate' },
   lz4: { label: 'lz4 batches of 60 kB', name: 'lz4', metric: 'rate' },
   partitions: { label: '1,000 partitions', name: 'partitions', metric: 'mbPerSecond' },
+  acks1: { label: 'Small requests with `acks=1`, three brokers', name: 'acks1', metric: 'rate' },
   latency: { label: 'One request at a time, p50', name: 'single', metric: 'p50Ms', limit: 'floor' },
   java: { label: 'Java producer, records', name: 'java', metric: 'rate' },
   backlog: { label: 'Reading from the page cache', name: 'backlog', metric: 'mbPerSecond', limit: 'bare' },
@@ -59,6 +60,9 @@ export const rows = {
   memoryAtRest: { label: `Memory at rest, ${stackShape.groups} consumer groups`, name: 'atRest', metric: 'residentMb' },
   failover: { label: 'New leader after a kill, three brokers', name: 'failover', metric: 'waitMs' },
 } as const satisfies Readonly<Record<string, Row>>;
+
+/** Explains `rows.acks1` in the README and on the performance page. */
+export const acks1Explanation = "With `acks=1`, we wait for an fsync on all in-sync replicas, while Kafka's leader answers alone.";
 
 /** The same loads, if Apache Kafka also fsyncs before it acknowledges. */
 export const rowsWithFsync: readonly Row[] = [rows.small, rows.tls, rows.large, rows.lz4, rows.partitions, rows.latency].map(
