@@ -9,8 +9,8 @@ const controllerCheckMs = 50;
 export interface ControllerFinder {
   /** Undefined if the controller is unknown. */
   controller(): Peer | undefined;
-  /** Called when an attempt has not reached the active controller. */
-  missed?(): void;
+  /** Called when an attempt has not reached the active controller. `id` is its destination, if it had one. */
+  missed?(id: Peer['id'] | undefined): void;
 }
 
 /**
@@ -63,14 +63,14 @@ export class ControllerChannel {
           if (options.refusal?.(response) !== 'NOT_CONTROLLER') return response;
         } catch (error) {
           if (!(error instanceof NetworkError) || error.code !== 'ECONNREFUSED') {
-            this.#finder.missed?.();
+            this.#finder.missed?.(controller.id);
             throw error; // the request may have taken effect
           }
         } finally {
           check.cancel();
         }
       }
-      this.#finder.missed?.();
+      this.#finder.missed?.(controller?.id);
       const delayMs = backoff.nextDelayMs();
       if (this.#clock.monotonic() + delayMs >= findDeadline) {
         throw new KafkaError('NOT_CONTROLLER', 'no active controller is reachable: a majority of the brokers must be up and connected');

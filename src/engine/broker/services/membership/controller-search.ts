@@ -16,21 +16,24 @@ export interface ControllerSearchOptions {
 export class ControllerSearch implements ControllerFinder {
   readonly #options: ControllerSearchOptions;
   #guess: Peer | undefined;
+  /** The leader that Raft has named last. News from Raft replaces a guess. */
+  #leaderId = -1;
 
   constructor(options: ControllerSearchOptions) {
     this.#options = options;
   }
 
   controller(): Peer | undefined {
-    if (!this.#options.isDiskStuck()) this.#guess = undefined;
     const { leaderId: id, address } = this.#options.raft.leader;
+    if (!this.#options.isDiskStuck() || id !== this.#leaderId) this.#guess = undefined;
+    this.#leaderId = id;
     return this.#guess ?? (address && { id, address });
   }
 
-  missed(): void {
+  missed(missedId: Peer['id'] | undefined): void {
+    if (missedId !== this.controller()?.id) return;
     const { nodeId, raft } = this.#options;
     const candidates = raft.voters.filter(({ id }) => id !== nodeId || id === raft.leader.leaderId);
-    const missedId = this.controller()?.id;
     const next = candidates[(candidates.findIndex(({ id }) => id === missedId) + 1) % candidates.length];
     this.#guess = next && { id: next.id, address: next.address };
   }
