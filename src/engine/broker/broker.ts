@@ -33,6 +33,8 @@ import type { SchemaService } from './services/schemas/schema-service.ts';
  * too.
  */
 const controllerShutdownTimeoutMs = 1000;
+/** How often a stopping broker that waits for the controller checks whether a majority of the voters has stopped. */
+const quorumCheckIntervalMs = 50;
 /**
  * Delay after the start of a broker before it loads the native checksum code. Loading takes up to 20 ms. If a large batch arrives earlier,
  * the code is loaded at once.
@@ -228,9 +230,16 @@ export class Broker {
     log.info({}, 'broker is shutting down');
     this.#parts.monitoring.sampler.close();
     await this.backup.close();
+    // If the whole cluster stops, the last brokers must not wait for a controller that cannot commit, or has gone.
+    const quorumCheck = this.#options.platform.clock.every(quorumCheckIntervalMs, async () => {
+      if (!(await membership.deadBrokerDetector.hasQuorumStopped(this.raft.voters))) return;
+      membership.lifecycle.stop();
+      this.raft.resign(this.raft.leader.leaderEpoch);
+    });
     await membership.leave();
     goals.close();
     await controller.retire(controllerShutdownTimeoutMs);
+    quorumCheck.cancel();
     // Hand over the leadership of the metadata log first, so that the cluster has a controller while clients of this broker complete their
     // requests.
     await this.raft.shutdown();

@@ -124,6 +124,13 @@ export class DeadBrokerDetector {
     return address === undefined ? Promise.resolve(false) : this.#connect(address).then((error) => error === undefined);
   }
 
+  /** Whether so many voters refuse connections that the others are no majority. A voter that does not respond may still be alive. */
+  async hasQuorumStopped(voters: readonly { readonly id: number; readonly address: Address }[]): Promise<boolean> {
+    const others = voters.filter(({ id }) => id !== this.#options.nodeId);
+    const errors = await Promise.all(others.map(({ address }) => this.#connect(address)));
+    return voters.length > 0 && errors.filter((error) => error?.code === 'ECONNREFUSED').length * 2 >= voters.length;
+  }
+
   /** Opens a connection, and closes it. Resolves with the error, if there is one. */
   #connect(address: Address): Promise<NetworkError | undefined> {
     const connection = this.#options.network.connect(address, { timeoutMs: probeTimeoutMs });

@@ -168,9 +168,10 @@ export class BrokerLifecycle {
     this.stop();
   }
 
-  /** Stops sending heartbeats, without a controlled shutdown. */
+  /** Stops sending heartbeats, and ends the wait for a controlled shutdown. */
   stop(): void {
     this.#state = 'stopped';
+    this.#mayStop.resolve();
     this.#timer?.cancel();
   }
 
