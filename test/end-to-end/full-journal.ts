@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRecordBatch } from '#protocol';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { FrameBuilder } from '#storage/journal/frame.ts';
 import type { BrokerProcesses } from '../support/broker-processes.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
+import { until } from '../support/until.ts';
 
 const frameBytes = 1024 * 1024;
 /** Position of the leader epoch in a record batch. The base offset is at position 0. The CRC covers neither. */
@@ -31,14 +32,16 @@ export async function crashWithFullJournal(cluster: BrokerProcesses, options: Fu
   using client = new KafkaClient(cluster.bootstrap);
   assert.equal(await client.createTopic(topic, partitions), 'NONE');
   await client.refresh();
-  // Write the first records with acks=1. They are then in the log files after the kill, although the journal is replaced.
   const first = () => buildRecordBatch({ records: [{ value: 'first' }], timestamp: Date.now() });
   const ends = await Promise.all(
     client.partitionsOf(topic).map(async ({ partition }) => {
-      assert.equal((await client.produce(topic, partition, first(), 1)).errorCode, 'NONE');
+      assert.equal((await client.produce(topic, partition, first())).errorCode, 'NONE');
       return 1n;
     }),
   );
+  // Wait until the first records are in the log files. They are acknowledged from the journal, which is replaced below.
+  const logFileOf = (partition: number) => join(cluster.dataDirectoryOf(1), `${topic}-${partition}`, `${'0'.repeat(20)}.log`);
+  await until(() => ends.every((_, partition) => statSync(logFileOf(partition), { throwIfNoEntry: false })?.size));
   await cluster.kill(1);
 
   const topicId = readFileSync(join(cluster.dataDirectoryOf(1), `${topic}-0`, 'partition.metadata'), 'utf8')

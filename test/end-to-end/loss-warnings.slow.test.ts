@@ -59,14 +59,12 @@ test('twenty kills under acks=all leave no warning of a loss', { timeout: 600_00
 
 test('a real loss is reported with its partition and offsets, until the operator runs the command in the advice', async () => {
   await using brokers = await BrokerProcesses.start(3);
-  using client = new KafkaClient(brokers.bootstrap);
-  // The pattern of a shell would miss the directories of this topic.
-  await client.createTopic('.orders', 1);
 
+  // The pattern of a shell would miss the directories of this topic.
   const id = await loseRecords(brokers, '.orders');
 
   const poll = () => expect.poll(() => findWarnings(brokers, id), { timeout: hangTimeoutMs });
-  const text = expect.stringMatching(/orders-0 \(offsets \d+ to 20 include records that were acknowledged/);
+  const text = expect.stringMatching(/orders-0 \(offsets \d+ to 20 include committed records/);
   await poll().toMatchObject({ problems: [{ text }], hasMetric: true });
   const [, command] = /`(.+)`/.exec((await findWarnings(brokers, id)).problems[0]!.advice!)!;
   execSync(command!);

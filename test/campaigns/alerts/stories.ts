@@ -202,9 +202,8 @@ export const stories: Readonly<Record<string, Story>> = {
     },
   },
   'lost-records': {
-    alerts: ['PossibleLoss 3'],
+    alerts: ['PossibleLoss 3', 'UncleanElection'],
     async play(stage) {
-      await stage.createTopic({ topic: 'clicks', replicaAssignment: assign(1, [3, 1, 2]) });
       await loseRecords(stage.brokers, 'clicks');
       await stage.untilProblem('possible-loss');
       await stage.untilInSync();
