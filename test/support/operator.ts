@@ -49,9 +49,9 @@ export class Operator {
     this.#onLongWait = onLongWait;
   }
 
-  /** Creates a topic with a replica on each broker. It sets min.insync.replicas=2, because Apache Kafka's default differs from ours. */
+  /** Creates a topic with three replicas. It sets min.insync.replicas=2, because Apache Kafka's default differs from ours. */
   async createTopic(name: string, partitions: number): Promise<void> {
-    const replicas = Array.from({ length: partitions }, (_, partition) => rotate(this.#brokers.ids, partition));
+    const replicas = Array.from({ length: partitions }, (_, partition) => rotate(this.#brokers.ids, partition).slice(0, 3));
     const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
     const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: [{ name: 'min.insync.replicas', value: '2' }] };
     await untilRead(this.#client, async () => {
@@ -130,16 +130,13 @@ export class Operator {
     });
   }
 
-  /**
-   * Stops the writers in order, and waits for their outcomes. Put a writer with acks=all last. Its last records then move the high
-   * watermarks past all records with acks=1.
-   */
-  async stopWriters(writers: readonly SteadyWriter[]): Promise<void> {
-    for (const writer of writers) {
-      await this.waitForWrites(writers);
-      writer.stop();
-      await this.waitFor(() => (writer.pendingCount > 0 ? `${writer.name} has ${writer.pendingCount} pending records` : undefined));
-    }
+  /** Stops the writers, and waits for their outcomes. */
+  stopWriters(writers: readonly SteadyWriter[]): Promise<void> {
+    for (const writer of writers) writer.stop();
+    return this.waitFor(() => {
+      const late = writers.find(({ pendingCount }) => pendingCount > 0);
+      return late && `${late.name} has ${late.pendingCount} pending records`;
+    });
   }
 
   #watchLeaders(): void {

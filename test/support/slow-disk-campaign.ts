@@ -7,6 +7,9 @@ import { BrokerProcesses } from './broker-processes.ts';
 import { KafkaProcesses } from './kafka-processes.ts';
 import { type Brokers, waitTimeoutMs } from './operator.ts';
 import { SlowDisks } from './slow-disks.ts';
+import { mountSmallDisk, type SmallDisk } from './small-disk.ts';
+
+const imageBytes = 4 * 2 ** 30;
 
 interface SlowDiskCampaignOptions {
   readonly name: string;
@@ -14,12 +17,18 @@ interface SlowDiskCampaignOptions {
   readonly isKafka: boolean;
   /** Time that is added to each fsync. */
   readonly syncMs: number;
+  /** Default: 3. */
+  readonly brokerCount?: number;
+  /** True to give each broker its own file system on a loop device. That needs root. */
+  readonly mountsDisks?: boolean;
 }
 
 export interface CampaignContext {
-  /** Three started brokers with default settings. */
+  /** Started brokers with default settings. */
   readonly brokers: Brokers;
   readonly disks: SlowDisks;
+  /** The file system of each broker. Empty without `mountsDisks`. */
+  readonly fileSystems: ReadonlyMap<number, SmallDisk>;
   /** The plain producers, for a `SteadyWriter`. */
   readonly java: Program;
   readonly sarama: Program;
@@ -34,7 +43,7 @@ export interface CampaignContext {
  * A failed campaign keeps the logs and the data.
  */
 export async function runSlowDiskCampaign(
-  { name, isKafka, syncMs }: SlowDiskCampaignOptions,
+  { name, isKafka, syncMs, brokerCount = 3, mountsDisks }: SlowDiskCampaignOptions,
   findProblems: (context: CampaignContext) => Promise<string[]>,
 ): Promise<never> {
   const [java, sarama] = [javaProgram('Java', 'PlainProducer'), goProgram('sarama', 'saramaPlain')];
@@ -50,14 +59,22 @@ export async function runSlowDiskCampaign(
   const run = async () => {
     await using cleanup = new AsyncDisposableStack();
     const disks = await SlowDisks.build(directory, syncMs);
-    const brokers = await prepareBrokers(directory, disks, isKafka);
+    const brokers = await prepareBrokers(brokerCount, directory, disks, isKafka);
+    const fileSystems = new Map<number, SmallDisk>();
+    for (const id of mountsDisks ? brokers.ids : []) {
+      const disk = mountSmallDisk(brokers.dataDirectoryOf(id), imageBytes);
+      if (disk === undefined) throw new Error('cannot mount an ext4 image. That needs root, mkfs.ext4 and a free loop device per broker.');
+      cleanup.defer(() => disk.remove({ keep: true }));
+      fileSystems.set(id, disk);
+    }
+    if (brokers instanceof KafkaProcesses) await brokers.format();
     cleanup.defer(() => brokers.stop({ keep: true }));
     signal.throwIfAborted();
     for (const id of brokers.ids) brokers.startBroker(id);
     const work = async () => {
       await (brokers instanceof BrokerProcesses ? brokers.waitUntilInSync() : brokers.waitUntilReady(brokers.ids, waitTimeoutMs));
       signal.throwIfAborted();
-      return findProblems({ brokers, disks, java, sarama, signal, cleanup });
+      return findProblems({ brokers, disks, fileSystems, java, sarama, signal, cleanup });
     };
     // Do not wait for the work after Ctrl-C, because a request may hang for a long time.
     return await Promise.race([work(), once(signal, 'abort').then(() => [])]);
@@ -80,10 +97,8 @@ export async function runSlowDiskCampaign(
   process.exit(hasFailed ? 1 : 0);
 }
 
-async function prepareBrokers(directory: string, disks: SlowDisks, isKafka: boolean): Promise<Brokers> {
+function prepareBrokers(count: number, directory: string, disks: SlowDisks, isKafka: boolean): Promise<Brokers> {
   const env = (id: number) => disks.attach(id);
-  if (!isKafka) return BrokerProcesses.prepare(3, { directory, logsToFiles: true, launch: (id) => ({ nodeArgs: [], env: env(id) }) });
-  const kafka = await KafkaProcesses.prepare(3, { directory, env });
-  await kafka.format();
-  return kafka;
+  if (isKafka) return KafkaProcesses.prepare(count, { directory, env });
+  return BrokerProcesses.prepare(count, { directory, logsToFiles: true, launch: (id) => ({ nodeArgs: [], env: env(id) }) });
 }

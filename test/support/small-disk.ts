@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   closeSync,
   existsSync,
@@ -13,11 +14,15 @@ import {
   truncateSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { requireKoffi } from '#platform/node/optimizations/libc.ts';
+import { collectOutput } from './processes.ts';
 
 /** The ioctl EXT4_IOC_SHUTDOWN, and its flag EXT4_GOING_FLAGS_NOLOGFLUSH. */
 const shutdownRequest = 0x8004587d;
 const withoutFlush = 2;
+/** Freezes the file system of descriptor 3, and thaws it at the end of the input. The input also ends if this process is killed. */
+const freezeScript = 'trap "" INT TERM HUP PIPE; fsfreeze --freeze /dev/fd/3 || exit; echo; read -r line; fsfreeze --unfreeze /dev/fd/3';
 
 /** A small file system in an image file, which a test can fill or cut off without affecting the machine's disk. */
 export interface SmallDisk {
@@ -26,6 +31,8 @@ export interface SmallDisk {
   fill(freeBytes: number): void;
   /** Frees the space that {@link fill} has used. */
   empty(): void;
+  /** Blocks all writes with `fsfreeze`, as the snapshot of a volume does. Thaws after `durationMs`, or when `signal` aborts. */
+  freeze(durationMs: number, signal: AbortSignal): Promise<void>;
   /** Shuts the file system down without a flush. Data and metadata that are only in memory are lost, and all further calls fail. */
   cutPower(): void;
   /** Mounts the file system again after {@link cutPower}. No process may have open files in it. */
@@ -64,6 +71,7 @@ export function mountSmallDisk(directory: string, bytes: number): SmallDisk | un
     empty() {
       rmSync(ballast, { force: true });
     },
+    freeze: (durationMs, signal) => freeze(directory, image, durationMs, signal),
     cutPower() {
       shutDown(directory, image);
     },
@@ -82,10 +90,8 @@ function shutDown(directory: string, image: string): void {
   const koffi = requireKoffi();
   assert(koffi !== undefined, `cannot call ioctl on ${process.arch}`);
   const ioctl = koffi.load(null).func('ioctl', 'int', ['int', 'unsigned long', 'void *']);
-  const descriptor = openSync(directory, 'r');
+  const descriptor = openMounted(directory, image);
   try {
-    // Without the mount, the directory belongs to the machine's own file system, and the ioctl would shut that down.
-    assert.equal(imageOf(descriptor), realpathSync(image), `refusing to shut down ${directory}, because ${image} is not mounted there`);
     assert.equal(
       ioctl(descriptor, shutdownRequest, Uint32Array.of(withoutFlush)),
       0,
@@ -94,6 +100,31 @@ function shutDown(directory: string, image: string): void {
   } finally {
     closeSync(descriptor);
   }
+}
+
+async function freeze(directory: string, image: string, durationMs: number, signal: AbortSignal): Promise<void> {
+  const descriptor = openMounted(directory, image);
+  // Detach the shell, so that it outlives a kill of this process group, and thaws.
+  const shell = spawn('sh', ['-c', freezeScript], { stdio: ['pipe', 'pipe', 'pipe', descriptor], detached: true });
+  closeSync(descriptor);
+  const errors = collectOutput(shell, 'stderr');
+  const ended = once(shell, 'close');
+  try {
+    await Promise.race([once(shell.stdout!, 'data').then(() => sleep(durationMs, undefined, { signal })), ended]);
+  } finally {
+    shell.stdin!.destroy();
+    const [code] = await ended;
+    assert.equal(code, 0, `fsfreeze failed on ${directory}: ${errors()}`);
+  }
+}
+
+/** Opens the root of a mounted image. Without the mount, the directory belongs to the machine's own file system, which must stay intact. */
+function openMounted(directory: string, image: string): number {
+  const expected = realpathSync(image);
+  const descriptor = openSync(directory, 'r');
+  if (imageOf(descriptor) === expected) return descriptor;
+  closeSync(descriptor);
+  throw new Error(`refusing to shut down or freeze ${directory}, because ${image} is not mounted there`);
 }
 
 /** Finds the image file behind the file system of an open file. Returns undefined if the file system is not on a loop device. */

@@ -11,7 +11,8 @@ import { ChaosCluster } from './cluster.ts';
 import type { FaultContext } from './faults.ts';
 import { waitUntilInSync } from './in-sync.ts';
 import { FaultInjector } from './nemesis.ts';
-import { faultKinds, planFaults } from './plan.ts';
+import { type FaultKind, planFaults } from './plan.ts';
+import { startAcksOneWriters } from './workload/acks-one-writers.ts';
 import { readSamplesOverHttp } from './workload/http-reader.ts';
 import { startWorkload } from './workload/index.ts';
 
@@ -25,6 +26,7 @@ export interface ChaosRunOptions {
   readonly minutes: number;
   readonly brokers: number;
   readonly seed: number;
+  readonly faultKinds: readonly FaultKind[];
   readonly against: 'ours' | 'kafka';
   readonly directory: string;
   progress(line: string): void;
@@ -82,7 +84,7 @@ export class ChaosRun {
   }
 
   async run(): Promise<ChaosRunReport> {
-    const { brokers, directory, against, seed, minutes, progress } = this.#options;
+    const { brokers, directory, against, seed, minutes, faultKinds, progress } = this.#options;
     const smallDiskOf = 1 + this.#random.fork('disk').below(brokers);
     const cluster = (this.#cluster = await ChaosCluster.prepare({ brokers, directory, against, smallDiskOf }));
     for (const id of cluster.ids) await cluster.start(id);
@@ -104,9 +106,11 @@ export class ChaosRun {
     for (const { kind } of periods.flatMap(({ faults }) => faults)) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + 1);
 
     await waitUntilInSync(common, 10_000);
+    // Leave these producers out of the control, because Apache Kafka does not promise to keep records with acks=1.
+    const acksOneWriters = against === 'ours' ? await startAcksOneWriters(common) : [];
     const startedAt = performance.now();
     const now = () => performance.now() - startedAt;
-    const workers = startWorkload(common, cluster.hasHttp, this.#random.fork('workload'));
+    const workers = [...startWorkload(common, cluster.hasHttp, this.#random.fork('workload')), ...acksOneWriters];
     const faultInjector = (this.#faultInjector = new FaultInjector({
       periods,
       world: this.#faultContext(cluster, admin),
@@ -121,7 +125,8 @@ export class ChaosRun {
       await faultInjector.run();
       while (now() < totalMs && !this.#isAborted) await sleep(100);
       syncResult = this.#isAborted ? 'aborted' : await waitUntilInSync(common, recoveryTimeoutMs);
-      await this.#stopWorkers(workers);
+      // Do not wait for pending records after Ctrl-C. The exit of this process kills their producers.
+      await this.#stopWorkers(this.#isAborted ? workers.filter((worker) => !acksOneWriters.includes(worker)) : workers);
       for (const id of cluster.findExitedBrokers()) this.#reportExit(id);
     } finally {
       clearInterval(timer);

@@ -6,14 +6,16 @@ import { missingPrograms, thirdParty } from '../../compatibility/clients/install
 import { reportSkipped } from '../../support/ci-notes.ts';
 import { loadHistory, runCheckers } from '../../support/history/index.ts';
 import { ChaosRun } from './campaign.ts';
+import { faultKinds } from './plan.ts';
 import { formatCheckerResults, formatWorkloadSummary } from './verdict.ts';
 
-const usage = `usage: npm run campaign chaos -- [--minutes 5] [--brokers 3] [--seed N] [--against kafka] [--keep] [--data DIR]
+const usage = `usage: npm run campaign chaos -- [--minutes 5] [--brokers 3] [--seed N] [--only TEXT] [--against kafka] [--keep] [--data DIR]
        npm run campaign chaos -- --check FILE
 Injects faults into a cluster of processes while clients write and read, and then checks what the clients saw.
   --minutes N       duration of the faults, including the quiet time at the end (5)
   --brokers N       number of brokers, at least 3 (3)
   --seed N          seed for the faults and the written values; a run prints its seed
+  --only TEXT       inject only the faults whose name contains the text, such as kill
   --against kafka   test Apache Kafka instead, as a control; needs npm run test:install
   --keep            keep the history, the logs and the data even if the run passes
   --data DIR        directory for these files
@@ -24,6 +26,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     brokers: { type: 'string' },
     seed: { type: 'string' },
+    only: { type: 'string' },
     against: { type: 'string' },
     keep: { type: 'boolean' },
     data: { type: 'string' },
@@ -34,6 +37,7 @@ const { values } = parseArgs({
 const durationMinutes = Number(values.minutes ?? 5);
 const brokerCount = Number(values.brokers ?? 3);
 const seed = Number(values.seed ?? Math.floor(Math.random() * 1_000_000));
+const chosenFaults = faultKinds.filter((kind) => kind.includes(values.only ?? ''));
 const testedSystem = values.against ?? 'ours';
 
 if (values.help) {
@@ -46,6 +50,7 @@ if (values.help) {
   !(durationMinutes > 0) ||
   !(brokerCount >= 3) ||
   !Number.isSafeInteger(seed) ||
+  chosenFaults.length === 0 ||
   (testedSystem !== 'ours' && testedSystem !== 'kafka')
 ) {
   console.error(usage);
@@ -61,12 +66,14 @@ if (values.help) {
 async function runChaosTest(system: 'ours' | 'kafka'): Promise<number> {
   if (values.data !== undefined) mkdirSync(values.data, { recursive: true });
   const directory = values.data ?? mkdtempSync(join(tmpdir(), 'chaos-'));
-  const flags = `--minutes ${durationMinutes} --brokers ${brokerCount} --seed ${seed}${system === 'kafka' ? ' --against kafka' : ''}`;
+  const only = values.only === undefined ? '' : ` --only '${values.only}'`;
+  const flags = `--minutes ${durationMinutes} --brokers ${brokerCount} --seed ${seed}${only}${system === 'kafka' ? ' --against kafka' : ''}`;
   console.log(`npm run campaign chaos -- ${flags}`);
   const campaign = new ChaosRun({
     minutes: durationMinutes,
     brokers: brokerCount,
     seed,
+    faultKinds: chosenFaults,
     against: system,
     directory,
     progress: (line) => console.log(line),

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Program as ClientProgram, javaProgram, pythonProgram } from '../../compatibility/clients/programs.ts';
 import { RemoteProducer } from '../../compatibility/clients/transactions/remote-producer.ts';
 import type { History, PendingSend } from '../../support/history/index.ts';
+import { acksOneProducers } from '../../support/load/acks-one-producers.ts';
 import { PipedProducer } from '../../support/load/piped-producer.ts';
 
 export const topic = 'partition';
@@ -40,6 +41,7 @@ export const producers: readonly Producer[] = [
   },
   { name: 'Java plain', program: javaProgram('Java', 'PlainProducer'), isIdempotent: true, write: writePlain },
   { name: 'Java transactional', program: javaProgram('Java', 'TransactionalProgram'), isIdempotent: true, write: writeTransactions },
+  ...acksOneProducers().map((producer) => ({ ...producer, name: producer.program.client, write: writePlain })),
 ];
 
 /** Records the send of a new value. */

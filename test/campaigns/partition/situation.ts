@@ -52,8 +52,10 @@ export interface RunOptions {
 export interface Outcome {
   /** The longest pause of each producer in milliseconds. Infinity means that the pause lasted until the cut was healed. */
   readonly pauses: readonly number[];
-  /** Extra copies of the records of the producer without idempotence. */
+  /** Extra copies of records. Only the producers without idempotence may cause them. */
   readonly duplicates: number;
+  /** The findings of the checkers. */
+  readonly violations: readonly string[];
   readonly problems: readonly string[];
 }
 
@@ -146,8 +148,7 @@ export async function runSituation(situation: Situation, options: RunOptions): P
     await waitFor(`all transactions in partition ${partition} have ended`, async () => (await read()).lastStableOffset >= end);
     const { records } = await read();
     history.read({ process: 'final', partition, requestedOffset: 0, finalReading: 1, isReadCommitted: true }, records);
-    const values = records.map(({ value }) => String(value)).filter((value) => value.startsWith('librdkafka-plain/'));
-    duplicates += values.length - new Set(values).size;
+    duplicates += records.length - new Set(records.map(({ value }) => String(value))).size;
   }
   report(
     `records: ${history.count('acknowledged')} acknowledged, ${history.count('rejected')} aborted, ${history.count('unknown')} unknown`,
@@ -159,7 +160,7 @@ export async function runSituation(situation: Situation, options: RunOptions): P
   };
   const pauses = producers.map(({ name }) => Math.max(...partitions.map((each) => pauseOf(acknowledgementTimes(history, name, each)))));
   const exited = brokers.ids.filter((id) => !brokers.isRunning(id)).map((id) => `broker ${id} exited unexpectedly`);
-  return { pauses, duplicates, problems: [...check(history), ...exited] };
+  return { pauses, duplicates, violations: check(history), problems: exited };
 }
 
 async function startBrokers(network: SimulatedNetwork, { isKafka, directory }: RunOptions): Promise<BrokerProcesses | KafkaProcesses> {

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '#platform';
 import type { KafkaClient } from '../../support/kafka-client.ts';
+import { acksOneProducers } from '../../support/load/acks-one-producers.ts';
 import { LoadClients } from '../../support/load/clients.ts';
 import { untilRead } from '../../support/load/retry.ts';
 import { until } from '../../support/until.ts';
 import { Ledger } from './ledger.ts';
-import { LibrdkafkaRecords } from './librdkafka.ts';
 import { type PoweredCluster, timeoutMs } from './powered-cluster.ts';
+import { LibrdkafkaRecords, ThirdPartyRecords } from './third-party.ts';
 import { CommittedOffsets, CompactedTable, Control, NewTopics, Transactions, type Workload } from './workloads.ts';
 
 /** Additional cuts while the control has lost nothing. On a slow machine, its few records may all be flushed. */
@@ -32,6 +33,7 @@ export async function runPowerCuts(cluster: PoweredCluster, { cuts, seed, progre
   const workloads: Workload[] = [
     new Ledger(clients, random.fork('ledger')),
     new LibrdkafkaRecords(clients.createKafkaClient(), cluster.brokers.bootstrap, progress),
+    ...acksOneProducers().map((producer) => new ThirdPartyRecords(clients.createKafkaClient(), cluster.brokers.bootstrap, producer)),
     new CompactedTable(clients, random.fork('table')),
     new Transactions(clients),
     new CommittedOffsets(clients),

@@ -70,7 +70,7 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
     }
 
     stage = 'final reading';
-    await operator.stopWriters([saramaWriter, javaWriter, quietWriter]);
+    await operator.stopWriters(writers);
     for (const topic of [wide, quiet]) problems.push(...(await checkRecords(client, topic)));
   } catch (error) {
     signal.throwIfAborted();
@@ -91,8 +91,7 @@ export async function runCampaign(options: CampaignOptions): Promise<string[]> {
 
 /** Reads a topic. @returns a line for each kind of violation, with its count and an example */
 async function checkRecords(client: KafkaClient, options: { topic: string; partitions: number; history: History }): Promise<string[]> {
-  // Do not wait for the acknowledged offsets, because a log that has lost records may never reach them.
-  const unread = await readLogs(client, { ...options, mayBeTruncated: true });
+  const unread = await readLogs(client, options);
   const violations = runCheckers(options.history).filter(({ count }) => count > 0);
   return [...unread, ...violations.map(({ name, count, examples }) => `${options.topic}: ${name}, ${count} times: ${examples[0]}`)];
 }

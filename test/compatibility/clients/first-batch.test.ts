@@ -20,10 +20,11 @@ const programs = onlyInstalled([
   goProgram('sarama', 'goPlain', 'sarama'),
 ]);
 const topics = { orders: { partitions: 1, config: { 'max.message.bytes': 1000 } } };
+const idempotence: Record<string, string[]> = { librdkafka: ['enable.idempotence=true'], aiokafka: ['enable_idempotence=true'] };
 const values = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
 function startProducer({ client, command, before }: Program, { bootstrap }: KafkaCluster) {
-  const child = spawn(command, [...before, bootstrap, 'orders', ...(client === 'librdkafka' ? ['enable.idempotence=true'] : [])]);
+  const child = spawn(command, [...before, bootstrap, 'orders', ...(idempotence[client] ?? [])]);
   const [stdout, stderr] = [collectOutput(child, 'stdout'), collectOutput(child, 'stderr')];
   // If the program has exited, its output explains why.
   child.stdin.on('error', () => {});

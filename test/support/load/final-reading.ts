@@ -28,7 +28,8 @@ export async function readLogs(client: KafkaClient, options: FinalReadingOptions
   let progressAt = performance.now();
   for (let partition = 0; partition < partitions; partition++) {
     const details = { process: `final-${reading}`, partition, finalReading: reading };
-    const seenEnd = mayBeTruncated ? 0 : (history.seenEnds[partition] ?? 0);
+    // Stall only once, so that a loss in many partitions is reported in time.
+    const seenEnd = mayBeTruncated || problems.length > 0 ? 0 : (history.seenEnds[partition] ?? 0);
     let offset = isIncremental ? (history.finalLogs.get(reading)?.[partition]?.length ?? 0) : 0;
     history.read({ ...details, requestedOffset: offset }, []);
     for (;;) {

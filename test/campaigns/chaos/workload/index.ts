@@ -40,4 +40,4 @@ export function startWorkload(common: Omit<ClientContext, 'random'>, hasHttp: bo
 }
 
 /** The kinds of producers. The name of each producer starts with its kind. */
-export const producerKinds = ['own', 'kafkajs', 'platformatic', 'http'] as const;
+export const producerKinds = ['own', 'kafkajs', 'platformatic', 'http', 'aiokafka', 'sarama'] as const;
