@@ -91,3 +91,16 @@ scenario('every broker reaches the controller within its session after the whole
 
   expect(await findLateBrokers(cluster, cluster.names, heartbeats, 2400)).toEqual([]);
 });
+
+scenario('no broker is fenced because the controller itself was cut off', { ...optionsFor(3, 3), seeds: 6 }, async (cluster) => {
+  await settle(cluster, 3);
+  const { leaderEpoch } = cluster.partitionImage('orders');
+  for (const name of cluster.names) cluster.isolateFromBrokers(name);
+  await runForRandomMs(cluster, 4000, 2000);
+
+  cluster.world.network.healAll();
+  await cluster.runForMs(10_000);
+
+  expect(cluster.timeline.lines.join()).not.toContain('fencing brokers');
+  expect(cluster.partitionImage('orders').leaderEpoch).toBe(leaderEpoch);
+});

@@ -33,6 +33,17 @@ scenario('a leader without a broker session is named and accepts writes while it
   expect(await cluster.produceOnce(cluster.leaderOf('orders'), 'orders', 'one', { acks: 1 })).toEqual({ errorCode: 'NONE', offset: 2n });
 });
 
+scenario('a leader without a broker session lets a write wait while its follower waits for its disk', fiveBrokers, async (cluster) => {
+  await cluster.createTopic('orders', { replicationFactor: 3 });
+  await cluster.produce('orders', 'before');
+  await keepReplicasWithoutController(cluster, ['orders']);
+
+  cluster.world.node(cluster.followersOf('orders')[0]!).disk.stallNext('sync', 8000);
+  const result = await cluster.produceOnce(cluster.leaderOf('orders'), 'orders', 'slow', { acks: 1, timeoutMs: 20_000 });
+
+  expect(result).toEqual({ errorCode: 'NONE', offset: 1n });
+});
+
 scenario(
   'a transaction coordinator without a broker session commits while its followers fetch',
   { ...fiveBrokers, isTransactional: true },

@@ -131,6 +131,7 @@ export function createMetadata({ platform, config, addressNow }: BrokerOptions, 
     // A controller-only node cannot infer the number of brokers from its peers, because those peers are other controllers.
     expectedBrokers: roles.isBroker ? config.peers.length + 1 : 0,
     canReach: (brokerId) => later.membership().deadBrokerDetector.canReach(brokerId),
+    hasQuorum: () => raft.silentVoters.length * 2 < raft.voters.length,
   });
   const goals = new GoalService({ nodeId, clock, log: metadataLogger, raft, controller, cluster: later.cluster });
   const findController = ({ leaderId: id, address } = raft.leader) => address && { id, address };

@@ -320,6 +320,20 @@ test('after its own process was stalled, a controller waits for a full session t
   expect(test.loader.image.brokers.all().map(({ fenced }) => fenced)).toEqual([true, true]);
 });
 
+test('a controller fences no broker while it hears from no majority of the voters', async () => {
+  let hasQuorum = false;
+  const test = await (await new TestService({ hasQuorum: () => hasQuorum }).lead()).startBrokers(2, 3);
+  await test.world.run({ forMs: 60_000 });
+  test.commit();
+  expect(test.loader.image.brokers.all().map(({ fenced }) => fenced)).toEqual([false, false]);
+
+  hasQuorum = true;
+  await test.world.run({ forMs: 4000 });
+  test.commit();
+
+  expect(test.loader.image.brokers.all().map(({ fenced }) => fenced)).toEqual([true, true]);
+});
+
 test('a controller does not fence the broker in its own process, even if its heartbeats are late', async () => {
   const test = await (await new TestService().lead()).startBrokers(1, 2);
 

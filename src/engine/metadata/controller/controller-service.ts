@@ -42,6 +42,8 @@ export interface ControllerServiceOptions {
   readonly expectedBrokers?: number;
   /** Whether this controller can open a connection to another broker. Default: yes */
   readonly canReach?: (brokerId: number) => Promise<boolean>;
+  /** Whether a majority of the voters has fetched from this controller recently. Default: yes */
+  readonly hasQuorum?: () => boolean;
 }
 
 /**
@@ -249,6 +251,7 @@ export class ControllerService {
       log,
       change,
       canReach: this.#options.canReach,
+      hasQuorum: this.#options.hasQuorum,
     });
   }
 

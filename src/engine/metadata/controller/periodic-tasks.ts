@@ -14,6 +14,8 @@ export interface PeriodicTasksOptions {
   readonly log: Logger;
   /** Whether this controller can open a connection to another broker. Default: yes */
   readonly canReach?: ((brokerId: number) => Promise<boolean>) | undefined;
+  /** Whether a majority of the voters has fetched from this controller recently. Default: yes */
+  readonly hasQuorum?: (() => boolean) | undefined;
   /**
    * Creates records, appends them to the metadata log and applies them.
    * @param dependsOn returns the inputs that are specific to these records. If they change, the records are created again.
@@ -66,10 +68,11 @@ export class PeriodicTasks {
   }
 
   async #fenceExpired(plannedFor: number): Promise<void> {
-    const { nodeId, clock, controller } = this.#options;
+    const { nodeId, clock, controller, hasQuorum } = this.#options;
     const now = clock.monotonic();
     controller.sessions.keep(nodeId, now);
-    if (now - plannedFor > stallThresholdMs) controller.sessions.restartAllSessions(now);
+    // Silence is no evidence if this controller was stalled or is cut off. Unlike in Kafka, a session ends before such a controller resigns.
+    if (now - plannedFor > stallThresholdMs || hasQuorum?.() === false) controller.sessions.restartAllSessions(now);
     // Fence the brokers whose sessions have expired. A broker is not fenced if its heartbeat arrives while the fencing records are being
     // created.
     const done = await this.fence(

@@ -45,7 +45,7 @@ export class TestService {
   readonly loader: MetadataLoader;
   readonly service: ControllerService;
 
-  constructor(options: { expectedBrokers?: number; log?: Logger } = {}) {
+  constructor(options: { expectedBrokers?: number; log?: Logger; hasQuorum?: () => boolean } = {}) {
     const { clock } = simulatedPlatform(this.world, 'one');
     this.clock = clock;
     this.loader = new MetadataLoader({ clock: this.clock, log: silentLogger });
