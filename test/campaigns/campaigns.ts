@@ -112,6 +112,10 @@ export const campaigns: NamedPrograms = {
     summary: 'copy records exactly once from topic to topic while brokers are killed',
     command: ['test/compatibility/clients/chain/main.ts'],
   },
+  pipelines: {
+    summary: 'run exactly-once pipelines with four clients at default settings through rolling restarts',
+    command: ['test/compatibility/clients/pipelines/main.ts'],
+  },
   copy: { summary: 'copy a million records between clusters, with interruptions', command: ['test/compatibility/clients/copy/main.ts'] },
   'real-input': {
     summary: 'send 100 MB of text files through kcat with every codec',

@@ -4,6 +4,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -41,7 +42,7 @@ public final class TransactionalProgram {
     Properties settings = new Properties();
     settings.put("bootstrap.servers", bootstrap);
     settings.put("transactional.id", transactionalId);
-    settings.put("transaction.timeout.ms", timeoutMs);
+    if (!timeoutMs.equals("defaults")) settings.put("transaction.timeout.ms", timeoutMs);
     KafkaProducer<String, String> producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
     producer.initTransactions();
     return producer;
@@ -152,7 +153,7 @@ public final class TransactionalProgram {
             producer.send(new ProducerRecord<>(target, (record.partition() + i) % partitions, record.key(), record.value()));
           }
         }
-        producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
+        producer.sendOffsetsToTransaction(nextOffsets(records), consumer.groupMetadata());
         if (abortsFirst) {
           producer.abortTransaction();
           startAgain(consumer);
@@ -170,6 +171,15 @@ public final class TransactionalProgram {
     }
     consumer.close();
     producer.close();
+  }
+
+  /** The offsets after these records. Clients before 4.0 lack ConsumerRecords.nextOffsets. */
+  private static Map<TopicPartition, OffsetAndMetadata> nextOffsets(ConsumerRecords<String, String> records) {
+    Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+    for (ConsumerRecord<String, String> record : records) {
+      offsets.put(new TopicPartition(record.topic(), record.partition()), new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
+    }
+    return offsets;
   }
 
   /** Resets all positions to the committed offsets. */

@@ -16,6 +16,7 @@ export interface CopyOptions {
   readonly target: string;
   readonly group: string;
   readonly transactionalId: string;
+  /** NaN if the client must keep its default settings. */
   readonly timeoutMs: number;
   /** The target partitions to which a record from this source partition is copied. */
   targets(partition: number): number[];

@@ -8,8 +8,8 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
 
 
 def producer_of(bootstrap: str, transactional_id: str, timeout_ms: str) -> Producer:
-    config = {"bootstrap.servers": bootstrap, "transactional.id": transactional_id, "transaction.timeout.ms": int(timeout_ms), "linger.ms": 0}
-    producer = Producer(config)
+    tuning = {} if timeout_ms == "defaults" else {"transaction.timeout.ms": int(timeout_ms), "linger.ms": 0}
+    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": transactional_id, **tuning})
     producer.init_transactions(60)
     return producer
 
@@ -50,8 +50,7 @@ def copy(bootstrap, source, target, group, partitions, copies, abort_every, tran
             "enable.auto.commit": False,
             "auto.offset.reset": "earliest",
             "isolation.level": "read_committed",
-            "session.timeout.ms": 6000,
-            "heartbeat.interval.ms": 500,
+            **({} if timeout_ms == "defaults" else {"session.timeout.ms": 6000, "heartbeat.interval.ms": 500}),
         }
     )
     producer = producer_of(bootstrap, transactional_id, timeout_ms)
@@ -65,8 +64,8 @@ def copy(bootstrap, source, target, group, partitions, copies, abort_every, tran
             consumer.seek(place)
 
     def send_offsets() -> None:
-        """Exits if the call outlasts the transaction. It hangs if the group's coordinator has left the metadata (librdkafka issue 5511)."""
-        faulthandler.dump_traceback_later(int(timeout_ms) / 1000, exit=True)
+        """Exits if the call outlasts the transaction, or 20 s with defaults. It hangs if the group's coordinator has left the metadata (librdkafka issue 5511)."""
+        faulthandler.dump_traceback_later(20 if timeout_ms == "defaults" else int(timeout_ms) / 1000, exit=True)
         try:
             producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), 60)
         finally:

@@ -66,7 +66,8 @@ export interface CopierOptions {
   /** Of every `abortEvery` transactions, the program first aborts one and then repeats it. 0 aborts none. */
   readonly abortEvery: number;
   readonly transactionalId: string;
-  readonly timeoutMs: number;
+  /** The transaction timeout. With 'defaults', the programs of Java, confluent-kafka and kafkajs change no timeout or retry setting. */
+  readonly timeoutMs: number | 'defaults';
   /** Consumer settings with Java's names, for clients that accept them. */
   readonly settings?: readonly string[];
 }

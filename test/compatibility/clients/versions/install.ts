@@ -55,6 +55,17 @@ export async function install({ id, source, versions }: Client, version: string)
   }
 }
 
+/** Compiles a program of ../java/ with one version of the Java client, unless that is already done. */
+export async function installJavaProgram(mainClass: string, version: string): Promise<Program> {
+  const file = `${mainClass}.java`;
+  const jars = await installJars('java', 'org.apache.kafka:kafka-clients', version);
+  const classes = await installOnce(`java-${version}-${mainClass}`, {
+    files: { [file]: readFileSync(join(import.meta.dirname, '..', 'java', file), 'utf8') },
+    commands: [['javac', '-cp', jars, file]],
+  });
+  return { client: `Java ${version}`, command: 'java', before: [...javaOptions, '-cp', classes + delimiter + jars, mainClass] };
+}
+
 /** Installs the broker of a release of Apache Kafka, unless it is already there. @returns the class path */
 export async function installKafka(release: string): Promise<string> {
   const dependencies = [`org.apache.kafka:kafka_2.13:${release}`, ...javaLogger].map(
