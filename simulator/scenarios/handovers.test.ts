@@ -203,6 +203,22 @@ for (const [disks, ms] of [
     await writer.expectNoLoss();
   });
 
+scenario('a pause of all disks shrinks no ISR and refuses no write when it is over', { ...manual, seeds: 3 }, async (cluster) => {
+  await cluster.createTopic('orders', { partitions: 3 });
+  const writer = new Writer(cluster, { intervalMs: 20 });
+  await cluster.runForMs(500);
+
+  await pauseDisks(cluster, cluster.names, 4000);
+
+  let smallestIsr = 3;
+  for (let ms = 0; ms < 3000; ms++) {
+    await cluster.runForMs(1);
+    smallestIsr = Math.min(smallestIsr, cluster.partitionImage('orders').isr.length);
+  }
+  await writer.expectNoLoss();
+  expect([smallestIsr, [...writer.refused.values()]]).toEqual([3, []]);
+});
+
 scenario('writes that wait while the ISR is too small succeed when the followers are back', { ...manual, seeds: 2 }, async (cluster) => {
   const [, ...followers] = await setUp(cluster);
   const writer = new Writer(cluster, { intervalMs: 100 });

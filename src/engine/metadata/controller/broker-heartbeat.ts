@@ -61,7 +61,8 @@ export function* brokerHeartbeat(state: ControllerState, request: BrokerHeartbea
     return { records: yield* unfencingRecords(state, findJoiningBrokers(state, now)), response: respond({ isFenced: false }) };
   }
   const failed = yield* directoryFailureRecords(state, broker, request.offlineLogDirs);
-  const records = failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned);
+  const records =
+    failed.length > 0 || broker.fenced ? failed : yield* cordonRecords(state, broker, cordoned, request.currentMetadataOffset);
   if (records.length > 0) return { records, response: respond({ isFenced: broker.fenced }) };
   const damage = yield* damageRecords(state, request);
   if (damage.length > 0) return { records: damage, response: respond({ isFenced: broker.fenced }) };

@@ -347,6 +347,7 @@ test('a broker with a full disk leaves the ISR of replicated partitions, and can
   const cluster = createReplicatedCluster();
 
   expect(cluster.heartbeat(1, fullDisk(1))).toMatchObject({ isFenced: false });
+  cluster.heartbeat(1, fullDisk(1));
   cluster.handOver();
   cluster.heartbeat(1, fullDisk(1));
   expect(cluster.partition('orders')).toMatchObject({ leader: 2, isr: [2, 3] });
@@ -372,7 +373,7 @@ test('a broker with a full disk still leads internal topics, which have reserved
 test('a heartbeat that reports the same full disk again writes no metadata records', () => {
   const cluster = new TestCluster().startBrokers(1, 2);
   cluster.createTopics([createTopicRequest('orders', { numPartitions: 2, replicationFactor: 2 })]);
-  cluster.heartbeat(2, fullDisk(2));
+  for (let i = 0; i < 2; i++) cluster.heartbeat(2, fullDisk(2));
   const { length } = cluster.records;
 
   cluster.heartbeat(2, fullDisk(2));
@@ -384,10 +385,10 @@ test('the last in-sync replica stays the leader even if its disk is full', () =>
   const cluster = new TestCluster().startBrokers(1, 2);
   cluster.createTopics([createTopicRequest('orders', { numPartitions: 1, replicationFactor: 2 })]);
 
-  cluster.heartbeat(1, fullDisk(1));
+  for (let i = 0; i < 2; i++) cluster.heartbeat(1, fullDisk(1));
   cluster.handOver();
   cluster.heartbeat(1, fullDisk(1));
-  cluster.heartbeat(2, fullDisk(2));
+  for (let i = 0; i < 2; i++) cluster.heartbeat(2, fullDisk(2));
 
   expect(cluster.partitions('orders')[0]).toMatchObject({ leader: 2, isr: [2] });
 });

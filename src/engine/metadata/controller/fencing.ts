@@ -86,15 +86,19 @@ export function* directoryFailureRecords(view: MetadataView, broker: BrokerImage
 /**
  * Stores a broker's cordoned directories in the metadata. A directory is cordoned if its disk is full or hung (KIP-1066). If all
  * directories are cordoned, the broker also leaves its ISRs, so that producers do not wait for it. It stays in an ISR if no other member
- * accepts records.
+ * accepts records. It leaves only after it has applied its cordon. So a pause of all disks, which delays that record, shrinks no ISR.
  * @param cordoned null if the broker does not report cordoned directories
+ * @param appliedOffset the last metadata offset that the broker has applied
  */
-export function* cordonRecords(view: MetadataView, broker: BrokerImage, cordoned: readonly string[] | null): Steps<MetadataRecord[]> {
+export function* cordonRecords(
+  view: MetadataView,
+  broker: BrokerImage,
+  cordoned: readonly string[] | null,
+  appliedOffset: bigint,
+): Steps<MetadataRecord[]> {
   const change = cordonChange(view, broker, cordoned);
-  const after = change.length === 0 ? view : applyToView(view, change);
-  return areAllDirectoriesCordoned(after.image.brokers.get(broker.id)!)
-    ? [...change, ...(yield* removeCordonedBrokerFromIsrs(after, broker.id))]
-    : change;
+  const mustLeave = change.length === 0 && areAllDirectoriesCordoned(broker) && appliedOffset >= view.image.offset;
+  return mustLeave ? yield* removeCordonedBrokerFromIsrs(view, broker.id) : change;
 }
 
 /**

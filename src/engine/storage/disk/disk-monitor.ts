@@ -54,7 +54,8 @@ export class DiskMonitor {
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
-    this.#syncs = new PendingSyncs(options.clock);
+    // End the state `hung` at once. Until the next check, the broker would ask to be fenced for a disk that has recovered.
+    this.#syncs = new PendingSyncs(options.clock, () => this.#state === 'hung' && this.#updateState());
     this.#space = new FreeSpace(options.disk, options.path, options.unwrittenBytes);
     this.#ballast = new BallastFile(options.disk, options.random, options.path);
   }

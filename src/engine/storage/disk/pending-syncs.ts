@@ -17,6 +17,7 @@ export type SyncKind = 'fsync' | 'checkpoint';
 export class PendingSyncs {
   readonly sampler: SyncSampler;
   readonly #clock: Clock;
+  readonly #onEnd: () => void;
   readonly #pending = new Set<{ readonly startedAt: number; readonly kind: SyncKind }>();
   /** The last time that the queue of pending fsyncs advanced, because its oldest fsync completed. */
   #advancedAt = 0;
@@ -25,8 +26,10 @@ export class PendingSyncs {
   #runningMs = 0;
   #checkedAt: number;
 
-  constructor(clock: Clock) {
+  /** @param onEnd called after each fsync */
+  constructor(clock: Clock, onEnd: () => void) {
     this.#clock = clock;
+    this.#onEnd = onEnd;
     this.sampler = new SyncSampler(clock);
     this.#checkedAt = clock.monotonic();
   }
@@ -72,6 +75,7 @@ export class PendingSyncs {
       endSample(hasSucceeded);
       if (this.#pending.values().next().value === started) this.#advancedAt = this.#now();
       this.#pending.delete(started);
+      this.#onEnd();
     }
   }
 
