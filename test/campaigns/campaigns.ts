@@ -20,7 +20,7 @@ export const campaigns: NamedPrograms = {
     command: ['test/campaigns/small-servers/main.ts'],
   },
   'paused-disks': {
-    summary: 'pause the disks of one, two and all brokers under acks=1, and check every record (needs Linux)',
+    summary: 'pause and freeze the disks of one, two and all voters, and check every record (needs root)',
     command: ['test/campaigns/paused-disks/main.ts'],
   },
   reconnects: {

@@ -9,6 +9,7 @@ import {
   maxListedRecords,
   type RecordBatch,
   type ResponseInput,
+  toExpectedError,
 } from '#protocol';
 import { type ProduceRequest, produce } from '#protocol/apis/produce.ts';
 import {
@@ -300,7 +301,8 @@ class Appends implements BatchSource, SchemaCheckSource {
     if (partition !== undefined) partition.traffic.failedProduceRequests++;
     this.#hasFailure = true;
     Object.assign(response, { errorCode: 'UNKNOWN_SERVER_ERROR', logAppendTimeMs: -1n, logStartOffset: -1n });
-    if (error instanceof KafkaError) Object.assign(response, { errorCode: error.errorName, errorMessage: error.message });
+    if (error instanceof KafkaError)
+      Object.assign(response, { errorCode: toExpectedError(produce, this.apiVersion, error.errorName), errorMessage: error.message });
     else
       this.#dependencies.log.error(
         { error: String(error), stack: (error as Error)?.stack },
