@@ -365,7 +365,7 @@ test('a broker with a full disk still leads internal topics, which have reserved
   cluster.createTopics([createTopicRequest('__consumer_offsets', { numPartitions: 1, replicationFactor: 3 })]);
   const before = cluster.partitions('__consumer_offsets')[0]!;
 
-  for (const id of [1, 2, 3]) cluster.heartbeat(id, fullDisk(id));
+  for (const id of [1, 1, 2, 2, 3, 3]) cluster.heartbeat(id, fullDisk(id));
 
   expect(cluster.partitions('__consumer_offsets')[0]).toMatchObject({ leader: before.leader, isr: before.isr });
 });
