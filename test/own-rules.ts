@@ -14,6 +14,7 @@ const writes: readonly Row[] = [
     'It gets the retriable error NOT_ENOUGH_REPLICAS once, [except from kafkajs](../internals/storage.md#producers).',
     'Kafka 4.4 accepts it. An overtaken batch then fails.',
   ],
+  ['The ISR stays too small for 3 s', 'Waiting writes fail.', 'They wait for their timeout.'],
   ['A leader has just started', 'Writes wait up to 3 s, until each running follower has fetched once.', 'They wait only for the ISR.'],
   [
     'A restarted leader finds a gap in the sequence numbers of a producer',
@@ -51,7 +52,11 @@ const leaders: readonly Row[] = [
 
 const disks: readonly Row[] = [
   ['A disk is full', 'Writes fail with KAFKA_STORAGE_ERROR, and leaders move away, until there is space.', 'The broker stops.'],
-  ['No fsync succeeds for 2.5 s, or one takes 30 s', 'Writes wait, and other brokers take over its partitions if they can.', 'Nothing.'],
+  [
+    'No fsync succeeds for 2.5 s, or one takes 30 s while others succeed',
+    'Writes wait, and other brokers take over its partitions if they can.',
+    'Nothing.',
+  ],
   [
     'For 12 s, fsyncs take 100 ms, and [five times as long](../operating/lost-disks.md#a-slow-disk) as on the other brokers',
     'Its broker leaves leaderships and ISRs. It returns after 30 s at normal speed, or after 10 minutes if this happens again within an hour.',

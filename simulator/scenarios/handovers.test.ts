@@ -219,12 +219,12 @@ scenario('a pause of all disks shrinks no ISR and refuses no write when it is ov
   expect([smallestIsr, [...writer.refused.values()]]).toEqual([3, []]);
 });
 
-scenario('writes that wait while the ISR is too small succeed when the followers are back', { ...manual, seeds: 2 }, async (cluster) => {
+scenario('writes that wait while the ISR is too small succeed if the followers are back soon', { ...manual, seeds: 2 }, async (cluster) => {
   const [, ...followers] = await setUp(cluster);
   const writer = new Writer(cluster, { intervalMs: 100 });
   await cluster.runForMs(1500);
 
-  const ends = followers.map((follower) => delay(cluster, follower, 15_000));
+  const ends = followers.map((follower) => delay(cluster, follower, 12_000));
   await cluster.waitUntil(() => cluster.partitionImage('orders').isr.length === 1);
   for (const end of ends) end();
   await cluster.runForMs(6000);

@@ -10,6 +10,7 @@ import {
   type ReplicaLog,
   type TimestampedOffset,
 } from '#storage';
+import { pluralize } from '#text';
 import { type MaybePromise, orElse, type Waiter } from '#util';
 import { type FollowedLeader, Follower } from './follower.ts';
 import type { Handover } from './handover.ts';
@@ -110,6 +111,8 @@ export class Partition implements FlushListener {
    * has changed again in the meantime.
    */
   #roleChanges = 0;
+  /** Monotonic time since which writes have been waiting while the ISR is smaller than min.insync.replicas. */
+  #stuckSince: number | undefined;
   #closed = false;
   readonly #trust: LogTrust;
 
@@ -621,6 +624,7 @@ export class Partition implements FlushListener {
     // Evaluate `mayBeReplaced`, so that its background checks are current when a client asks.
     void this.mayBeReplaced;
     if (this.hasWaitingProducers && this.hasLostLease) this.#writes().producers.fail(this.#lostLeaseError());
+    this.#failProducersWithoutReplicas();
     this.#stepDown();
     // Recompute the high watermark periodically. A follower that is about to join the ISR can hold it back, but only for a limited time.
     if (this.highWatermark < this.log.logEndOffset) this.#raiseHighWatermark();
@@ -666,7 +670,7 @@ export class Partition implements FlushListener {
     if (mustCommit && !leader.hasEnoughReplicas) {
       // If the disk of this broker is full, throw the disk error instead of NOT_ENOUGH_REPLICAS, so that the producer learns the cause.
       this.log.assertAcceptsRecords();
-      throw this.#isrTooSmallError(leader);
+      throw new KafkaError('NOT_ENOUGH_REPLICAS', this.#isrTooSmallMessage(leader));
     }
     if (leader.followers.length > 0) leader.beforeAppend(this.log.logEndOffset, this.#now());
     const info = this.log.append(records, { leaderEpoch: leader.epoch, origin, transactionVersion });
@@ -737,10 +741,10 @@ export class Partition implements FlushListener {
     return new KafkaError('NOT_LEADER_OR_FOLLOWER', `this broker may no longer be the leader of ${this.name}: ${reason}`);
   }
 
-  #isrTooSmallError({ isr }: Leader): KafkaError {
-    const problem = `${this.name} has ${isr.length} in-sync replicas (${isr.join(', ')})`;
+  #isrTooSmallMessage({ isr }: Leader): string {
+    const problem = `${this.name} has ${pluralize(isr.length, 'in-sync replica')} (on ${isr.map((id) => `broker ${id}`).join(', ')})`;
     const rule = `min.insync.replicas is ${this.#host.minInsyncReplicas(this.index)}`;
-    return new KafkaError('NOT_ENOUGH_REPLICAS', `${problem}, but ${rule}: start the brokers of the other replicas, or lower that setting`);
+    return `${problem}, but ${rule}: start the brokers of the other replicas, or lower that setting`;
   }
 
   #shrinkIsr(): void {
@@ -759,9 +763,17 @@ export class Partition implements FlushListener {
   }
 
   /**
-   * Called when the ISR has changed. Writes keep waiting even below min.insync.replicas, as in Kafka. Their records are committed when the
-   * followers return, so a retry would be a duplicate.
+   * Fails the waiting writes if the ISR stays too small, because they delay all later responses on their connections. It is not done at
+   * once: after a pause of their disks, the followers rejoin in a moment, and a retry would be a duplicate.
    */
+  #failProducersWithoutReplicas(): void {
+    const [leader, now] = [this.#leader, this.#now()];
+    const isStuck = leader !== undefined && !leader.hasEnoughReplicas && this.hasWaitingProducers;
+    this.#stuckSince = isStuck ? (this.#stuckSince ?? now) : undefined;
+    if (isStuck && now - this.#stuckSince! >= this.#host.maxSilenceMs)
+      this.#writes().producers.fail(new KafkaError('NOT_ENOUGH_REPLICAS_AFTER_APPEND', this.#isrTooSmallMessage(leader)));
+  }
+
   #handleIsrChange(): void {
     this.#raiseHighWatermark();
     this.#completeDeletions();

@@ -55,7 +55,7 @@ describe('followers and leaders on this broker', () => {
     expect([partition.following, partition.leader!.isr]).toEqual([undefined, [nodeId]]);
   });
 
-  test('when the ISR becomes smaller than min.insync.replicas, new writes fail, and earlier ones keep waiting', async () => {
+  test('when the ISR becomes smaller than min.insync.replicas, new writes fail at once, and earlier ones after a grace period', async () => {
     const { host, metadata, manager } = await startBroker({ minInsyncReplicasOf: () => 2 });
     metadata.commit(...replicatedTopicRecords('orders', ordersId, [nodeId, 2, 3]));
     await waitUntilApplied(host, manager, metadata);
@@ -68,6 +68,10 @@ describe('followers and leaders on this broker', () => {
     expect(() => appendTo(manager.partitions.leader('orders', 0), batchOf(['!']), -1, minuteMs)).toThrow(
       expect.objectContaining({ errorName: 'NOT_ENOUGH_REPLICAS' }),
     );
+    await host.advance(2500);
+    expect(waiting.state).toBe('waiting');
+    await host.advance(1000);
+    expect(waiting.errorName).toBe('NOT_ENOUGH_REPLICAS_AFTER_APPEND');
   });
 
   test('a leader applies a higher min.insync.replicas as soon as it receives the metadata change', async () => {
