@@ -296,9 +296,10 @@ const coordinatorErrorByPartitionError: Partial<Record<ErrorName, ErrorName>> = 
 };
 
 /** Replaces an error that an API or a version lacks. Clients react to both errors in a similar way. */
-const substitutes: Partial<Record<ErrorName, ErrorName>> = {
+const substitutes: Partial<Record<ErrorName, ErrorName | readonly ErrorName[]>> = {
   ...coordinatorErrorByPartitionError,
-  KAFKA_STORAGE_ERROR: 'NOT_LEADER_OR_FOLLOWER',
+  // Kafka's controller resigns if it cannot write the metadata log.
+  KAFKA_STORAGE_ERROR: ['NOT_LEADER_OR_FOLLOWER', 'NOT_CONTROLLER'],
   OFFSET_NOT_AVAILABLE: 'LEADER_NOT_AVAILABLE',
   NOT_CONTROLLER: 'REQUEST_TIMED_OUT',
   NETWORK_EXCEPTION: 'COORDINATOR_LOAD_IN_PROGRESS',
@@ -330,7 +331,7 @@ export function toExpectedError(api: { readonly name: string }, version: number,
   const candidates = new Set([error]);
   for (const candidate of candidates) {
     if (isExpectedError(api, version, candidate)) return candidate;
-    candidates.add(substitutes[candidate] ?? candidate);
+    for (const substitute of [substitutes[candidate] ?? []].flat()) candidates.add(substitute);
   }
   return error;
 }
