@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
+import { newLeaderRecord } from '#metadata/testing.ts';
 import { silentLogger } from '#platform';
 import { type ErrorName, KafkaError } from '#protocol';
 import type { AddPartitionsToTxnRequestInput, AddPartitionsToTxnResponse } from '#protocol/apis/add-partitions-to-txn.ts';
@@ -138,4 +139,18 @@ test('a verification fails with NETWORK_EXCEPTION if the coordinator is unreacha
     },
   });
   expect(await empty.done(verificationError(transactionCheck()))).toBe('COORDINATOR_NOT_AVAILABLE');
+});
+
+test('a verification waits for a silent coordinator only until another broker replaces it', async () => {
+  const send = () => new Promise<never>(() => {});
+  verifier = new TransactionVerifier({ clock: broker.platform.clock, log: silentLogger, image: () => broker.image, send });
+  let outcome: ErrorName | undefined;
+  void verificationError(transactionCheck()).then((error) => (outcome = error));
+  await broker.pass(5000);
+  expect(outcome).toBeUndefined();
+
+  broker.commitMetadata(newLeaderRecord('dHJhbnNhY3Rpb25zLXN0YQ', 1, 1));
+  await broker.pass(300);
+
+  expect(outcome).toBe('NOT_COORDINATOR');
 });

@@ -19,6 +19,8 @@ export interface TransactionCheck {
 
 /** How long to retry CONCURRENT_TRANSACTIONS while the producer's previous transaction completes. */
 const concurrentTransactionsTimeoutMs = 1000;
+/** How often a verification in flight checks whether its coordinator has moved. */
+const coordinatorCheckMs = 250;
 
 interface PendingVerification {
   readonly check: TransactionCheck;
@@ -91,6 +93,12 @@ export class TransactionVerifier {
   }
 
   async #send(brokerId: number, transactions: readonly (readonly PendingVerification[])[]): Promise<void> {
+    // Stop waiting for a coordinator that was replaced. It may be cut off, and the request's timeout is much longer than a failover.
+    const watch = this.#options.clock.every(coordinatorCheckMs, () => {
+      for (const { check, reject } of transactions.flat())
+        if (coordinatorOf(check.transactionalId, this.#options.image()) !== brokerId)
+          reject(new KafkaError('NOT_COORDINATOR', `broker ${brokerId} no longer coordinates ${check.transactionalId}`));
+    });
     try {
       const { errorCode, resultsByTransaction } = await this.#options.send(brokerId, {
         transactions: transactions.map((pending) => {
@@ -115,6 +123,8 @@ export class TransactionVerifier {
         'the transaction coordinator could not verify that partitions were added to transactions',
       );
       for (const { reject } of transactions.flat()) reject(error);
+    } finally {
+      watch.cancel();
     }
   }
 }
