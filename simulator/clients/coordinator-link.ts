@@ -16,6 +16,7 @@ export class CoordinatorClient {
   readonly #keyType: number;
   readonly #key: string;
   #address: Address | undefined;
+  #responder: string | undefined;
 
   constructor(client: SimulatedClient, keyType: typeof groupKeyType | typeof transactionKeyType, key: string) {
     this.#client = client;
@@ -23,9 +24,9 @@ export class CoordinatorClient {
     this.#key = key;
   }
 
-  /** The host of the coordinator. Undefined if it is unknown, or if the last response showed that another broker is now the coordinator. */
+  /** The host that has sent the last response. A concurrent request may have looked for another coordinator since. */
   get host(): string | undefined {
-    return this.#address?.host;
+    return this.#responder;
   }
 
   /**
@@ -41,7 +42,9 @@ export class CoordinatorClient {
   ): Promise<ResponseOf<A> | undefined | 'not-sent'> {
     this.#address ??= await this.#find();
     if (this.#address === undefined) return 'not-sent';
+    const { host } = this.#address;
     const response = await this.#client.send(this.#address, api, request, options);
+    this.#responder = host;
     if (response === undefined || coordinatorMovedErrors.has(errorOf(response) ?? 'NONE')) this.#address = undefined;
     return response;
   }
