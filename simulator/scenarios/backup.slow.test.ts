@@ -166,7 +166,7 @@ scenario(
     const continueWith = async (value: string) => {
       cluster.start('broker-1');
       await cluster.waitUntilReady();
-      await cluster.produceWithoutAcks('broker-1', 'orders', value);
+      await cluster.produceOnce('broker-1', 'orders', value, { acks: 1 });
       await cluster.runForMs(3000);
     };
     await cluster.createTopic('orders');
