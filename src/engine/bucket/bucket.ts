@@ -129,6 +129,8 @@ export class Bucket {
   /** Returns the current catalog. Usually it is enough to apply the new entries to the `known` catalog. */
   async refreshCatalog(known: Catalog | undefined): Promise<Catalog> {
     if (known === undefined || (await this.isAnyReadable(known.unreadable.values()))) return this.loadCatalog();
+    // Look for a stored catalog again. A listing may have omitted it, and the entries that it replaces will never return.
+    if (known.savedSequence === 0 && known.unreadable.size > 0) return this.loadCatalog();
     const head = await this.findHead();
     const damaged = known.unreadable.size;
     if (head < known.sequence || head > known.sequence + 100) return this.loadCatalog();

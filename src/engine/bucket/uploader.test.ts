@@ -175,6 +175,21 @@ describe('merging and deleting', () => {
     expect(backup.list('entries').length).toBeLessThan(10);
   });
 
+  test('the backup continues if the listing at its start has omitted all catalogs', async () => {
+    const backup = new TestBackup({ ...busy, retentionMs: 2000 });
+    await backup.write('abcdefghijkl');
+    const hidden = [...backup.objects].filter(([name]) => name.startsWith('catalogs/'));
+    for (const [name] of hidden) backup.objects.delete(name);
+    backup.restart();
+    await backup.write('m');
+    expect(backup.uploader.status.problem).toContain('no catalog replaces it');
+
+    for (const [name, bytes] of hidden) backup.objects.set(name, bytes);
+    await backup.write('nopqrstuvw');
+
+    expect([backup.uploader.status.problem, await backup.read()]).toEqual([undefined, 'abcdefghijklmnopqrstuvw']);
+  });
+
   test.each([
     { place: 'before the entries', names: Array.from({ length: 12 }, (_, index) => `entries/._${index}`) },
     { place: 'between the entries', names: [`${numberedName('entries', 3)}.bak`] },
