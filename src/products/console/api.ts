@@ -63,19 +63,6 @@ export function useLoad<T>(
   return { ...state, reload };
 }
 
-/**
- * Holds the state of a dialog that can change the page's data. The state is undefined while the dialog is closed.
- * @param reload called when the dialog closes
- */
-export function useDialog<State>(reload: () => void): [state: State | undefined, open: (state: State) => void, close: () => void] {
-  const [state, setState] = useState<State>();
-  const close = () => {
-    setState(undefined);
-    reload();
-  };
-  return [state, setState, close];
-}
-
 /** Whether the error means that a topic, group or record does not exist. */
 export function isNotFound(error: Error | undefined): boolean {
   return error instanceof KafkaHttpError && error.status === 404;

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { api, useLoad } from './api.ts';
 import { ErrorNotice } from './components/error-notice.tsx';
 import { Icon, type IconName } from './components/icon.tsx';
+import { OpenedDialog } from './components/open-dialog.tsx';
 import { Shortcuts } from './components/shortcuts/shortcuts.tsx';
 import { ThemeSwitch } from './components/theme-switch.tsx';
 import { Toasts } from './components/toasts.tsx';
@@ -76,6 +77,7 @@ function Shell({ page, parts, isUnknown }: { page: Page | undefined; parts: read
         <HealthContext.Provider value={health}>
           <BrokerBanner error={error} />
           {page !== undefined && <LoadedPage key={page.name} page={page} parts={parts} />}
+          <OpenedDialog />
         </HealthContext.Provider>
         {isUnknown && <p class="empty">This page does not exist.</p>}
       </main>

@@ -1,8 +1,8 @@
 import './transactions.css';
 import type { JSX } from 'preact';
-import { api, useDialog, useLoad } from '../../api.ts';
+import { api, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
-import { Dialog } from '../../components/dialog.tsx';
+import { Dialog, useDialog } from '../../components/dialog.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import { api, isNotFound, useDialog, useLoad } from '../../api.ts';
+import { api, isNotFound, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
-import { Dialog } from '../../components/dialog.tsx';
+import { Dialog, useDialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { FactList } from '../../components/fact-list.tsx';
 import { PageHeader } from '../../components/page-header.tsx';

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import type { Acl } from '#http/client/index.ts';
-import { api, useDialog, useLoad } from '../../../api.ts';
+import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
-import { Dialog } from '../../../components/dialog.tsx';
+import { Dialog, useDialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { hasCode, LoadResult } from '../../../components/load-result.tsx';
 import { Select } from '../../../components/select.tsx';

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
-import { api, useDialog, useLoad } from '../../../api.ts';
+import { api, useLoad } from '../../../api.ts';
 import { DataTable } from '../../../components/data-table.tsx';
+import { useDialog } from '../../../components/dialog.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { LoadResult } from '../../../components/load-result.tsx';
 import { useMayChange } from '../../../server.ts';
