@@ -34,6 +34,7 @@ export {
   applyOffsetReset,
   commitAsNonMember,
   listPartitionsInScope,
+  listPartitionsToReset,
   type PlannedOffset,
   planReset,
   type ResetScope,

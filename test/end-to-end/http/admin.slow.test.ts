@@ -206,8 +206,8 @@ describe('groups', () => {
 
     const reset = { to: 'earliest', topics: ['read'] };
     const plan = [
-      { topic: 'read', partition: 0, currentOffset: 2, newOffset: 0 },
-      { topic: 'read', partition: 1, currentOffset: 0, newOffset: 0 },
+      { topic: 'read', partition: 0, currentOffset: 2, newOffset: 0, logStartOffset: 0 },
+      { topic: 'read', partition: 1, currentOffset: 0, newOffset: 0, logStartOffset: 0 },
     ];
     expect((await request('POST', `${path}/reset?dryRun=true`, reset)).body).toEqual({ group: 'readers', dryRun: true, offsets: plan });
     expect((await request('GET', path)).body.offsets[0].offset).toBe(2);

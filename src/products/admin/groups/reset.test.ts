@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { FakeCluster } from '#client/testing.ts';
-import { applyOffsetReset, listPartitionsInScope, planReset, type ResetTarget } from './reset.ts';
+import { applyOffsetReset, listPartitionsInScope, listPartitionsToReset, planReset, type ResetTarget } from './reset.ts';
 
 let cluster: FakeCluster;
 beforeEach(() => {
@@ -41,7 +41,7 @@ test.each([
   const places = await listPartitionsInScope(cluster, 'readers', [{ topic: 'orders', partitions: [0] }]);
 
   expect(await planReset(cluster, 'readers', places, { to: 'shift', by })).toEqual([
-    { topic: 'orders', partition: 0, currentOffset: 5n, newOffset: expected },
+    { topic: 'orders', partition: 0, currentOffset: 5n, newOffset: expected, logStartOffset: 2n },
   ]);
 });
 
@@ -89,6 +89,20 @@ test('resetting offsets fails if the group has members, even if they joined afte
 test('an offset reset with the scope "committed" includes exactly the partitions with a committed offset', async () => {
   expect(await listPartitionsInScope(cluster, 'readers', 'committed')).toEqual([{ topic: 'orders', partition: 0 }]);
   expect(await listPartitionsInScope(cluster, 'nobody', 'committed')).toEqual([]);
+});
+
+test.each<{ target: ResetTarget; expected: number[] }>([
+  { target: { to: 'earliest' }, expected: [0, 1] },
+  { target: { to: 'time', timestamp: 0n }, expected: [0, 1] },
+  { target: { to: 'shift', by: 1n }, expected: [0] },
+  { target: { to: 'current' }, expected: [0] },
+])('a reset of all topics to $target.to changes the partitions $expected, if only partition 0 has a commit', async ({
+  target,
+  expected,
+}) => {
+  const places = await listPartitionsToReset(cluster, 'readers', 'committed', target);
+
+  expect(places.map(({ partition }) => partition)).toEqual(expected);
 });
 
 test('an offset reset for a topic or partition that does not exist fails, and the error message names it', async () => {

@@ -35,6 +35,8 @@ export interface PlannedOffset extends TopicPartition {
   /** Committed offset before the reset, or null if there is none. */
   readonly currentOffset: bigint | null;
   readonly newOffset: bigint;
+  /** The earliest offset that the group can read. Without a committed offset, a reset skips everything from here to the new offset. */
+  readonly logStartOffset: bigint;
 }
 
 /** Partitions whose offsets are reset: all or some partitions of given topics, or all partitions with a committed offset. */
@@ -73,6 +75,26 @@ export async function listPartitionsInScope(cluster: Cluster, groupId: string, s
 }
 
 /**
+ * Lists the partitions that a reset changes. The scope `committed` grows to whole topics, because a group also reads the partitions in
+ * which it has not committed yet. It does not grow if the target depends on the committed offset.
+ * @throws KafkaError as {@link listPartitionsInScope}
+ */
+export async function listPartitionsToReset(
+  cluster: Cluster,
+  groupId: string,
+  scope: ResetScope,
+  { to }: ResetTarget,
+): Promise<TopicPartition[]> {
+  const places = await listPartitionsInScope(cluster, groupId, scope);
+  if (scope !== 'committed' || to === 'shift' || to === 'current' || places.length === 0) return places;
+  return listPartitionsInScope(
+    cluster,
+    groupId,
+    [...new Set(places.map(({ topic }) => topic))].map((topic) => ({ topic, partitions: 'all' })),
+  );
+}
+
+/**
  * Computes the new offsets of a group without committing them, like `kafka-consumer-groups.sh --reset-offsets --dry-run`. Each offset is
  * clamped to the range from the log start offset to the log end offset. With the target `current`, a partition without a committed offset
  * gets the log end offset.
@@ -96,7 +118,7 @@ export async function planReset(
     const [start, end] = [starts[index]!.offset, ends[index]!.offset];
     const currentOffset = committed.get(nameOf(place)) ?? null;
     const clamp = (offset: bigint) => (offset < start ? start : offset > end ? end : offset);
-    return { ...place, currentOffset, newOffset: newOffset() };
+    return { ...place, currentOffset, newOffset: newOffset(), logStartOffset: start };
 
     function newOffset(): bigint {
       switch (target.to) {

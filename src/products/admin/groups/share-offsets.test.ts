@@ -37,7 +37,7 @@ test('an offset reset moves the start offsets of a share group', async () => {
   const plan = await planReset(cluster, 'packers', [partition], { to: 'shift', by: -1n });
   await applyOffsetReset(cluster, 'packers', plan);
 
-  expect(plan).toEqual([{ ...partition, currentOffset: 2n, newOffset: 1n }]);
+  expect(plan).toEqual([{ ...partition, currentOffset: 2n, newOffset: 1n, logStartOffset: 0n }]);
   expect(cluster.sent.at(-1)).toMatchObject({
     api: 'AlterShareGroupOffsets',
     request: { groupId: 'packers', topics: [{ topicName: 'orders', partitions: [{ partitionIndex: 1, startOffset: 1n }] }] },

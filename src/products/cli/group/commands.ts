@@ -64,5 +64,5 @@ ${examplesHelp('group reset readers --topic=orders --to-earliest', 'group reset 
 function addPartitionOptions(command: Command): Command {
   return command
     .option('--topic <name[:partition,...]>', 'topic, or some of its partitions, for example orders:0,1 (repeatable)', collectValues)
-    .option('--all-topics', 'all partitions with committed offsets of the group');
+    .option('--all-topics', 'all topics with committed offsets of the group');
 }

@@ -96,8 +96,8 @@ describe('group commands with a running broker', { timeout: 60_000 }, () => {
         group: 'exported',
         executed: true,
         offsets: [
-          { topic: 'orders', partition: 0, currentOffset: 5, newOffset: 2 },
-          { topic: 'orders', partition: 1, currentOffset: 0, newOffset: 0 },
+          { topic: 'orders', partition: 0, currentOffset: 5, newOffset: 2, logStartOffset: 0 },
+          { topic: 'orders', partition: 1, currentOffset: 0, newOffset: 0, logStartOffset: 0 },
         ],
       })}\n`,
     });

@@ -1,4 +1,4 @@
-import { applyOffsetReset, listPartitionsInScope, type PlannedOffset, planReset, type ResetScope, type ResetTarget } from '#admin';
+import { applyOffsetReset, listPartitionsToReset, type PlannedOffset, planReset, type ResetScope, type ResetTarget } from '#admin';
 import { exactJson } from '#client';
 import { DiskError, nodePlatform } from '#platform';
 import { decodeText } from '#text';
@@ -23,7 +23,7 @@ export async function groupReset(groupId: string, flags: GroupResetFlags): Promi
     throw new UsageError('--from-file', flags.fromFile!, `no offsets for group ${groupId}`);
   await withCluster(flags, async (cluster) => {
     if (scope !== 'committed') for (const { topic } of scope) await requireTopic(cluster, topic);
-    const plan = await planReset(cluster, groupId, await listPartitionsInScope(cluster, groupId, scope), target);
+    const plan = await planReset(cluster, groupId, await listPartitionsToReset(cluster, groupId, scope, target), target);
     if (flags.execute && plan.length > 0) await applyOffsetReset(cluster, groupId, plan);
     print(formatResetPlan(groupId, plan, flags));
     if (plan.length === 0) printNotice(`Group ${groupId} has no committed offsets, so there is nothing to reset.`);

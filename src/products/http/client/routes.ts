@@ -1620,7 +1620,7 @@ export interface RouteMethods {
       topic: string;
       partitions: number[];
     })[];
-    /** All partitions with a committed offset */
+    /** All topics with a committed offset. `shiftBy` and `current` leave out the partitions without one */
     allTopics?: boolean;
   }, options?: RequestOptions): Promise<{
     group: string;
@@ -1630,6 +1630,7 @@ export interface RouteMethods {
       partition: number;
       currentOffset: Int64 | null;
       newOffset: Int64;
+      logStartOffset: Int64;
     }[];
   }>;
   /** Delete the committed offsets of a group for a topic. */

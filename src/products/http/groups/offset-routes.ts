@@ -1,5 +1,13 @@
 import Type, { type Static } from 'typebox';
-import { applyOffsetReset, commitAsNonMember, listPartitionsInScope, planReset, type ResetScope, type ResetTarget } from '#admin';
+import {
+  applyOffsetReset,
+  commitAsNonMember,
+  listPartitionsInScope,
+  listPartitionsToReset,
+  planReset,
+  type ResetScope,
+  type ResetTarget,
+} from '#admin';
 import { type Cluster, deleteOffsets, deleteShareOffsets, describeGroup, nameOf, type OffsetToCommit } from '#client';
 import { KafkaError } from '#protocol';
 import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#text';
@@ -39,7 +47,9 @@ const Reset = Type.Object(
         },
       ),
     ),
-    allTopics: Type.Optional(Type.Boolean({ description: 'All partitions with a committed offset' })),
+    allTopics: Type.Optional(
+      Type.Boolean({ description: 'All topics with a committed offset. `shiftBy` and `current` leave out the partitions without one' }),
+    ),
   },
   { examples: [{ to: 'earliest', topics: ['orders'] }] },
 );
@@ -78,14 +88,20 @@ export const groupOffsetRoutes: readonly Route[] = [
       group: Type.String(),
       dryRun: Type.Boolean(),
       offsets: Type.Array(
-        Type.Object({ topic: Type.String(), partition: Type.Integer(), currentOffset: nullable(Int64), newOffset: Int64 }),
+        Type.Object({
+          topic: Type.String(),
+          partition: Type.Integer(),
+          currentOffset: nullable(Int64),
+          newOffset: Int64,
+          logStartOffset: Int64,
+        }),
       ),
     }),
     async handle({ params, query, body }, { clock, cluster }) {
       const group = params['group']!;
       const target = targetOfReset(body, clock.now());
       const scope = scopeOfReset(body);
-      const plan = await planReset(cluster, group, await listPartitionsInScope(cluster, group, scope), target);
+      const plan = await planReset(cluster, group, await listPartitionsToReset(cluster, group, scope, target), target);
       if (!query.dryRun && plan.length > 0) await applyOffsetReset(cluster, group, plan);
       return { group, dryRun: query.dryRun ?? false, offsets: plan };
     },
