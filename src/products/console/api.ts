@@ -1,4 +1,4 @@
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { createClient, type KafkaHttp, KafkaHttpError } from '#http/client/index.ts';
 import { baseUrl } from './connection/base-url.ts';
 import { fetchAsUser } from './login/session.ts';
@@ -13,7 +13,7 @@ export const api: KafkaHttp = createClient(baseUrl, { fetch: fetchAsUser });
 export const statusApi: KafkaHttp = createClient(baseUrl, { fetch: fetchAsUser, retryTimeoutMs: 1_000 });
 
 export interface Loaded<T> {
-  /** The latest data, which remains available during a reload. Undefined until the first response. */
+  /** The latest data for the current inputs, which remains available during a reload. Undefined until their first response. */
   readonly data: T | undefined;
   /** The error of the last request. */
   readonly error: Error | undefined;
@@ -22,45 +22,57 @@ export interface Loaded<T> {
   reload(): void;
 }
 
+const loading = { data: undefined, error: undefined, isLoading: true };
+
 /**
- * Loads data when the component appears, and again when one of `inputs` changes.
- * @param options.everyMs loads the data again at this interval, but only while the page is visible
+ * Loads data while the page is visible. The data belongs to `inputs`: when one of them changes, the old data is gone at once.
+ * @param options.everyMs loads the data again at this interval
+ * @param options.reloadOn loads the data again when this value changes, and keeps the old data in the meantime
  */
 export function useLoad<T>(
   load: (signal: AbortSignal) => Promise<T>,
   inputs: readonly unknown[],
-  { everyMs }: { everyMs?: number } = {},
+  { everyMs, reloadOn }: { everyMs?: number; reloadOn?: unknown } = {},
 ): Loaded<T> {
-  const [state, update] = useState<Pick<Loaded<T>, 'data' | 'error' | 'isLoading'>>({ data: undefined, error: undefined, isLoading: true });
+  const current = useMemo((): { state: Omit<Loaded<T>, 'reload'> } => ({ state: loading }), [...inputs]);
+  const [, render] = useState({});
   const [version, setVersion] = useState(0);
   const latest = useRef(load);
   latest.current = load;
   useEffect(() => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const run = async () => {
-      if (!document.hidden) {
-        update((previous) => ({ ...previous, isLoading: true }));
-        try {
-          const data = await latest.current(signal);
-          if (signal.aborted) return;
-          update({ data, error: undefined, isLoading: false });
-        } catch (error) {
-          if (signal.aborted) return;
-          update((previous) => ({ ...previous, error: error as Error, isLoading: false }));
-        }
+    return repeatWhileVisible(async (signal) => {
+      const update = (changes: Partial<Loaded<T>>) => {
+        if (signal.aborted) return;
+        current.state = { ...current.state, ...changes };
+        render({});
+      };
+      if (!current.state.isLoading) update({ isLoading: true });
+      try {
+        update({ data: await latest.current(signal), error: undefined, isLoading: false });
+      } catch (error) {
+        update({ error: error as Error, isLoading: false });
       }
-      if (everyMs !== undefined) timer = setTimeout(run, everyMs);
-    };
-    void run();
-    return () => {
-      controller.abort();
-      clearTimeout(timer);
-    };
-  }, [...inputs, version, everyMs]);
+    }, everyMs);
+  }, [current, version, everyMs, reloadOn]);
   const reload = useCallback(() => setVersion((previous) => previous + 1), []);
-  return { ...state, reload };
+  return { ...current.state, reload };
+}
+
+/**
+ * Calls `run` as soon as the page is visible, and then `everyMs` after each call has ended. Pauses while the page is hidden.
+ * @returns a function that stops the calls and aborts their signal
+ */
+export function repeatWhileVisible(run: (signal: AbortSignal) => Promise<void>, everyMs: number | undefined): () => void {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const next = async () => {
+    if (signal.aborted) return;
+    if (document.hidden) return document.addEventListener('visibilitychange', next, { once: true, signal });
+    await run(signal);
+    if (everyMs !== undefined) setTimeout(next, everyMs);
+  };
+  void next();
+  return () => controller.abort();
 }
 
 /** Whether the error means that a topic, group or record does not exist. */

@@ -35,6 +35,9 @@ const pages: readonly Page[] = [
   { name: 'access', title: 'Access', load: () => import('./pages/access/access-page.tsx') },
 ];
 
+/** The server's description is polled, because its first request may fail, and because brokers join and leave. */
+const serverRefreshMs = 10_000;
+
 /** Delay before the other pages are preloaded, so that the first page can load first. */
 const loadMoreAfterMs = 3_000;
 
@@ -52,7 +55,7 @@ export function App(): JSX.Element {
   useEffect(() => {
     if (name === '') navigate('/overview', { replace: true });
   }, [name]);
-  const { data: server } = useLoad((signal) => api.getServer({}, { signal }), []);
+  const { data: server } = useLoad((signal) => api.getServer({}, { signal }), [], { everyMs: serverRefreshMs });
   useEffect(() => {
     if (server === undefined) return;
     const timer = setTimeout(() => void loadMore(server).catch(() => {}), loadMoreAfterMs);

@@ -127,7 +127,7 @@ test.skipIf(!hasChromium)('the overview shows when group coordinators do not ans
 
   await page.goto(cluster.url(1, '/console/overview'));
 
-  await page.getByText('Waiting for the brokers to list the groups').waitFor();
+  await page.getByText('Loading the groups').waitFor();
   listed.resolve();
   await page.getByText('No answer about 1 group.').waitFor();
   expect(await page.getByText(/No group is behind|no problem was found/).count()).toBe(0);
@@ -185,14 +185,14 @@ test.skipIf(!hasChromium)(
     expect(await dialog.getByRole('button', { name: 'Reset offsets' }).isDisabled()).toBe(true);
 
     await consumer.disconnect();
-    await dialog.getByText('The group reads 8 records again.').waitFor();
-    await dialog.getByLabel('New position').selectOption({ label: 'Back by a number of records' });
-    await dialog.getByLabel('Records per partition').fill('3');
-    await dialog.getByText('The group reads 6 records again.').waitFor();
+    await dialog.getByText('The group reads up to 8 records again.').waitFor();
+    await dialog.getByLabel('New position').selectOption({ label: 'Back by a number of offsets' });
+    await dialog.getByLabel('Offsets per partition').fill('3');
+    await dialog.getByText('The group reads up to 6 records again.').waitFor();
     await dialog.getByLabel('Topic').selectOption('orders');
     await dialog.getByLabel('Partitions').fill('1');
 
-    await dialog.getByText('The group reads 3 records again.').waitFor();
+    await dialog.getByText('The group reads up to 3 records again.').waitFor();
     await dialog.getByText('order-3 {"total":3}').waitFor();
     await expectNoProblems(page);
     await dialog.getByRole('button', { name: 'Reset offsets' }).click();

@@ -5,7 +5,9 @@ import { KafkaHttpError } from '#http/client/index.ts';
 export function ErrorNotice({ error, retry }: { error: Error | undefined; retry?: () => void }): JSX.Element | null {
   if (error === undefined) return null;
   // fetch() throws a TypeError if there is no response.
-  const message = error instanceof TypeError ? `The broker does not respond (${error.message}).` : error.message;
+  const own = error instanceof TypeError ? `The broker does not respond (${error.message}).` : error.message;
+  // An error in the middle of a stream still has its hint for users of the API.
+  const message = error instanceof KafkaHttpError ? String(error.problem['detail']) : own;
   return (
     <div class="notice bad" role="alert">
       {message}

@@ -1,5 +1,6 @@
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { KafkaHttpError } from '#http/client/index.ts';
+import { useHealth } from '../connection/health.tsx';
 import { useServer } from '../server.ts';
 import { ErrorNotice } from './error-notice.tsx';
 
@@ -7,26 +8,61 @@ export function hasCode(error: Error | undefined, code: string): boolean {
   return error instanceof KafkaHttpError && error.code === code;
 }
 
-/**
- * Shows why a list is missing. If the user lacks permission, names the missing ACL instead of showing an error.
- * @param needs the operation that the user lacks, such as `DESCRIBE on the cluster`
- */
-export function LoadResult({
-  error,
-  what,
-  needs,
-  retry,
-}: {
-  error: Error | undefined;
-  what: string;
-  needs: string;
+/** Whether the API or the registry has refused a request because of the user's ACLs. */
+export function isForbidden(error: Error | undefined): boolean {
+  return error instanceof KafkaHttpError ? error.code.endsWith('AUTHORIZATION_FAILED') : (error as { status?: number })?.status === 403;
+}
+
+export interface LoadResultProps {
+  /** Undefined until it is loaded. */
+  readonly data?: unknown;
+  readonly error: Error | undefined;
+  /** What the page loads, such as `topics`. */
+  readonly what: string;
+  /** The right that the request needs, such as `DESCRIBE on the cluster`. Default: the broker's message. */
+  readonly needs?: string;
+  /** Shown if the data is loaded. Pass it only if the data is empty. */
+  readonly empty?: ComponentChildren;
   retry(): void;
-}): JSX.Element | null {
+}
+
+/** Shows why a page has nothing to show: its data is loading, empty or forbidden, or the request has failed. */
+export function LoadResult({ data, error, what, needs, empty, retry }: LoadResultProps): ComponentChildren {
   const user = useServer()?.user ?? 'This client';
-  if (!hasCode(error, 'CLUSTER_AUTHORIZATION_FAILED')) return <ErrorNotice error={error} retry={retry} />;
+  if (isForbidden(error))
+    return (
+      <p class="empty" data-state="forbidden">
+        {user} cannot see the {what}. {needs === undefined ? error!.message : `An ACL must allow ${needs}.`}
+      </p>
+    );
+  if (error !== undefined) return <ErrorNotice error={error} retry={retry} />;
+  if (data === undefined) return <Loading what={what} />;
+  return showEmpty(empty);
+}
+
+/**
+ * Says that a list is empty. Shows `children` only if no ACL can hide anything, because brokers silently leave out what a user may not
+ * describe.
+ */
+export function NoneYet({ what, children }: { what: string; children: ComponentChildren }): ComponentChildren {
+  const [server, health] = [useServer(), useHealth()];
+  if (server === undefined || (server.user === null && health === undefined)) return <Loading what={what} />;
+  if (server.user === null && health!.hasNames) return showEmpty(children);
   return (
     <p class="empty">
-      {user} cannot see the {what}. An ACL must allow {needs}.
+      There are no {what} that {server.user ?? 'this client'} may describe. If there are others, an ACL must allow DESCRIBE on them.
+    </p>
+  );
+}
+
+function showEmpty(content: ComponentChildren): ComponentChildren {
+  return typeof content === 'string' ? <p class="empty">{content}</p> : content;
+}
+
+function Loading({ what }: { what: string }): JSX.Element {
+  return (
+    <p class="muted" data-state="loading">
+      Loading the {what}...
     </p>
   );
 }

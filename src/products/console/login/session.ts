@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { createClient, type KafkaHttp, KafkaHttpError } from '#http/client/index.ts';
+import { createClient, type KafkaHttp } from '#http/client/index.ts';
 import { baseUrl, pathPrefix } from '../connection/base-url.ts';
 import { fetchFromBroker } from '../connection/connection.ts';
 
@@ -29,11 +29,16 @@ export async function fetchAsUser(input: RequestInfo | URL, init: RequestInit = 
   }
 }
 
-/** @param authorization value of the Authorization header */
-function fetchAs(authorization: string | null, input: RequestInfo | URL, init: RequestInit): Promise<Response> {
+/**
+ * Removes the `hint` from error responses, because hints name routes, headers and flags, and are meant for users of the API.
+ * @param authorization value of the Authorization header
+ */
+async function fetchAs(authorization: string | null, input: RequestInfo | URL, init: RequestInit): Promise<Response> {
   const headers = new Headers(init.headers);
   if (authorization !== null) headers.set('authorization', authorization);
-  return fetchFromBroker(input, { ...init, headers });
+  const response = await fetchFromBroker(input, { ...init, headers });
+  if (!response.headers.get('content-type')?.includes('application/problem+json')) return response;
+  return new Response(JSON.stringify({ ...(await response.json()), hint: undefined }), response);
 }
 
 /**
@@ -73,10 +78,7 @@ export function authorizationOf(login: { readonly user: string; readonly passwor
  */
 export async function logIn(authorization: string): ReturnType<KafkaHttp['getServer']> {
   const client = createClient(baseUrl, { fetch: (input, init) => fetchAs(authorization, input, init ?? {}) });
-  const server = await client.getServer().catch((error: Error) => {
-    // Remove the error's hint. The hint describes the Authorization header, so it is meant for programs and not for console users.
-    throw error instanceof KafkaHttpError ? new KafkaHttpError({ ...error.problem, hint: undefined }) : error;
-  });
+  const server = await client.getServer();
   sessionStorage.setItem(storageKey, authorization);
   waiting?.resolve();
   waiting = undefined;

@@ -41,11 +41,10 @@ export function PlanDialog({ goal, send, fewerReplicas, onStarted, children, ...
   const isRateValid = rate === '' || (throttledRate > 0 && Number.isSafeInteger(throttledRate));
   const throttle = rate !== '' && isRateValid ? { throttledRate } : {};
   const { data, error, reload } = useLoad(
-    async (signal) => (goal === undefined ? undefined : { goal, plan: await send({ dryRun: true, ...throttle }, false, signal) }),
+    async (signal) => (goal === undefined ? undefined : send({ dryRun: true, ...throttle }, false, signal)),
     [goal, rate],
   );
-  // Ignore the plan of the previous goal, which stays in `data` until the next response.
-  const plan = error === undefined && data?.goal === goal ? data?.plan : undefined;
+  const plan = error === undefined ? data : undefined;
   const lowered = (plan && fewerReplicas?.(plan)) ?? [];
   const isConfirmed = lowered.length > 0 && confirmed === goal;
   const submit = async () => {

@@ -18,7 +18,8 @@ const restMs = 60;
 
 /** A list on the server. Loads only the rows in view. */
 export class LazyList<Row> {
-  total = 0;
+  /** Undefined until the first response. */
+  total: number | undefined;
   error: Error | undefined;
   readonly #steps: readonly LoadPart<Row>[];
   readonly #onChange: () => void;

@@ -1,4 +1,5 @@
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
+import { repeatWhileVisible } from '../../api.ts';
 import { LazyList, type LoadPart } from './lazy-list.ts';
 
 /** The rows of a {@link LazyTable}. */
@@ -20,8 +21,7 @@ export interface LoadedRows<Row> extends LazyRows<Row> {
 }
 
 /**
- * Loads the rows of a long list as they scroll into view. When one of `inputs` changes, loads a new list, and shows the old rows until the
- * new rows arrive.
+ * Loads the rows of a long list as they scroll into view. When one of `inputs` changes, the old rows are gone at once.
  * @param steps functions that load the same rows in increasing detail, so that names appear before numbers
  * @param options.everyMs loads the rows in view again at this interval, but only while the page is visible
  */
@@ -30,35 +30,17 @@ export function useLazyRows<Row>(
   inputs: readonly unknown[],
   { everyMs }: { everyMs?: number } = {},
 ): LoadedRows<Row> {
-  const [, render] = useState(0);
-  /** The newest list, and the one that the table shows. */
-  const lists = useRef<{ newest?: LazyList<Row>; shown?: LazyList<Row> }>({});
-  useEffect(() => {
-    const list: LazyList<Row> = new LazyList(steps, () => {
-      lists.current.shown = list;
-      render((count) => count + 1);
-    });
-    lists.current.newest = list;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const refresh = async () => {
-      if (!document.hidden) await list.refresh();
-      if (everyMs !== undefined && lists.current.newest === list) timer = setTimeout(refresh, everyMs);
-    };
-    void refresh();
-    return () => {
-      list.close();
-      clearTimeout(timer);
-      delete lists.current.newest;
-    };
-  }, [...inputs, everyMs]);
-  const { shown } = lists.current;
+  const [, render] = useState({});
+  const list = useMemo(() => new LazyList(steps, () => render({})), [...inputs]);
+  useEffect(() => () => list.close(), [list]);
+  useEffect(() => repeatWhileVisible(() => list.refresh(), everyMs), [list, everyMs]);
   return {
-    total: shown?.total,
-    list: shown,
-    error: shown?.error,
-    at: (index) => shown?.at(index),
-    show: useCallback((start, end) => lists.current.newest?.show(start, end), []),
-    reload: useCallback(() => void lists.current.newest?.refresh(), []),
+    total: list.total,
+    list,
+    error: list.error,
+    at: (index) => list.at(index),
+    show: useCallback((start, end) => list.show(start, end), [list]),
+    reload: () => void list.refresh(),
   };
 }
 

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { api, useLoad } from '../../api.ts';
 import { navigate, pathOf } from '../../router.tsx';
+import { LoadResult } from '../load-result.tsx';
 import { LongName } from '../long-name.tsx';
 
 /** A page of the console. */
@@ -26,9 +27,10 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
   const [selected, setSelected] = useState(0);
   // Use a layout effect, so that the dialog has the focus before the next key press.
   useLayoutEffect(() => element.current!.showModal(), []);
-  const found = useLoad((signal) => findTargets(text, signal), [text]).data ?? [];
-  const all: Target[] = [...pages.map(({ name, title }) => ({ kind: 'Page' as const, name: title, to: pathOf(name) })), ...found];
-  // Filter locally too, because the previous results remain until the server responds.
+  /** Whether the user has pressed Enter before the results arrived. */
+  const [isEntered, setEntered] = useState(false);
+  const { data: found, error, reload } = useLoad((signal) => findTargets(text, signal), [text]);
+  const all: Target[] = [...pages.map(({ name, title }) => ({ kind: 'Page' as const, name: title, to: pathOf(name) })), ...(found ?? [])];
   const targets = all.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
   const current = Math.min(selected, targets.length - 1);
   const open = (target: Target | undefined) => {
@@ -39,10 +41,13 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
   const handleKey = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step !== undefined) setSelected((current + step + targets.length) % targets.length);
-    else if (event.key === 'Enter') open(targets[current]);
+    else if (event.key === 'Enter') setEntered(true);
     else return;
     event.preventDefault();
   };
+  useLayoutEffect(() => {
+    if (isEntered) open(targets[current]);
+  }, [isEntered, found]);
   useEffect(() => element.current!.querySelector('[aria-selected="true"]')?.scrollIntoView({ block: 'nearest' }), [current]);
   return (
     <dialog ref={element} class="palette" aria-label="Go to" onClose={onClose}>
@@ -59,6 +64,7 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
         onInput={({ currentTarget }) => {
           setText(currentTarget.value);
           setSelected(0);
+          setEntered(false);
         }}
         onKeyDown={handleKey}
       />
@@ -72,7 +78,13 @@ export function CommandPalette({ pages, onClose }: { pages: readonly PageLink[];
           </div>
         ))}
       </div>
-      {targets.length === 0 && <p class="muted">No topic, group or page matches.</p>}
+      <LoadResult
+        data={found}
+        error={error}
+        retry={reload}
+        what="topics and groups"
+        empty={targets.length === 0 && <p class="muted">No topic, group or page matches.</p>}
+      />
     </dialog>
   );
 }

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { formatCount } from '../../format.ts';
 import type { Connection } from './problems.ts';
 
@@ -37,7 +37,7 @@ function MetricList({ sender: { broker, address, clientId } }: { sender: Connect
   });
   return (
     <>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="metrics" />
       <ul>
         {lines.sort().map((line) => (
           <li key={line.slice(0, line.lastIndexOf(':'))}>{line}</li>

@@ -44,8 +44,7 @@ function Clients(): JSX.Element {
           {data !== undefined && `${formatCountOf(clients.length, 'client')} with ${formatCountOf(open.length, 'connection')}`}
         </span>
       </div>
-      <LoadResult error={error} what="clients" needs="DESCRIBE on the cluster" retry={reload} />
-      {data === undefined && error === undefined && <p class="muted">Loading...</p>}
+      <LoadResult data={data} error={error} what="clients" needs="DESCRIBE on the cluster" retry={reload} />
       {data !== undefined && (
         <>
           {data.unreachable.length > 0 && (

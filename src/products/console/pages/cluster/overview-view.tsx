@@ -40,7 +40,7 @@ export function OverviewView(): JSX.Element {
   };
   return (
     <>
-      <LoadResult error={error} what="cluster" needs="DESCRIBE on the cluster" retry={reload} />
+      <LoadResult data={data} error={error} what="cluster" needs="DESCRIBE on the cluster" retry={reload} />
       <Problems level="warn" />
       {health?.level === 'ok' && <p class="cluster-state good">The cluster has no problems.</p>}
       {goals !== undefined && <GoalProgress goals={goals} onChanged={refresh} />}

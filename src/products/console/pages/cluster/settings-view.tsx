@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { SelectField } from '../../components/field.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { SettingsList } from '../../components/settings/settings-list.tsx';
 import type { Setting } from '../../components/settings/types.ts';
 import { useParameter } from '../../router.tsx';
@@ -32,7 +32,7 @@ export function BrokerSettingsView(): JSX.Element {
           onChange={setBroker}
         />
       </div>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="settings" needs="DESCRIBE_CONFIGS on the cluster" />
       {data !== undefined && (
         <SettingsList key={broker} settings={data} owner={broker === '' ? 'all brokers' : 'broker'} change={change} onChanged={reload} />
       )}

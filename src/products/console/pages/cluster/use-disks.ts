@@ -12,5 +12,5 @@ export function useDisks(cluster: Cluster | undefined, hasMoves = false): Readon
     const brokers = await Promise.all(up.map((broker) => api.getBroker({ broker }, { signal })));
     return new Map(brokers.map(({ id, logDirs }) => [id, logDirs ?? []]));
   };
-  return useLoad(load, [up.join()], { everyMs: hasMoves ? intervalDuringMovesMs : intervalMs }).data;
+  return useLoad(load, [], { reloadOn: up.join(), everyMs: hasMoves ? intervalDuringMovesMs : intervalMs }).data;
 }

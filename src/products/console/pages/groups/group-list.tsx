@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { api } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
@@ -57,12 +57,22 @@ export function GroupList(): JSX.Element {
           {rows.total !== undefined && formatCountOf(rows.total, 'group')}
         </span>
       </div>
-      <ErrorNotice error={rows.error} retry={rows.reload} />
-      {rows.total === 0 && !isPartial ? (
-        <p class="empty">
-          {isFiltered ? 'No group matches the filter.' : 'No groups yet. A group appears here when its first consumer joins.'}
-        </p>
-      ) : (
+      <LoadResult
+        data={rows.total}
+        error={rows.error}
+        retry={rows.reload}
+        what="groups"
+        empty={
+          rows.total === 0 &&
+          !isPartial &&
+          (isFiltered ? (
+            'No group matches the filter.'
+          ) : (
+            <NoneYet what="groups">No groups yet. A group appears here when its first consumer joins.</NoneYet>
+          ))
+        }
+      />
+      {rows.total !== 0 && (
         <LazyTable<Group>
           label="Groups"
           rows={rows}

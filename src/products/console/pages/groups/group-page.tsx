@@ -2,9 +2,9 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { api, isNotFound, useLoad } from '../../api.ts';
 import { useDialog } from '../../components/dialog.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { lazy } from '../../components/lazy.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Plot } from '../../components/plot/lazy-plot.ts';
 import { Tabs } from '../../components/tabs.tsx';
@@ -65,7 +65,7 @@ export function GroupPage({ group, view }: { group: string; view: string | undef
           </>
         )}
       </PageHeader>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="group" needs="DESCRIBE on the group" />
       {data !== undefined && (
         <>
           <LagCauses group={data} change={mayChange ? setChange : undefined} />

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { SettingsList } from '../../components/settings/settings-list.tsx';
 
 /** The settings of a group. Each type of group has different settings, and classic groups have no settings. */
@@ -11,7 +11,7 @@ export function SettingsView({ group, type }: { group: string; type: string }): 
     return <p class="empty">A {type} group has no settings on the brokers. Its members have their own, such as session.timeout.ms.</p>;
   return (
     <>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="settings" needs="DESCRIBE_CONFIGS on the group" />
       {data !== undefined && (
         <SettingsList
           settings={settings}

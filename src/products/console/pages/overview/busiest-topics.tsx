@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { api, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { formatByteRate, formatCount, formatRate } from '../../format.ts';
 import { PeriodSelect, secondsOf } from '../../history/period-select.tsx';
@@ -33,7 +33,7 @@ export function BusiestTopics(): JSX.Element {
   const { data, error, reload } = useLoad((signal) => api.getHistory({ seconds }, { signal }), [seconds], { everyMs: refreshMs });
   return (
     <Section title={title} action={<PeriodSelect seconds={seconds} onChange={setPeriod} />}>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="topics" />
       {data?.topics.length === 0 && (
         <p class="empty">
           No client has written or read records in this period. <Link to="/topics">Show all topics</Link>
@@ -71,7 +71,7 @@ export function SampledTopics(): JSX.Element {
   const { data, error, reload } = useLoad(load, [], { everyMs: refreshMs });
   return (
     <Section title={title} action={<Link to="/topics">All topics</Link>}>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="topics" />
       {data !== undefined && (
         <DataTable<(typeof data.rows)[number]>
           label={title}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { ListedGroup } from '#http/client/index.ts';
 import { api, type Loaded, useLoad } from '../../api.ts';
 import { DataTable } from '../../components/data-table.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { formatCountOf } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
@@ -35,12 +35,16 @@ export function GroupsBehind({ groups: { data, error, reload } }: { groups: Grou
   const unanswered = data?.groups.filter(({ causes }) => causes === undefined).length ?? 0;
   return (
     <Section title={title} action={<Link to="/groups?sort=-lag">All groups</Link>}>
-      <ErrorNotice error={error} retry={reload} />
-      {data === undefined && error === undefined && <p class="empty">Waiting for the brokers to list the groups...</p>}
+      <LoadResult
+        data={data}
+        error={error}
+        retry={reload}
+        what="groups"
+        empty={data !== undefined && behind.length + unanswered === 0 && explainEmptyList(data.groups)}
+      />
       {unanswered > 0 && (
         <p class="notice warning">No answer about {formatCountOf(unanswered, 'group')}. This is normal during a failover.</p>
       )}
-      {data !== undefined && behind.length + unanswered === 0 && <p class="empty">{explainEmptyList(data.groups)}</p>}
       {behind.length > 0 && (
         <DataTable<ListedGroup>
           label={title}
@@ -75,8 +79,8 @@ function mostUrgentFirst(a: ListedGroup, b: ListedGroup): number {
   return urgencyOf(b.causes![0]!) - urgencyOf(a.causes![0]!);
 }
 
-function explainEmptyList(groups: readonly ListedGroup[]): string {
-  if (groups.length === 0) return 'No groups yet.';
+function explainEmptyList(groups: readonly ListedGroup[]): JSX.Element | string {
+  if (groups.length === 0) return <NoneYet what="groups">No groups yet.</NoneYet>;
   if (groups.some(({ lag }) => Number(lag) > 0)) return 'Some groups have lag, but their records have not waited for long.';
   return groups.some(({ lag }) => lag === null)
     ? 'The lag of some groups is unknown, but no problem was found so far.'

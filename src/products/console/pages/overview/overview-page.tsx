@@ -1,9 +1,9 @@
 import './overview.css';
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { FactList } from '../../components/fact-list.tsx';
 import { Icon } from '../../components/icon.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { type Health, isDown, Problems, useHealth, useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatCountOf } from '../../format.ts';
@@ -41,7 +41,7 @@ export default function OverviewPage(): JSX.Element {
           </button>
         )}
       </PageHeader>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={health && status} error={error} retry={reload} what="cluster" />
       <Problems level="warn" />
       {status !== undefined && server !== undefined && health !== undefined && (
         <>

@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
 import { CodeLines } from '../../components/code-lines/code-lines.tsx';
 import { diffLines } from '../../components/code-lines/diff-lines.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { formatCountOf } from '../../format.ts';
 import { registry, type SubjectVersion } from '../../registry.ts';
 import { useParameter } from '../../router.tsx';
@@ -17,7 +17,7 @@ export function ChangesView({ version, versions }: VersionViewProps): JSX.Elemen
   const number = others.find((each) => String(each) === chosen) ?? others.findLast((each) => each < version.version) ?? others[0];
   const { data, error, reload } = useLoad(
     async (signal) => (number === undefined ? undefined : registry.getVersion(version.subject, number, signal)),
-    [number],
+    [version.subject, number],
   );
   const [old, current] = data !== undefined && data.version > version.version ? [version, data] : [data, version];
   const lines = useMemo(() => old && diffLines(textOf(old), textOf(current)), [old, current]);
@@ -33,7 +33,7 @@ export function ChangesView({ version, versions }: VersionViewProps): JSX.Elemen
             `From version ${old.version} to ${current.version}: ${formatCountOf(count('added'), 'line')} added, ${count('removed')} removed`}
         </span>
       </div>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="other version" />
       {lines !== undefined && <CodeLines label="Changes" lines={lines} schemaType={version.schemaType} />}
     </>
   );

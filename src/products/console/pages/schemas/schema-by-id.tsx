@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { orIfMissing, registry, type VersionName } from '../../registry.ts';
 import { Link, navigate } from '../../router.tsx';
@@ -21,8 +21,13 @@ export function SchemaById({ id, preferred }: { id: string; preferred: string })
   return (
     <>
       <PageHeader title={`Schema ${id}`} breadcrumb={<Link to="/schemas">Schemas</Link>} />
-      <ErrorNotice error={error} retry={reload} />
-      {data?.length === 0 && <p class="empty">No subject has this schema. It may have been deleted permanently.</p>}
+      <LoadResult
+        data={data}
+        error={error}
+        retry={reload}
+        what="schema"
+        empty={data?.length === 0 && 'No subject has this schema. It may have been deleted permanently.'}
+      />
       {data !== undefined && data.length > 0 && only === undefined && (
         <>
           <p>These subjects have the schema:</p>

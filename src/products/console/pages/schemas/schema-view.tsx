@@ -4,7 +4,7 @@ import { useLoad } from '../../api.ts';
 import { CodeLines } from '../../components/code-lines/code-lines.tsx';
 import { linesOf } from '../../components/code-lines/diff-lines.ts';
 import { CopyButton } from '../../components/copy-button.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { formatCountOf } from '../../format.ts';
 import { formatSchema } from './schema-text.ts';
 import { VersionLink, VersionLinks } from './version-link.tsx';
@@ -56,7 +56,7 @@ export function SchemaView({ version }: VersionViewProps): JSX.Element {
         </section>
         <section aria-label="Referenced by">
           <h2>Referenced by</h2>
-          <ErrorNotice error={error} retry={reload} />
+          <LoadResult data={referrers} error={error} retry={reload} what="references" />
           {referrers?.versions.length === 0 && referrers.hidden === 0 && <p class="muted">No other schema uses this version.</p>}
           {referrers !== undefined && referrers.versions.length > 0 && <VersionLinks versions={referrers.versions} />}
           {referrers !== undefined && referrers.hidden > 0 && <p class="muted">Not shown: {formatCountOf(referrers.hidden, 'schema')}.</p>}

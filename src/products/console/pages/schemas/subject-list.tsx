@@ -4,10 +4,10 @@ import { useLoad } from '../../api.ts';
 import { Choice } from '../../components/choice.tsx';
 import { CommandList } from '../../components/command-list.tsx';
 import { curlCommand } from '../../components/curl-command.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
@@ -55,10 +55,22 @@ export function SubjectList(): JSX.Element {
           <span class="muted">Default compatibility</span> <CompatibilityLevel subject={undefined} mayChange={status.mayConfigure} />
         </span>
       </div>
-      <ErrorNotice error={error} retry={reload} />
-      {data !== undefined &&
-        names.length === 0 &&
-        (search === '' ? <FirstSchema mayRegister={status.mayRegister} /> : <p class="empty">No subject matches the search.</p>)}
+      <LoadResult
+        data={data}
+        error={error}
+        retry={reload}
+        what="subjects"
+        empty={
+          names.length === 0 &&
+          (search === '' ? (
+            <NoneYet what="subjects">
+              <FirstSchema mayRegister={status.mayRegister} />
+            </NoneYet>
+          ) : (
+            'No subject matches the search.'
+          ))
+        }
+      />
       {names.length > 0 && (
         <LazyTable<string>
           label="Subjects"
@@ -118,7 +130,8 @@ function Latest({
         throw failure;
       });
     },
-    [subject, latest],
+    [subject],
+    { reloadOn: latest },
   );
   return <span title={error?.message}>{data === undefined ? error !== undefined && '-' : render(data)}</span>;
 }

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
 import { TopicField } from '../../components/topic-field.tsx';
@@ -40,7 +40,7 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
   const number = chosen === '' ? (versions?.active.at(-1) ?? versions?.all.at(-1)) : Number(chosen);
   const exists = number !== undefined && versions?.all.includes(number) === true;
   const loaded = useLoad(async (signal) => (exists ? registry.getVersion(subject, number, signal) : undefined), [subject, number, exists]);
-  const version = exists ? loaded.data : undefined;
+  const version = loaded.data;
   const isDeleted = version !== undefined && versions?.active.includes(version.version) === false;
   return (
     <>
@@ -69,9 +69,14 @@ export function SubjectPage({ subject, view }: { subject: string; view: string |
         )}
       </PageHeader>
       <ReadOnlyNotice status={status} />
-      <ErrorNotice error={error} retry={reload} />
-      <ErrorNotice error={loaded.error} retry={loaded.reload} />
-      {versions?.all.length === 0 && <p class="empty">There is no subject with this name. It may have been deleted.</p>}
+      <LoadResult
+        data={versions}
+        error={error}
+        retry={reload}
+        what="subject"
+        empty={versions?.all.length === 0 && 'There is no subject with this name. It may have been deleted.'}
+      />
+      {exists && <LoadResult data={version} error={loaded.error} retry={loaded.reload} what="version" />}
       {versions !== undefined && versions.all.length > 0 && !exists && (
         <p class="empty">
           The subject has no version {chosen}. <Link to={pathOf('schemas', subject)}>Open the latest version.</Link>

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { KafkaHttpError } from '#http/client/index.ts';
 import { api, useLoad } from '../../api.ts';
 import { DataTable } from '../../components/data-table.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { formatCountOf } from '../../format.ts';
 import { orIfMissing, registry, type SubjectVersion } from '../../registry.ts';
 import { Link, pathOf } from '../../router.tsx';
@@ -23,8 +23,13 @@ export function TopicsView({ version }: VersionViewProps): JSX.Element {
   const { data, error, reload } = useLoad((signal) => loadUses(version, signal), [version]);
   return (
     <>
-      <ErrorNotice error={error} retry={reload} />
-      {data?.uses.length === 0 && <p class="empty">No topic is named after a subject with this schema.</p>}
+      <LoadResult
+        data={data}
+        error={error}
+        retry={reload}
+        what="topics"
+        empty={data?.uses.length === 0 && 'No topic is named after a subject with this schema.'}
+      />
       {data !== undefined && data.uses.length > 0 && (
         <DataTable<Use>
           label="Topics that use the schema"

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
 import { CommandList } from '../../components/command-list.tsx';
 import { curlCommand } from '../../components/curl-command.ts';
+import { NoneYet } from '../../components/load-result.tsx';
 import { baseUrl } from '../../connection/base-url.ts';
 
 /** Shows the commands to create a topic, write to it and read from it. Displayed while the cluster has no topics. */
@@ -13,18 +14,20 @@ export function FirstSteps(): JSX.Element {
     { title: 'Read all records', command: `curl ${baseUrl}/v1/topics/orders/records` },
   ];
   return (
-    <section class="first-steps">
-      <h2>There are no topics yet</h2>
-      <p>
-        Create one with the button above, or in a terminal.
-        {brokers.length > 0 && (
-          <>
-            {' '}
-            Kafka clients connect to <code>{brokers.map(({ host, port }) => `${host}:${port}`).join(',')}</code>.
-          </>
-        )}
-      </p>
-      <CommandList commands={commands} />
-    </section>
+    <NoneYet what="topics">
+      <section class="first-steps">
+        <h2>There are no topics yet</h2>
+        <p>
+          Create one with the button above, or in a terminal.
+          {brokers.length > 0 && (
+            <>
+              {' '}
+              Kafka clients connect to <code>{brokers.map(({ host, port }) => `${host}:${port}`).join(',')}</code>.
+            </>
+          )}
+        </p>
+        <CommandList commands={commands} />
+      </section>
+    </NoneYet>
   );
 }

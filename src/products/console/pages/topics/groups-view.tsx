@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { api } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { formatCount } from '../../format.ts';
 import { Link, pathOf } from '../../router.tsx';
@@ -27,11 +27,13 @@ export function GroupsView({ topic }: TopicViewProps): JSX.Element {
   );
   if (rows.total === 0 && rows.error === undefined)
     return (
-      <p class="empty">No group reads this topic. A group appears here when one of its consumers reads the topic or commits an offset.</p>
+      <NoneYet what="groups of this topic">
+        No group reads this topic. A group appears here when one of its consumers reads the topic or commits an offset.
+      </NoneYet>
     );
   return (
     <>
-      <ErrorNotice error={rows.error} retry={rows.reload} />
+      <LoadResult data={rows.total} error={rows.error} retry={rows.reload} what="groups" />
       <LazyTable<Group>
         label="Groups"
         rows={rows}

@@ -2,9 +2,9 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { rowsOf } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult } from '../../components/load-result.tsx';
 import { useLacksController } from '../../connection/health.tsx';
 import { formatCount, formatRate } from '../../format.ts';
 import { Rates } from '../../rates.ts';
@@ -30,7 +30,7 @@ export function PartitionsView({ topic }: TopicViewProps): JSX.Element {
   );
   return (
     <>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="partitions" />
       {data !== undefined && (
         <LazyTable<Partition>
           label="Partitions"

@@ -18,7 +18,7 @@ export function ReplicationFactor({ topic, onChanged }: TopicViewProps): JSX.Ele
   // changed.
   const { data: goals, reload } = useGoals();
   const target = goals?.replicationFactors.find((each) => each.topic === topic)?.replicationFactor;
-  const { data } = useLoad((signal) => api.getTopic({ topic }, { signal }), [topic, goals]);
+  const { data } = useLoad((signal) => api.getTopic({ topic }, { signal }), [topic], { reloadOn: goals });
   if (data === undefined) return null;
   const refresh = () => {
     reload();

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { SettingsList } from '../../components/settings/settings-list.tsx';
 import { ReplicationFactor } from './replication-factor.tsx';
 import { findConsequences } from './setting-consequences.ts';
@@ -11,7 +11,7 @@ export function SettingsView({ topic, onChanged }: TopicViewProps): JSX.Element 
   return (
     <>
       <ReplicationFactor topic={topic} onChanged={onChanged} />
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="settings" needs="DESCRIBE_CONFIGS on the topic" />
       {data !== undefined && (
         <SettingsList
           settings={data.config}

@@ -16,7 +16,7 @@ export interface TopicFactsProps {
 
 /** One line about a topic: its partitions, replicas, records, size, retention and schemas. */
 export function TopicFacts({ topic, data, version }: TopicFactsProps): JSX.Element {
-  const { data: settings } = useLoad((signal) => api.getTopicConfig({ topic }, { signal }), [topic, version]);
+  const { data: settings } = useLoad((signal) => api.getTopicConfig({ topic }, { signal }), [topic], { reloadOn: version });
   const values = Object.fromEntries((settings?.config ?? []).map(({ name, value }) => [name, value ?? '']));
   const facts = [
     ...(data === undefined

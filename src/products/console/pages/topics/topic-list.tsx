@@ -4,11 +4,11 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { formatBytes } from '#text';
 import { api, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { lazy } from '../../components/lazy.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
@@ -69,14 +69,14 @@ export function TopicList(): JSX.Element {
           {rows.total !== undefined && formatCountOf(rows.total, 'topic')}
         </span>
       </div>
-      <ErrorNotice error={rows.error} retry={rows.reload} />
-      {rows.total === 0 ? (
-        isFiltered ? (
-          <p class="empty">No topic matches the filter.</p>
-        ) : (
-          <FirstSteps />
-        )
-      ) : (
+      <LoadResult
+        data={rows.total}
+        error={rows.error}
+        retry={rows.reload}
+        what="topics"
+        empty={rows.total === 0 && (isFiltered ? 'No topic matches the filter.' : <FirstSteps />)}
+      />
+      {rows.total !== 0 && (
         <LazyTable<Topic>
           label="Topics"
           rows={rows}

@@ -2,8 +2,8 @@ import './topics.css';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api, isNotFound, useLoad } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { lazy } from '../../components/lazy.tsx';
+import { isForbidden, LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { Tabs } from '../../components/tabs.tsx';
 import { Link, pathOf } from '../../router.tsx';
@@ -38,15 +38,17 @@ export function TopicPage({ topic, view }: { topic: string; view: string | undef
    * the view.
    */
   const [versions, setVersions] = useState({ facts: 0, view: 0 });
-  const { data, error, reload } = useLoad((signal) => api.getTopic({ topic, totals: true }, { signal }), [topic, versions.facts], {
+  const { data, error, reload } = useLoad((signal) => api.getTopic({ topic, totals: true }, { signal }), [topic], {
+    reloadOn: versions.facts,
     everyMs: refreshMs,
   });
   const breadcrumb = <Link to="/topics">Topics</Link>;
-  if (isNotFound(error))
+  const result = <LoadResult data={data} error={error} retry={reload} what="topic" needs="DESCRIBE on the topic" />;
+  if (isNotFound(error) || isForbidden(error))
     return (
       <>
         <PageHeader title={topic} breadcrumb={breadcrumb} />
-        <p class="empty">There is no topic with this name. It may have been deleted.</p>
+        {isForbidden(error) ? result : <p class="empty">There is no topic with this name. It may have been deleted.</p>}
       </>
     );
   return (
@@ -56,7 +58,7 @@ export function TopicPage({ topic, view }: { topic: string; view: string | undef
           <TopicActions topic={data} onChanged={() => setVersions(({ facts, view }) => ({ facts: facts + 1, view: view + 1 }))} />
         )}
       </PageHeader>
-      <ErrorNotice error={error} retry={reload} />
+      {result}
       <TopicFacts topic={topic} data={data} version={versions.facts} />
       <TopicDeadLetters topic={topic} />
       <Tabs

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { api } from '../../api.ts';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { LazyTable } from '../../components/lazy-table/lazy-table.tsx';
 import { useLazyRows } from '../../components/lazy-table/use-lazy-rows.ts';
+import { LoadResult, NoneYet } from '../../components/load-result.tsx';
 import { LongName } from '../../components/long-name.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { SearchField } from '../../components/search-field.tsx';
@@ -36,14 +36,21 @@ export function TransactionList(): JSX.Element {
           {rows.total !== undefined && formatCountOf(rows.total, 'transactional id')}
         </span>
       </div>
-      <ErrorNotice error={rows.error} retry={rows.reload} />
-      {rows.total === 0 ? (
-        <p class="empty">
-          {search === ''
-            ? 'No transactions yet. A producer with a transactional.id appears here.'
-            : 'No transactional id matches the search.'}
-        </p>
-      ) : (
+      <LoadResult
+        data={rows.total}
+        error={rows.error}
+        retry={rows.reload}
+        what="transactions"
+        empty={
+          rows.total === 0 &&
+          (search === '' ? (
+            <NoneYet what="transactional ids">No transactions yet. A producer with a transactional.id appears here.</NoneYet>
+          ) : (
+            'No transactional id matches the search.'
+          ))
+        }
+      />
+      {rows.total !== 0 && (
         <LazyTable<Transaction>
           label="Transactions"
           rows={rows}

@@ -2,8 +2,8 @@ import type { JSX } from 'preact';
 import { api, isNotFound, useLoad } from '../../api.ts';
 import { type Column, DataTable } from '../../components/data-table.tsx';
 import { Dialog, useDialog } from '../../components/dialog.tsx';
-import { ErrorNotice } from '../../components/error-notice.tsx';
 import { FactList } from '../../components/fact-list.tsx';
+import { LoadResult } from '../../components/load-result.tsx';
 import { PageHeader } from '../../components/page-header.tsx';
 import { notify } from '../../components/toasts.tsx';
 import { formatCount } from '../../format.ts';
@@ -57,7 +57,7 @@ export function TransactionPage({ transactionalId }: { transactionalId: string }
           </button>
         )}
       </PageHeader>
-      <ErrorNotice error={error} retry={reload} />
+      <LoadResult data={data} error={error} retry={reload} what="transaction" needs="DESCRIBE on the transactional id" />
       {data !== undefined && <Facts {...data} />}
       {data?.open === false && <p class="empty">This producer has no open transaction.</p>}
       {data?.open && (

@@ -27,7 +27,7 @@ export function ActivityView(): JSX.Element {
   const [period, setPeriod] = useParameter('period');
   const [latency, setLatency] = useParameter('latency', 'p99');
   const seconds = secondsOf(period, 3600);
-  const result = <LoadResult error={error} what="activity" needs="DESCRIBE on the cluster" retry={reload} />;
+  const result = <LoadResult data={data} error={error} what="activity" needs="DESCRIBE on the cluster" retry={reload} />;
   if (data === undefined) return result;
   return (
     <>

@@ -2,8 +2,8 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { api, useLoad } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
-import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { SelectField, TextField } from '../../../components/field.tsx';
+import { LoadResult } from '../../../components/load-result.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { formatCountOf } from '../../../format.ts';
 import { ConnectedMembers } from '../connected-members.tsx';
@@ -24,17 +24,11 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
   const set = (name: keyof ResetForm) => (value: string) => update((previous) => ({ ...previous, [name]: value }));
   const isEmpty = group.members.length === 0;
   const request = isEmpty ? toReset(form, group.offsets) : undefined;
-  const key = JSON.stringify(request);
-  const { data, error } = useLoad(
-    async (signal) => {
-      if (request === undefined) return undefined;
-      const { offsets } = await api.resetGroupOffsets({ group: group.group, dryRun: true, ...request }, { signal });
-      return { key, offsets };
-    },
-    [key],
+  const { data, error, reload } = useLoad(
+    async (signal) => request && api.resetGroupOffsets({ group: group.group, dryRun: true, ...request }, { signal }),
+    [JSON.stringify(request)],
   );
-  // Do not show an outdated plan. After the form has changed, `data` still holds the previous plan until the next response.
-  const plan = request !== undefined && error === undefined && data?.key === key ? data.offsets : undefined;
+  const plan = data?.offsets;
   const submit = async () => {
     // Commit exactly the offsets that the preview has shown, because the end of a partition may have moved since then.
     const offsets = plan!.map((each) => ({ topic: each.topic, partition: each.partition, offset: Number(each.newOffset) }));
@@ -82,11 +76,11 @@ export function ResetDialog({ group, topic = '', onClose }: ResetDialogProps): J
           />
         )}
         {(form.to === 'back' || form.to === 'forward') && (
-          <TextField label="Records per partition" type="number" min="0" value={form.count} onChange={set('count')} />
+          <TextField label="Offsets per partition" type="number" min="0" value={form.count} onChange={set('count')} />
         )}
         {form.to === 'offset' && <TextField label="Offset" type="number" min="0" value={form.offset} onChange={set('offset')} />}
       </div>
-      {request !== undefined && <ErrorNotice error={error} />}
+      {request !== undefined && <LoadResult data={data} error={error} retry={reload} what="new offsets" />}
       {plan !== undefined && <ResetPreview plan={plan} />}
     </Dialog>
   );

@@ -25,7 +25,12 @@ export function ResetPreview({ plan }: { plan: readonly PlannedOffset[] }): JSX.
         keyOf={({ topic, partition }) => `${topic}/${partition}`}
         columns={[
           { title: 'Partition', width: 170, render: ({ topic, partition }) => <LongName name={`${topic}-${partition}`} /> },
-          { title: 'Now', isNumber: true, width: 90, render: ({ currentOffset }) => formatCount(currentOffset) },
+          {
+            title: 'Now',
+            isNumber: true,
+            width: 90,
+            render: ({ currentOffset }) => (currentOffset === null ? 'No commit' : formatCount(currentOffset)),
+          },
           { title: 'New', isNumber: true, width: 90, render: ({ newOffset }) => formatCount(newOffset) },
           { title: 'Change', width: 160, render: describeChange },
           { title: 'Next record', render: (planned) => <NextRecord key={planned.newOffset} {...planned} /> },
@@ -35,29 +40,27 @@ export function ResetPreview({ plan }: { plan: readonly PlannedOffset[] }): JSX.
   );
 }
 
-/** Positive if the group skips records, negative if it reads records again. */
-function distanceOf({ currentOffset, newOffset }: PlannedOffset): bigint {
-  return currentOffset === null ? 0n : BigInt(newOffset) - BigInt(currentOffset);
+/** Positive if the group skips offsets, negative if it reads them again. It is an upper bound, because an offset may hold no record. */
+function distanceOf({ currentOffset, newOffset, logStartOffset }: PlannedOffset): number {
+  return Number(BigInt(newOffset) - BigInt(currentOffset ?? logStartOffset));
 }
 
 function describeChange(planned: PlannedOffset): string {
-  if (planned.currentOffset === null) return 'First offset';
   const distance = distanceOf(planned);
-  if (distance === 0n) return 'No change';
-  return distance < 0n ? `Reads ${formatCount(String(-distance))} again` : `Skips ${formatCount(String(distance))}`;
+  if (distance === 0) return planned.currentOffset === null ? 'Reads from the start' : 'No change';
+  return distance < 0 ? `Back by ${formatCount(-distance)}` : `Skips up to ${formatCount(distance)}`;
 }
 
 function summarize(plan: readonly PlannedOffset[]): string {
-  const distances = plan.map(distanceOf);
-  const sum = (values: readonly bigint[]) => Number(values.reduce((total, value) => total + value, 0n));
-  const repeated = sum(distances.map((distance) => (distance < 0n ? -distance : 0n)));
-  const skipped = sum(distances.map((distance) => (distance > 0n ? distance : 0n)));
-  if (repeated === 0 && skipped === 0) return 'The group reads and skips the same records as now.';
+  const sum = (sign: number) => plan.reduce((total, planned) => total + Math.max(0, sign * distanceOf(planned)), 0);
+  const [repeated, skipped] = [sum(-1), sum(1)];
+  const fromStart = plan.filter((planned) => planned.currentOffset === null && distanceOf(planned) === 0).length;
   const effects = [
-    repeated > 0 && `reads ${formatCountOf(repeated, 'record')} again`,
-    skipped > 0 && `skips ${formatCountOf(skipped, 'record')} that it has not read`,
-  ];
-  return `The group ${effects.filter(Boolean).join(', and ')}.`;
+    repeated > 0 && `reads up to ${formatCountOf(repeated, 'record')} again`,
+    skipped > 0 && `skips up to ${formatCountOf(skipped, 'record')}`,
+    fromStart > 0 && `reads ${formatCountOf(fromStart, 'partition')} without a commit from the start`,
+  ].filter(Boolean);
+  return effects.length === 0 ? 'No offset changes.' : `The group ${effects.join(', and ')}.`;
 }
 
 function NextRecord({ topic, partition, newOffset }: PlannedOffset): JSX.Element {

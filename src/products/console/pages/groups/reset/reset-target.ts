@@ -20,8 +20,8 @@ export const targets = {
   earliest: 'Earliest (all records)',
   latest: 'Latest (only new records)',
   time: 'A time',
-  back: 'Back by a number of records',
-  forward: 'Forward by a number of records',
+  back: 'Back by a number of offsets',
+  forward: 'Forward by a number of offsets',
   offset: 'An offset',
 };
 

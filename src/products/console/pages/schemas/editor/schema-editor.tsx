@@ -34,15 +34,14 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
   const { schemaType, schema, references } = content;
   const area = useRef<HTMLTextAreaElement>(null);
   const isFilled = subject !== '' && schema.trim() !== '' && references.every((each) => each.name !== '' && each.subject !== '');
-  const { data } = useLoad(
+  const { data: check } = useLoad(
     async (signal) => {
       if (!isFilled) return undefined;
       await untilTypingPauses(signal);
-      return { subject, content, check: await checkSchema(subject, content, signal) };
+      return checkSchema(subject, content, signal);
     },
     [subject, content],
   );
-  const isCurrent = data?.subject === subject && data.content === content;
   const submit = async () => {
     const { id } = await registry.register(subject, content);
     notify(`Registered schema ${id} in ${subject}.`);
@@ -67,7 +66,7 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
       title={base === undefined ? `New subject ${fixedSubject ?? ''}` : `New version of ${subject}`}
       action="Register"
       isWide
-      isComplete={isCurrent && ['new', 'compatible', 'failed'].includes(data.check.kind)}
+      isComplete={check !== undefined && ['new', 'compatible', 'failed'].includes(check.kind)}
       submit={submit}
       onClose={onClose}
     >
@@ -104,25 +103,20 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
             wrap="off"
             spellcheck={false}
             autofocus={fixedSubject !== undefined}
-            aria-invalid={isCurrent && data.check.kind === 'invalid'}
+            aria-invalid={check?.kind === 'invalid'}
             value={schema}
             onInput={({ currentTarget }) => setContent({ ...content, schema: currentTarget.value })}
           />
         )}
       </Field>
       <ReferencesField type={schemaType} references={references} onChange={(changed) => setContent({ ...content, references: changed })} />
-      <div class="check-result" role="status" aria-busy={isFilled && !isCurrent}>
+      <div class="check-result" role="status" aria-busy={isFilled && check === undefined}>
         {!isFilled && (
           <p class="notice">
             {subject === '' ? 'Enter a subject.' : 'Complete the schema and its references.'} The registry then checks the schema.
           </p>
         )}
-        {isFilled &&
-          (data === undefined ? (
-            <p class="notice">Checking...</p>
-          ) : (
-            <CheckResult check={data.check} text={data.content.schema} goTo={goTo} />
-          ))}
+        {isFilled && (check === undefined ? <p class="notice">Checking...</p> : <CheckResult check={check} text={schema} goTo={goTo} />)}
       </div>
     </Dialog>
   );

@@ -3,9 +3,9 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { formatBytes, indentJson, isJsonStructure, readableJson, readableText, showHeader } from '#text';
 import { useLoad } from '../../../api.ts';
 import { CopyButton } from '../../../components/copy-button.tsx';
-import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { type FieldActions, JsonView, LongCode } from '../../../components/json/json-view.tsx';
+import { LoadResult } from '../../../components/load-result.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { toBase64 } from '../../../decode/bytes.ts';
 import { type DecodeFormat, decodeFormats } from '../../../decode/decode.ts';
@@ -46,7 +46,6 @@ export function RecordPanel({ address, keys, values, onSent }: RecordPanelProps)
     if (found !== undefined) navigate(pathOfRecord({ ...found, topic }), { replace: true });
     else if (found === undefined) notify(missing);
   };
-  const isLoaded = data !== undefined && data.partition === partition && String(data.offset) === String(offset);
   return (
     <aside
       class="record-panel"
@@ -84,8 +83,8 @@ export function RecordPanel({ address, keys, values, onSent }: RecordPanelProps)
           <Icon name="close" />
         </button>
       </div>
-      <ErrorNotice error={error} retry={reload} />
-      {isLoaded && error === undefined && (
+      <LoadResult data={data} error={error} retry={reload} what="record" needs="READ on the topic" />
+      {data !== undefined && error === undefined && (
         <RecordDetails key={`${partition}/${offset}`} record={data} keys={keys} values={values} onSent={onSent} />
       )}
     </aside>
