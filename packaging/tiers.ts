@@ -3,7 +3,7 @@
  * A new folder also needs a line in docs/architecture.md. Outside products/, it must be in the `imports` of package.json.
  */
 export const tiers = {
-  base: [['util', 'text'], ['platform', 'protocol'], ['transport', 'schemas'], ['client']],
+  base: [['util'], ['text'], ['platform', 'protocol'], ['transport', 'schemas'], ['client']],
   engine: [['storage'], ['raft'], ['metadata'], ['replication', 'coordinators', 'security', 'bucket'], ['broker']],
   products: [
     ['admin', 'stability'],

@@ -38,7 +38,7 @@ export {
   sumLagsByGroup,
 } from './groups/overview.ts';
 export { findLeader, lookUpTopic, type PartitionResult, refreshLeaders } from './leaders.ts';
-export { iterateLines, LineSplitter } from './line-splitter.ts';
+export { decodeLines, iterateLines, LineSplitter } from './line-splitter.ts';
 export { earliestTimestamp, findOffsets, findOffsetsAtTime, findOffsetsOrThrow, type Isolation, latestTimestamp } from './list-offsets.ts';
 export {
   type ClusterMetadata,

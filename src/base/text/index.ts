@@ -1,7 +1,7 @@
-/** The text formats that the command line, the HTTP API and the console share. This folder imports nothing, and also runs in browsers. */
+/** The text formats that the command line, the HTTP API and the console share. This folder also runs in browsers. */
 export { formatBytes, listFirst, pluralize } from './amounts.ts';
 export { originOfDeadLetter, resendGroupOf } from './dead-letters.ts';
-export { decodeText } from './decode-text.ts';
+export { decodeExactly, decodeText, InvalidTextError, readByteOrderMark } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';
 export { allElements, formatJsonPath, type JsonStep, parseJsonPath } from './json-path.ts';
 export {
@@ -28,7 +28,7 @@ export { keptPartition } from './kept-partition.ts';
 export { ascending, chunksOf, formatBrokerIds, isSameList, rotate, splitList } from './lists.ts';
 export { namesPipe } from './names-pipe.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
-export { parseProperties, parsePropertyValue } from './properties.ts';
+export { parseProperties, parsePropertyValue, readSettingsFile } from './properties.ts';
 export {
   type DecodedPart,
   type DecodedRecord,

@@ -1,14 +1,29 @@
+import { parseLines } from 'dot-properties';
+import { decodeText, InvalidTextError, lineAt } from './decode-text.ts';
+
 /**
- * Parses a Java properties file: one `name=value`, `name: value` or `name value` per line. `#` and `!` start a comment, a backslash at
- * the end continues the line.
+ * Reads a properties file with Kafka's settings. It trims the values, as Kafka does when it parses a setting.
+ * @throws InvalidTextError
  */
-export function parseProperties(text: string): Map<string, string> {
+export function readSettingsFile(bytes: Uint8Array, path: string): Map<string, string> {
+  return new Map(Array.from(parseProperties(decodeText(bytes, path), path), ([name, value]) => [name, value.trim()]));
+}
+
+/**
+ * Parses a text as Java's `Properties.load` does.
+ * @param source the path of the file, for the error message
+ * @throws InvalidTextError if `\u` lacks its four digits, as in a path of Windows
+ */
+export function parseProperties(content: string, source = 'properties'): Map<string, string> {
+  const text = content.replaceAll(/\r\n?/g, '\n');
   const settings = new Map<string, string>();
-  for (const line of joinContinuedLines(text).split('\n')) {
-    const trimmed = line.trim();
-    if (trimmed === '' || trimmed.startsWith('#') || trimmed.startsWith('!')) continue;
-    const [, name = '', value = ''] = /^((?:\\.|[^\s:=\\])+)\s*[:=\s]\s*(.*)$/.exec(trimmed) ?? [undefined, trimmed, ''];
-    settings.set(unescapeProperty(name), unescapeProperty(value));
+  for (const node of parseLines(text, true)) {
+    if (!('key' in node && 'value' in node)) continue;
+    const [start, , , end] = node.range;
+    // Check the escapes here, because the library accepts those that Java refuses.
+    if (/(?<!\\)(\\\\)*\\u(?![\da-fA-F]{4})/.test(text.slice(start, end)))
+      throw new InvalidTextError(source, lineAt(text, start), String.raw`\u must have four hex digits. Write a backslash as \\`);
+    settings.set(node.key as string, node.value as string);
   }
   return settings;
 }
@@ -16,18 +31,9 @@ export function parseProperties(text: string): Map<string, string> {
 /**
  * Parses a text like a value in a Java properties file: resolves escapes, and joins lines that end with a backslash. Other line breaks are
  * kept.
+ * @throws InvalidTextError
  */
-export function parsePropertyValue(text: string): string {
-  return unescapeProperty(joinContinuedLines(text));
-}
-
-function joinContinuedLines(text: string): string {
-  return text.replace(/\r\n?/g, '\n').replace(/(?<!\\)((?:\\\\)*)\\\n[ \t]*/g, '$1');
-}
-
-function unescapeProperty(text: string): string {
-  return text.replace(/\\(u[0-9a-fA-F]{4}|.)/g, (_, sequence: string) => {
-    if (sequence.length === 5) return String.fromCharCode(Number.parseInt(sequence.slice(1), 16));
-    return { n: '\n', t: '\t', r: '\r', f: '\f' }[sequence] ?? sequence;
-  });
+export function parsePropertyValue(text: string, source: string): string {
+  const escaped = text.replaceAll(/\r\n?/g, '\n').replaceAll(/\\.|\n/gs, (match) => (match === '\n' ? '\\n' : match));
+  return parseProperties(`value=${escaped}`, source).get('value')!;
 }

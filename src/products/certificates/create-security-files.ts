@@ -151,7 +151,7 @@ export function readAdmin(environment: Environment, disk: Disk): Credentials | u
  */
 export function readFile(disk: Disk, path: string, setting: string): string {
   try {
-    return decodeText(disk.readFile(path));
+    return decodeText(disk.readFile(path), path);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new InvalidInputError(`${setting}: cannot read the file ${path} (${error.code}).`, { cause: error });

@@ -2,7 +2,7 @@ import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
-import { decodeText, parseProperties } from '#text';
+import { readSettingsFile } from '#text';
 import { CliError } from './cli-error.ts';
 import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -54,7 +54,7 @@ export function readClientSettings(
   if (file) {
     const source = commandConfig ? `${flag}=${file}` : `${fileVariable}=${file}`;
     try {
-      const settings = parseProperties(decodeText(disk.readFile(file)));
+      const settings = readSettingsFile(disk.readFile(file), file);
       // Detect a file that is not a properties file, such as a certificate, which starts with -----BEGIN.
       const [name = 'none'] = settings.keys();
       if (!/^[a-z]/i.test(name))

@@ -67,7 +67,7 @@ export function readClientLogin(environment: NodeJS.ProcessEnv, disk: Disk): [na
   const path = jaasFilePattern.exec(environment['KAFKA_OPTS'] ?? '')?.[1];
   if (path === undefined) return [];
   try {
-    const options = parseJaasFile(decodeText(disk.readFile(path))).get('KafkaClient')?.[0]?.options ?? [];
+    const options = parseJaasFile(decodeText(disk.readFile(path), path)).get('KafkaClient')?.[0]?.options ?? [];
     return [...options].flatMap(([name, value]) => (name === 'username' || name === 'password' ? [[`sasl.${name}`, value]] : []));
   } catch (error) {
     throw new InvalidInputError(`KAFKA_OPTS: ${path}: ${(error as Error).message}`, { cause: error });

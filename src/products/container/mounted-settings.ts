@@ -1,5 +1,5 @@
 import type { Disk } from '#platform';
-import { decodeText, parseProperties } from '#text';
+import { readSettingsFile } from '#text';
 import { bitnamiDirectories } from './certificates.ts';
 
 /** The directories in which other images look for a server.properties of the user. */
@@ -8,5 +8,5 @@ const directories = ['/mnt/shared/config', ...bitnamiDirectories.toReversed(), '
 /** Reads the server.properties that the user has mounted, if there is one. */
 export function readMountedSettings(disk: Disk): { file: string; settings: Map<string, string> } | undefined {
   const file = directories.map((directory) => `${directory}/server.properties`).find((path) => disk.stat(path) !== undefined);
-  return file === undefined ? undefined : { file, settings: parseProperties(decodeText(disk.readFile(file))) };
+  return file === undefined ? undefined : { file, settings: readSettingsFile(disk.readFile(file), file) };
 }

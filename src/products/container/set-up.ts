@@ -116,7 +116,7 @@ export class SetUp {
   /** The text of a file; undefined if there is no such file, or it cannot be read. */
   read(path: string): string | undefined {
     try {
-      return decodeText(this.disk.readFile(path));
+      return decodeText(this.disk.readFile(path), path);
     } catch (error) {
       if (error instanceof DiskError) return undefined;
       throw error;

@@ -101,7 +101,7 @@ function readOwnSettings(environment: Environment, disk: Disk, readsFile: boolea
   const all = new Map(inFile);
   // In a container, unescape the values as in a properties file. Other images copy the values into such a file, so existing Compose files
   // use its escape sequences.
-  for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value) : value);
+  for (const [name, value] of settings) all.set(name, isContainer ? parsePropertyValue(value, variables.get(name) ?? name) : value);
   // Treat `broker.id=-1` as missing. In Apache Kafka, it meant that the id is generated through ZooKeeper.
   if (all.get('broker.id')?.trim() === '-1') all.delete('broker.id');
   // Add a missing `http://`. Apache Kafka ignores this setting, so existing files contain values that were never validated.

@@ -16,7 +16,7 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
     throw new InitError([`${file}: the init file cannot be a pipe, because each start of a broker reads it again. Save it in a file.`]);
   let text: string;
   try {
-    text = decodeText(context.disk.readFile(file));
+    text = decodeText(context.disk.readFile(file), file);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     // Give a hint about Docker for EISDIR, because Docker creates a directory if the file to mount does not exist.

@@ -43,7 +43,7 @@ function readRecordFile(name: string, place: Place, topic: RecordRules, disk: Di
   const file = place.resolvePath(name);
   let text: string;
   try {
-    text = decodeText(disk.readFile(file));
+    text = decodeText(disk.readFile(file), file);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     place.report(name, `cannot read ${file} (${error.code})`, 'Name a file with one JSON record per line, or list the records in an array');

@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
-import { type Clock, type Disk, isIpAddress, readTextIfExists } from '#platform';
+import { type Clock, type Disk, ifExists, isIpAddress } from '#platform';
 import { KafkaError } from '#protocol';
 import { ownFiles } from '#storage/format/own-files.ts';
-import { parseProperties } from '#text';
+import { decodeText, parseProperties } from '#text';
 import { unconfirmedAdminKey } from '../super-users.ts';
 import type { CertificateRequest } from './authority.ts';
 import type { TokenIssuer } from './join-token.ts';
@@ -307,7 +307,8 @@ export class SecurityFiles {
 
   /** Returns the text of a file; undefined if it does not exist. */
   find(file: FileName): string | undefined {
-    return readTextIfExists(this.#disk, this.path(file));
+    const path = this.path(file);
+    return ifExists(() => decodeText(this.#disk.readFile(path), path));
   }
 
   async write(file: FileName, text: string): Promise<void> {

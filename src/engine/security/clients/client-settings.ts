@@ -6,6 +6,7 @@ import { decodeText } from '#text';
 import type { ClientSecurity, SaslClient } from '#transport';
 import { type JaasConfig, parseJaasConfig } from '../sasl/jaas-config.ts';
 import { readClientTls, readProviderTls } from '../tls/key-stores.ts';
+import { decodePem } from '../tls/pem.ts';
 import { oauthClient } from './oauth-client.ts';
 import { plainClient } from './plain-client.ts';
 import { scramClient } from './scram-client.ts';
@@ -54,7 +55,7 @@ export async function readClientCredentials(options: ClientSettingsOptions): Pro
 async function readTls({ settings, disk }: ClientSettingsOptions): Promise<ClientTls> {
   const readFile = (name: string) => {
     const path = settings.get(name);
-    return path === undefined ? undefined : disk.readFile(path).toString('latin1');
+    return path === undefined ? undefined : decodePem(disk.readFile(path));
   };
   const librdkafkaSettings: Readonly<Record<string, () => string | undefined>> = {
     'ssl.truststore.location': () => settings.get('ssl.ca.location'),
@@ -121,7 +122,7 @@ function tokenSource({ settings, disk, clock }: ClientSettingsOptions, jaas: Jaa
       urlSetting,
       'is missing. Set it to the token endpoint of your identity provider, or to file:///PATH for a token file',
     );
-  if (url.startsWith('file:')) return async () => decodeText(disk.readFile(fileURLToPath(url))).trim();
+  if (url.startsWith('file:')) return async () => decodeText(disk.readFile(fileURLToPath(url)), url).trim();
   if (!/^https?:/.test(url)) throw settingError(urlSetting, 'must start with https:, http: or file:');
   const read = (name: string, jaasName: string) => settings.get(name) ?? jaas?.options.get(jaasName);
   const clientId = read('sasl.oauthbearer.client.credentials.client.id', 'clientId');

@@ -122,7 +122,7 @@ export class SigningKeys {
       const version = `${file?.modifiedMs} ${file?.size}`;
       if (version === this.#fileVersion && !this.#isFailing) return;
       this.#fileVersion = version;
-      this.#replaceKeys(decodeText(disk.readFile(path)));
+      this.#replaceKeys(decodeText(disk.readFile(path), path));
     } catch (error) {
       this.#reportFailure(error as Error);
     }

@@ -1,9 +1,9 @@
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ListenerConfigName } from '#metadata';
 import { type ClientTls, type Disk, DiskError } from '#platform';
 import { KafkaError } from '#protocol';
 import { jksMagic, readJks } from './jks.ts';
-import { normalizePem } from './pem.ts';
+import { decodePem, normalizePem } from './pem.ts';
 
 /** Returns the value of a setting such as `ssl.keystore.location`; undefined or null if it is not set. */
 export type SettingReader = (name: ListenerConfigName) => string | null | undefined;
@@ -117,10 +117,11 @@ async function readStore(
   if (bytes.length >= 4 && bytes.readUInt32BE(0) === jksMagic)
     return readJksStore(store, path, bytes, password, setting('ssl.key.password'));
   if (bytes[0] === derSequence) return readPkcs12Store(store, path, bytes, password);
-  const pem = normalizePem(bytes.toString('latin1'));
-  if (!pem.includes('CERTIFICATE-----')) throw invalid(name, path, 'contains no certificate. Use a PEM, PKCS12 or JKS file');
+  const pem = normalizePem(decodePem(bytes));
+  if (!pem.includes('CERTIFICATE-----'))
+    throw invalid(name, path, 'contains no certificate. Use a PKCS12 file, a JKS file, or a PEM file in UTF-8');
   const keyPath = store === 'keystore' ? findKeyFile(path, disk) : undefined;
-  const key = pem.includes('PRIVATE KEY-----') ? pem : keyPath && normalizePem(readFile(name, keyPath, disk).toString('latin1'));
+  const key = pem.includes('PRIVATE KEY-----') ? pem : keyPath && normalizePem(decodePem(readFile(name, keyPath, disk)));
   return { cert: pem, key, passphrase: setting('ssl.key.password') ?? password };
 }
 
@@ -147,8 +148,18 @@ async function readPkcs12Store(store: StoreKind, path: string, bytes: Buffer, pa
     const { chain, trusted, key } = readPkcs12(bytes, password ?? '');
     return { cert: (store === 'keystore' ? chain : trusted).join('\n'), key };
   } catch (error) {
-    const problem = `cannot read the PKCS12 file. Check ssl.${store}.password`;
+    const problem = isCertificate(bytes)
+      ? `is a certificate in DER form. Convert it with: openssl x509 -inform der -in ${path} -out certificate.pem`
+      : `cannot read the PKCS12 file. Check ssl.${store}.password`;
     throw invalid(`ssl.${store}.location`, path, problem, error);
+  }
+}
+
+function isCertificate(bytes: Buffer): boolean {
+  try {
+    return new X509Certificate(bytes).raw.length > 0;
+  } catch {
+    return false;
   }
 }
 

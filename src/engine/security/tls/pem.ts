@@ -1,3 +1,5 @@
+import { readByteOrderMark } from '#text';
+
 /** A block of a PEM file, such as a certificate. */
 const pemBlock = /-+BEGIN ([A-Z0-9 ]+?)-+([\s\S]*?)-+END \1-+/g;
 
@@ -16,4 +18,9 @@ export function normalizePem(text: string): string {
 
 export function toPem(label: string, base64: string): string {
   return `-----BEGIN ${label}-----\n${base64.replace(/.{64}(?=.)/g, '$&\n')}\n-----END ${label}-----`;
+}
+
+/** Decodes a PEM file. The text around its blocks may have any encoding, because only the blocks count (RFC 7468). */
+export function decodePem(bytes: Uint8Array): string {
+  return new TextDecoder(readByteOrderMark(bytes).encoding).decode(bytes).replaceAll(/\r\n?/g, '\n');
 }

@@ -57,7 +57,7 @@ async function readNewPassword(user: string, file: string | undefined): Promise<
 
 function readPasswordFile(file: string): string {
   try {
-    return decodeText(nodePlatform().disk.readFile(file)).replace(/\r?\n$/, '');
+    return decodeText(nodePlatform().disk.readFile(file), file).replace(/\r?\n$/, '');
   } catch (error) {
     if (error instanceof DiskError) throw new UsageError('--password-file', file, `cannot read the file (${error.code})`);
     throw error;

@@ -1,7 +1,7 @@
 import type { EnvironmentSettings, MergedSettings } from '#container';
 import type { ConfigTexts } from '#metadata';
 import { type Disk, DiskError } from '#platform';
-import { decodeText, parseProperties, parseSetting } from '#text';
+import { parseSetting, readSettingsFile } from '#text';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
@@ -39,8 +39,7 @@ export function readSettings(
     properties.set(name, value);
     sources.set(name, source);
   };
-  if (file !== undefined)
-    for (const [name, value] of parseProperties(readPropertiesFile(disk, file))) set(name, value, `--properties=${file}`);
+  if (file !== undefined) for (const [name, value] of readPropertiesFile(disk, file)) set(name, value, `--properties=${file}`);
   for (const flag of flags) set(...parseSettingArgument(flag, 'log.retention.ms=1h', '--config'), '--config');
   for (const [name, text] of properties) {
     const { value, problem } = parseSetting(name, text);
@@ -58,9 +57,9 @@ export function acknowledgesBeforeSync(properties: ConfigTexts): boolean {
   return properties.get('log.flush.mode')?.trim() === 'os';
 }
 
-function readPropertiesFile(disk: Disk, path: string): string {
+function readPropertiesFile(disk: Disk, path: string): Map<string, string> {
   try {
-    return decodeText(disk.readFile(path));
+    return readSettingsFile(disk.readFile(path), path);
   } catch (error) {
     if (error instanceof DiskError)
       throw new CliError(`--properties=${path}: cannot read the file (${error.code}).`, exitCodes.usage, { cause: error });

@@ -42,7 +42,7 @@ export function readReset(flags: ResetScopeFlags & ResetTargetFlags, groupId: st
   const ownsLine = (named: string | undefined) => (named === undefined ? isOnlyGroup : named === groupId);
   const target = readResetTarget(flags, ownsLine, clock.now(), (path) => {
     try {
-      return decodeText(disk.readFile(path));
+      return decodeText(disk.readFile(path), path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       throw new CliError(`--from-file=${path}: cannot read the file (${error.code}).`, exitCodes.usage, { cause: error });

@@ -1,4 +1,6 @@
 import { createInterface, type Interface } from 'node:readline';
+import { decodeLines, LineSplitter } from '#client';
+import { InvalidTextError } from '#text';
 import { escapeControlCharacters, escapeTerminalSequences } from '#util';
 
 /** Maximum number of input lines to buffer. When the buffer is full, the session stops reading from the pipe. */
@@ -19,7 +21,9 @@ export class InteractiveSession {
   /** True on a terminal, where the user can correct invalid input. */
   readonly isTerminal: boolean;
   readonly #streams: SessionStreams;
-  readonly #readline: Interface;
+  readonly #readline: Interface | undefined;
+  /** Why the input has ended early. */
+  #failure: InvalidTextError | undefined;
   readonly #lines: string[] = [];
   #ended = false;
   #waiting: ((line: string | undefined) => void) | undefined;
@@ -28,17 +32,48 @@ export class InteractiveSession {
   constructor(streams: SessionStreams, onInterrupt: () => void) {
     this.#streams = streams;
     this.isTerminal = Boolean(streams.input.isTTY && streams.output.isTTY);
-    this.#readline = this.isTerminal
-      ? createInterface({ input: streams.input, output: streams.output, terminal: true })
-      : createInterface({ input: streams.input, crlfDelay: Number.POSITIVE_INFINITY });
-    this.#readline.on('line', (line) => this.#receiveLine(line));
-    this.#readline.on('close', () => this.#end());
-    this.#readline.on('SIGINT', onInterrupt);
+    if (this.isTerminal) {
+      this.#readline = createInterface({ input: streams.input, output: streams.output, terminal: true });
+      this.#readline.on('line', (line) => this.#receiveLine(line));
+      this.#readline.on('close', () => this.#end());
+      this.#readline.on('SIGINT', onInterrupt);
+    } else {
+      this.#readPipe();
+    }
   }
 
-  /** Prints the prompt and returns the next line without its line break, or undefined at the end of input. */
-  prompt(prompt: string): Promise<string | undefined> {
-    if (this.isTerminal && !this.#ended) {
+  #readPipe(): void {
+    const splitter = new LineSplitter();
+    let number = 1;
+    const receive = (split: () => Buffer | undefined) => {
+      if (this.#ended) return;
+      try {
+        for (const line of decodeLines(split())) {
+          this.#receiveLine(line.replace(/\r$/, ''));
+          number++;
+        }
+      } catch (error) {
+        if (!(error instanceof InvalidTextError)) throw error;
+        this.#failure = new InvalidTextError('stdin', number, error.problem);
+        this.#end();
+      }
+    };
+    this.#streams.input.on('data', (chunk: Buffer) => receive(() => splitter.wholeLines(chunk)));
+    this.#streams.input.on('end', () => {
+      receive(() => splitter.rest());
+      this.#end();
+    });
+  }
+
+  /** Prints the prompt and returns the next line without its line break, or undefined at the end of input. @throws InvalidTextError */
+  async prompt(prompt: string): Promise<string | undefined> {
+    const line = await this.#nextLine(prompt);
+    if (line === undefined && this.#failure !== undefined) throw this.#failure;
+    return line;
+  }
+
+  #nextLine(prompt: string): Promise<string | undefined> {
+    if (this.#readline !== undefined && !this.#ended) {
       this.#readline.setPrompt(prompt);
       this.#readline.prompt();
     } else {
@@ -75,7 +110,9 @@ export class InteractiveSession {
 
   /** Stops reading input and restores the terminal. */
   close(): void {
-    this.#readline.close();
+    if (this.#readline === undefined) this.#streams.input.pause();
+    else this.#readline.close();
+    this.#end();
   }
 
   #receiveLine(line: string): void {
@@ -86,11 +123,11 @@ export class InteractiveSession {
       return;
     }
     this.#lines.push(line);
-    if (this.#lines.length >= maxBufferedLines) this.#readline.pause();
+    if (this.#lines.length >= maxBufferedLines) (this.#readline ?? this.#streams.input).pause();
   }
 
   #resumeInput(): void {
-    if (!this.#ended) this.#readline.resume();
+    if (!this.#ended) (this.#readline ?? this.#streams.input).resume();
   }
 
   #end(): void {

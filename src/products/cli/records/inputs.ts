@@ -1,8 +1,9 @@
 import { isUtf8 } from 'node:buffer';
-import { iterateLines, LineSplitter, type ParsedRecord, recordJson } from '#client';
-import { decodeText, type GivenParts, RecordJsonError } from '#text';
+import { decodeLines, iterateLines, LineSplitter, type ParsedRecord, recordJson } from '#client';
+import { decodeExactly, type GivenParts, InvalidTextError, RecordJsonError } from '#text';
 import { CliError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { printNotice } from '../print.ts';
 
 export const inputFormats = ['text', 'json', 'ndjson', 'raw'] as const;
 export type InputFormat = (typeof inputFormats)[number];
@@ -53,71 +54,93 @@ function valueAsRecord(key: Buffer | null, value: Buffer, emptyIsNull: boolean):
 
 const carriageReturn = 13;
 
-/** Text input: each line is a value, or a key and a value. Lines end with LF or CRLF. */
-class TextInput implements RecordInputReader {
+/** Input with one record per line. */
+abstract class LineInput implements RecordInputReader {
   readonly #splitter = new LineSplitter();
+  /** Number of the line that is being parsed, starting at 1. */
+  protected line = 1;
+
+  /** @param isEnd whether the last of these lines has no line break */
+  protected abstract parse(lines: Buffer, isEnd: boolean): Iterable<ParsedRecord>;
+
+  records(chunk: Buffer): Iterable<ParsedRecord> {
+    return this.#read(() => this.#splitter.wholeLines(chunk), false);
+  }
+
+  last(): Iterable<ParsedRecord> {
+    return this.#read(() => this.#splitter.rest(), true);
+  }
+
+  *#read(split: () => Buffer | undefined, isEnd: boolean): Iterable<ParsedRecord> {
+    try {
+      const lines = split();
+      if (lines !== undefined) yield* this.parse(lines, isEnd);
+    } catch (error) {
+      if (!(error instanceof InvalidTextError || error instanceof RecordJsonError)) throw error;
+      throw this.error(error instanceof InvalidTextError ? error.problem : error.message);
+    }
+  }
+
+  protected error(problem: string): CliError {
+    return new CliError(`Line ${this.line} of the input: ${problem}. All records before this line were written.`, exitCodes.usage);
+  }
+}
+
+/** Text input: each line is a value, or a key and a value. A line keeps its bytes, so it may be binary. */
+class TextInput extends LineInput {
   readonly #separator: Buffer | undefined;
   readonly #emptyIsNull: boolean;
+  #hasNotedBinary = false;
 
   constructor({ keySeparator, emptyIsNull }: TextOptions) {
+    super();
     this.#separator = keySeparator === undefined ? undefined : Buffer.from(keySeparator);
     this.#emptyIsNull = emptyIsNull;
   }
 
-  *records(chunk: Buffer): Iterable<ParsedRecord> {
-    const lines = this.#splitter.wholeLines(chunk);
-    if (lines !== undefined)
-      for (const line of iterateLines(lines)) yield this.#record(line.at(-1) === carriageReturn ? line.subarray(0, -1) : line);
-  }
-
-  *last(): Iterable<ParsedRecord> {
-    const rest = this.#splitter.rest();
-    if (rest !== undefined) yield this.#record(rest);
-  }
-
-  #record(line: Buffer): ParsedRecord {
-    const at = this.#separator === undefined ? -1 : line.indexOf(this.#separator);
-    if (at < 0) return valueAsRecord(null, line, this.#emptyIsNull);
-    return valueAsRecord(line.subarray(0, at), line.subarray(at + this.#separator!.length), this.#emptyIsNull);
+  protected *parse(lines: Buffer, isEnd: boolean): Iterable<ParsedRecord> {
+    const hasBinary = isBinary(lines);
+    for (const whole of iterateLines(lines)) {
+      const line = whole.at(-1) === carriageReturn && !isEnd ? whole.subarray(0, -1) : whole;
+      const at = this.#separator === undefined ? -1 : line.indexOf(this.#separator);
+      if (hasBinary && !this.#hasNotedBinary && isBinary(line)) {
+        this.#hasNotedBinary = true;
+        printNotice(`note: Line ${this.line} is binary, or has another encoding than UTF-8. Its bytes stay as they are.`);
+      }
+      if (this.#separator === undefined) yield valueAsRecord(null, line, this.#emptyIsNull);
+      else if (at >= 0) yield valueAsRecord(line.subarray(0, at), line.subarray(at + this.#separator.length), this.#emptyIsNull);
+      else if (line.toString().trim() !== '')
+        throw this.error(`the key separator ${JSON.stringify(this.#separator.toString())} is missing. For records without keys, omit -K`);
+      this.line++;
+    }
   }
 }
 
+function isBinary(bytes: Buffer): boolean {
+  return !isUtf8(bytes) || bytes.includes(0);
+}
+
 /** NDJSON input: each line is a record. */
-class NdjsonInput implements RecordInputReader {
-  readonly #splitter = new LineSplitter();
+class NdjsonInput extends LineInput {
   readonly #parts: GivenParts | undefined;
-  #line = 0;
 
   constructor(parts: GivenParts | undefined) {
+    super();
     this.#parts = parts;
   }
 
-  *records(chunk: Buffer): Iterable<ParsedRecord> {
-    const lines = this.#splitter.wholeLines(chunk);
-    if (lines === undefined) return;
-    if (!isUtf8(lines)) throw this.#error('not valid UTF-8', this.#line + 1);
-    for (const line of lines.toString('utf8').split('\n')) yield* this.#record(line);
-  }
-
-  /** Parses the last line if it has no line break. If this line is not valid JSON, the input was probably truncated. */
-  *last(): Iterable<ParsedRecord> {
-    const rest = this.#splitter.rest();
-    if (rest !== undefined) yield* this.#record(rest.toString('utf8'), 'the input ends in the middle of a record');
-  }
-
-  *#record(line: string, problem = 'invalid JSON'): Iterable<ParsedRecord> {
-    this.#line++;
-    if (line === '' || line === '\r') return;
+  protected *parse(lines: Buffer, isEnd: boolean): Iterable<ParsedRecord> {
     try {
-      yield recordJson.parseRecord(this.#line === 1 ? withoutByteOrderMark(line) : line, this.#parts);
+      for (const line of decodeLines(lines)) {
+        if (line.trim() !== '') yield recordJson.parseRecord(line, this.#parts);
+        this.line++;
+      }
     } catch (error) {
-      if (error instanceof SyntaxError) throw this.#error(`${problem} (${error.message})`);
-      throw error instanceof RecordJsonError ? this.#error(error.message) : error;
+      if (!(error instanceof SyntaxError)) throw error;
+      // If the last line has no line break and is not valid JSON, the input was probably truncated.
+      const isTruncated = isEnd && !lines.includes(10);
+      throw this.error(`${isTruncated ? 'the input ends in the middle of a record' : 'invalid JSON'} (${error.message})`);
     }
-  }
-
-  #error(problem: string, line = this.#line): CliError {
-    return new CliError(`Line ${line} of the input: ${problem}. All records before this line were written.`, exitCodes.usage);
   }
 }
 
@@ -140,14 +163,9 @@ class WholeInput implements RecordInputReader {
   }
 }
 
-/** Removes a byte order mark, which some Windows programs add. */
-function withoutByteOrderMark(text: string): string {
-  return text.replace(/^\uFEFF/, '');
-}
-
 function parseJsonInput(bytes: Buffer, parts: GivenParts | undefined): ParsedRecord[] {
   try {
-    return [...recordJson.parseRecords(decodeText(bytes), parts)].flat();
+    return [...recordJson.parseRecords(decodeExactly(bytes, 'stdin'), parts)].flat();
   } catch (error) {
     if (error instanceof RecordJsonError) throw new CliError(`Record ${error.index + 1} of the input: ${error.message}.`, exitCodes.usage);
     if (!(error instanceof SyntaxError)) throw error;

@@ -44,7 +44,7 @@ export async function readSchemaFiles([first, second]: SchemaFileArguments, flag
   const { disk } = nodePlatform();
   const file = path === undefined || path === '-' ? undefined : path;
   try {
-    const schema = decodeText(file === undefined ? await buffer(process.stdin) : disk.readFile(file));
+    const schema = decodeText(file === undefined ? await buffer(process.stdin) : disk.readFile(file), file ?? 'stdin');
     if (schema.trim() === '') throw new CliError(`${file ?? 'stdin'}: the schema is empty.`, exitCodes.invalidSchema);
     const root = { subject, schemaType: type ?? inferSchemaType(schema, file), schema, references, file: file ?? 'stdin' };
     return inDependencyOrder([resolveImports(root, { disk, protoPath: flags.protoPath ?? [], directory: '.' })]);

@@ -1,9 +1,8 @@
-import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { KnownTopic } from '#client';
-import { iterateLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
+import { decodeLines, LineSplitter, type ParsedRecord, recordJson, type WriteSeries } from '#client';
 import { ignoreError, type Timer } from '#platform';
-import { type GivenParts, RecordJsonError } from '#text';
+import { type GivenParts, InvalidTextError, RecordJsonError } from '#text';
 import { finishSteps, type Task } from '#util';
 import { HttpProblem, toHttpProblem } from '../errors/problem.ts';
 import { memoryUsedUpError } from '../request/body-memory.ts';
@@ -119,7 +118,8 @@ export class RecordUpload {
     const { quota, body } = this.#options.context;
     const maxLineBytes = body.maxBytes;
     quota.countRequest(chunk.length);
-    const lines = this.#lines.wholeLines(chunk);
+    const lines = this.#split(() => this.#lines.wholeLines(chunk));
+    if (this.#hasStopped) return;
     this.#watchLine(lines !== undefined);
     if (lines !== undefined) yield* this.#write(lines);
     const { restBytes } = this.#lines;
@@ -131,6 +131,19 @@ export class RecordUpload {
     this.#pauseWhileThrottled();
   }
 
+  #split(split: () => Buffer | undefined): Buffer | undefined {
+    try {
+      return split();
+    } catch (error) {
+      return void this.#fail(this.#problemOfLine(error));
+    }
+  }
+
+  #problemOfLine(error: unknown): HttpProblem {
+    const cause = error instanceof InvalidTextError ? new RecordJsonError(error.problem) : (error as Error);
+    return toHttpProblem(locateProblem(cause, `Line ${this.#lineNumber}`), this.#options.context.log);
+  }
+
   #countRest(bytes: number): void {
     const { memory } = this.#options.context;
     if (bytes > this.#restBytes) memory.add(bytes - this.#restBytes);
@@ -139,7 +152,7 @@ export class RecordUpload {
   }
 
   *#receiveEnd(): Task<void> {
-    const last = this.#lines.rest();
+    const last = this.#split(() => this.#lines.rest());
     if (last !== undefined && !this.#hasStopped) yield* this.#write(last);
     this.#stop();
   }
@@ -192,8 +205,8 @@ export class RecordUpload {
       // Look for new schema versions, because a stream can run for hours.
       yield* encoder.findSchemas();
       const { parts } = encoder;
-      for (const line of isUtf8(lines) ? lines.toString('utf8').split('\n') : decodeLines(lines)) {
-        if (line !== '' && line !== '\r') {
+      for (const line of decodeLines(lines)) {
+        if (line.trim() !== '') {
           parsedBytes += finishSteps(measureJson(line, {})).parsedBytes;
           const record = parseLine(line, parts);
           writes.add(record.json === undefined ? record : yield* encoder.encode(record, this.#recordCount));
@@ -202,7 +215,7 @@ export class RecordUpload {
         this.#lineNumber++;
       }
     } catch (error) {
-      return { parsedBytes, problem: toHttpProblem(locateProblem(error as Error, `Line ${this.#lineNumber}`), this.#options.context.log) };
+      return { parsedBytes, problem: this.#problemOfLine(error) };
     }
     return { parsedBytes };
   }
@@ -270,13 +283,6 @@ export class RecordUpload {
     const timer = this.#options.context.clock.after(discardMs, () => socket.destroy());
     this.#body.on('end', () => timer.cancel());
     socket.on('close', () => timer.cancel());
-  }
-}
-
-function* decodeLines(lines: Buffer): Generator<string, void, undefined> {
-  for (const line of iterateLines(lines)) {
-    if (!isUtf8(line)) throw new RecordJsonError('it is not UTF-8');
-    yield line.toString('utf8');
   }
 }
 

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { KnownTopic } from '#client';
@@ -13,6 +12,7 @@ import { jsonContentType, problemDetails } from '../errors/problem-format.ts';
 import { toJsonInteger } from '../json.ts';
 import { afterEarlierRequests } from '../request/connection-order.ts';
 import { isNdjson, mediaTypeOf } from '../request/media-type.ts';
+import { decodeBody } from '../request/request-body.ts';
 import type { RouteContext } from '../route/context.ts';
 import { authorize, findExistingTopic } from '../route/context.ts';
 import { type EncodingQuery, encodingParameters, RequestEncoder } from './encode-records.ts';
@@ -136,9 +136,8 @@ function* addRecords(text: string, writes: RecordWrites, defaults: RecordDefault
 function* encodeRawRecord(record: ParsedRecord & { value: Buffer }, encoder: RequestEncoder): Task<ParsedRecord> {
   if (!encoder.isChosen('value') && !encoder.isChosen('key')) return record;
   yield* encoder.findSchemas();
-  if (encoder.isChosen('value') && !isUtf8(record.value))
-    throw new HttpProblem(400, 'INVALID_REQUEST', 'With a schema, the body must be JSON, but it is not UTF-8.');
-  const json = { key: asGivenText(record.key), value: encoder.isChosen('value') ? asGivenText(record.value) : undefined };
+  const value = encoder.isChosen('value') ? asGivenText(Buffer.from(decodeBody(record.value))) : undefined;
+  const json = { key: asGivenText(record.key), value };
   return yield* encoder.encode({ ...record, json }, 0);
 }
 

@@ -1,7 +1,7 @@
-import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { ByteParts } from '#client';
 import type { Clock } from '#platform';
+import { decodeExactly, InvalidTextError } from '#text';
 import type { MemoryAccount } from '#transport';
 import type { Semaphore, Steps } from '#util';
 import { HttpProblem, invalidRequestError } from '../errors/problem.ts';
@@ -112,9 +112,17 @@ export class RequestBody {
   }
 }
 
+/** Decodes a body that must be text. @throws HttpProblem 400 */
+export function decodeBody(bytes: Buffer): string {
+  try {
+    return decodeExactly(bytes, 'body');
+  } catch (error) {
+    throw error instanceof InvalidTextError ? invalidRequestError(`Line ${error.line} of the body: ${error.problem}.`) : error;
+  }
+}
+
 function* decodeJson(bytes: Buffer, limits: JsonLimits): Steps<JsonSize & { text: string }> {
-  if (!isUtf8(bytes)) throw invalidRequestError('The body is not UTF-8.');
-  const text = bytes.toString('utf8');
+  const text = decodeBody(bytes);
   return { text, ...(yield* measureJson(text, limits)) };
 }
 

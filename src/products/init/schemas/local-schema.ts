@@ -110,7 +110,13 @@ export function resolveImports(root: LocalSchema, options: ImportOptions): Local
         throw fail(`cannot find the import "${name}" in ${searched}`, true);
       }
       const subject = subjectOfReference(name, root.subject);
-      const imported: LocalSchema = { subject, schemaType: 'PROTOBUF', schema: decodeText(disk.readFile(file)), references: [], file };
+      const imported: LocalSchema = {
+        subject,
+        schemaType: 'PROTOBUF',
+        schema: decodeText(disk.readFile(file), file),
+        references: [],
+        file,
+      };
       resolved.set(name, { name, subject: name, local: addImports(imported, [...chain, name]) });
       return resolved.get(name)!;
     });

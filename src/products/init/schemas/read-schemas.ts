@@ -64,7 +64,7 @@ function readVersion(subject: string, options: SchemaOptions, place: Place, cont
   const file = options.file === undefined ? undefined : place.resolvePath(options.file);
   try {
     const inline = typeof options.schema === 'string' ? options.schema : options.schema === undefined ? '' : exactJson(options.schema);
-    const schema = file === undefined ? inline : decodeText(disk.readFile(file));
+    const schema = file === undefined ? inline : decodeText(disk.readFile(file), file);
     const schemaType = readChoice(options.schemaType, schemaTypes, place.at('schemaType')) ?? inferSchemaType(schema, file);
     const references = (options.references ?? []).flatMap(({ name, subject, version }, index): LocalReference | never[] => {
       const at = place.at('references', index);

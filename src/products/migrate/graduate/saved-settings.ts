@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { brokerConfigDefinition, brokerConfigs, isMissingInKafka } from '#metadata';
-import { type Disk, readTextIfExists } from '#platform';
+import { type Disk, ifExists } from '#platform';
 import { formatProperties } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
-import { parseProperties } from '#text';
+import { readSettingsFile } from '#text';
 import { clientEndpoints, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';
@@ -78,7 +78,7 @@ export function readOwnSecuritySettings(disk: Disk, broker: StoppedBroker): Map<
 function readFile(disk: Disk, directory: string, name: string): { settings: ReadonlyMap<string, string>; modifiedMs: number } {
   const path = `${directory}/${name}`;
   const modifiedMs = disk.stat(path)?.modifiedMs ?? Number.NEGATIVE_INFINITY;
-  return { settings: parseProperties(readTextIfExists(disk, path) ?? ''), modifiedMs };
+  return { settings: ifExists(() => readSettingsFile(disk.readFile(path), path)) ?? new Map(), modifiedMs };
 }
 
 /**

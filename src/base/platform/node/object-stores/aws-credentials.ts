@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { decodeText } from '#text';
 import { InFlight, shortText } from '#util';
 import { ignoreError } from '../../background.ts';
 import type { Clock } from '../../clock.ts';
@@ -153,9 +154,11 @@ export class AwsCredentials {
 /** Reads a token from its file. The token is not cached, because Kubernetes replaces the file. */
 async function readToken(path: string): Promise<string> {
   try {
-    return (await fs.promises.readFile(path, 'utf8')).trim();
+    return decodeText(await fs.promises.readFile(path), path).trim();
   } catch (error) {
-    throw new ObjectStoreError('refused', `cannot read the token file ${path} (${errorCode(error)})`, { cause: error });
+    throw new ObjectStoreError('refused', `cannot read the token file ${path} (${errorCode(error) ?? (error as Error).message})`, {
+      cause: error,
+    });
   }
 }
 

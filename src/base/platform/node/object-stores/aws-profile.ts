@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { decodeText, InvalidTextError } from '#text';
 import { ObjectStoreError } from '../../object-store.ts';
 import { errorCode } from '../disk-error.ts';
 import type { Environment } from './options.ts';
@@ -26,8 +27,9 @@ async function readSections(environment: Environment, variable: string, fileName
   const home = environment['HOME'] || environment['USERPROFILE'];
   const path = environment[variable] || (home && join(home, '.aws', fileName));
   try {
-    return parseSections(path ? await fs.promises.readFile(path, 'utf8') : '');
+    return parseSections(path ? decodeText(await fs.promises.readFile(path), path) : '');
   } catch (error) {
+    if (error instanceof InvalidTextError) throw new ObjectStoreError('refused', error.message.slice(0, -1), { cause: error });
     // Ignore unreadable default files, because a service often has no access to its home directory.
     if (!environment[variable] || errorCode(error) === 'ENOENT') return new Map();
     throw new ObjectStoreError('refused', `${variable}=${path}: cannot read the file (${errorCode(error)})`, { cause: error });

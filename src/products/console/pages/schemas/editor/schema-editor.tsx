@@ -1,7 +1,9 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { decodeText } from '#text';
 import { useLoad } from '../../../api.ts';
 import { Dialog } from '../../../components/dialog.tsx';
+import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { Field, SelectField, TextField } from '../../../components/field.tsx';
 import { notify } from '../../../components/toasts.tsx';
 import { registry, type SchemaContent, type SchemaType, schemaTypeNames } from '../../../registry.ts';
@@ -50,9 +52,16 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
   };
   const changeType = (type: SchemaType) =>
     setContent({ ...content, schemaType: type, schema: schema === templates[schemaType] ? templates[type] : schema });
+  const [fileError, setFileError] = useState<Error>();
   const readFile = async (file: File | undefined) => {
     if (file === undefined) return;
-    setContent({ ...content, schemaType: schemaTypeOfFile(file.name, schemaType), schema: await file.text() });
+    try {
+      const text = decodeText(new Uint8Array(await file.arrayBuffer()), file.name);
+      setContent({ ...content, schemaType: schemaTypeOfFile(file.name, schemaType), schema: text });
+      setFileError(undefined);
+    } catch (error) {
+      setFileError(error as Error);
+    }
   };
   const goTo = (position: Position) => {
     const element = area.current!;
@@ -93,6 +102,7 @@ export function SchemaEditor({ subject: fixedSubject, base, onSaved, onClose }: 
           )}
         </Field>
       </div>
+      <ErrorNotice error={fileError} />
       <Field label="Schema">
         {(field) => (
           <textarea

@@ -1,3 +1,4 @@
+import { decodeExactly, readByteOrderMark } from '#text';
 import { TimeSlice } from '../../../../pause.ts';
 import { type NewRecord, sizeOf } from './new-record.ts';
 import { parseRecord } from './record-json.ts';
@@ -63,20 +64,32 @@ function toRecord(line: string, number: number, { topic, keepsPartition, keepsTi
 }
 
 async function* linesOf(text: Blob): AsyncGenerator<string, void, undefined> {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
+  const { encoding } = readByteOrderMark(new Uint8Array(await text.slice(0, 3).arrayBuffer()));
+  const decoder = new TextDecoder(encoding, { fatal: true });
   const reader = text.stream().getReader();
   let rest = '';
+  let bytesRead = 0;
   try {
     for (;;) {
       const { done, value } = await reader.read();
-      rest += done ? decoder.decode() : decoder.decode(value, { stream: true });
-      const lines = rest.split('\n');
+      bytesRead += value?.length ?? 0;
+      rest += decoder.decode(value, { stream: !done });
+      // Keep a CR at the end of a chunk, because an LF may follow.
+      const lines = rest.split(/\r?\n|\r(?!$)/);
       if (!done) rest = lines.pop()!;
       yield* lines;
       if (done) return;
       if (rest.length > maxLineLength) throw new Error('A line is too long. Each record must have its own line.');
     }
+  } catch (error) {
+    // Decode the start of the file again, because the decoder of a stream does not tell the line.
+    if (error instanceof TypeError) decodeExactly(new Uint8Array(await text.slice(0, bytesRead).arrayBuffer()), nameOf(text));
+    throw error;
   } finally {
     reader.cancel().catch(() => {});
   }
+}
+
+function nameOf(text: Blob): string {
+  return text instanceof File ? text.name : 'text';
 }
