@@ -1,7 +1,10 @@
+import { shortText } from '#util';
 import type { Clock, Timer } from './clock.ts';
 
 /** Maximum number of distinct keys that are tracked per interval. Once it is reached, all log lines with new keys share one rate limit. */
 const maxKeys = 1_000;
+/** Keys can quote a client. Those that differ only after this many characters share a limit. */
+const maxKeyLength = 500;
 
 interface SimilarLines {
   count: number;
@@ -38,7 +41,7 @@ export class LogLimiter {
       this.#endInterval();
       this.#intervalEnd = now + this.#intervalMs;
     }
-    const usedKey = this.#lines.size < maxKeys ? key : '';
+    const usedKey = this.#lines.size < maxKeys ? shortText(key, maxKeyLength) : '';
     const similar = this.#lines.get(usedKey) ?? { count: 0, report: undefined };
     if (similar.count === 0) this.#lines.set(usedKey, similar);
     similar.count++;

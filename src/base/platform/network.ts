@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { shortText } from '#util';
 import type { FileRange } from './disk.ts';
 import type { HostLookup } from './host-lookups.ts';
 import { isIpAddress } from './ip-address.ts';
@@ -73,7 +74,7 @@ export function explainInvalidAddress({ host, port }: Address): string | undefin
 
 /** Quotes text that came from another process, for use in an error message. Escapes control characters, and truncates long text. */
 function quote(text: string): string {
-  return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text);
+  return JSON.stringify(shortText(text, 100));
 }
 
 export interface Listener {

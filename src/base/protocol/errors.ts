@@ -1,5 +1,5 @@
 import { AssertionError } from 'node:assert/strict';
-import { isError } from '#util';
+import { isError, shortText } from '#util';
 
 /** Code, retriable flag and default message of a Kafka error. */
 interface ErrorEntry {
@@ -221,7 +221,7 @@ export class KafkaError extends Error {
   constructor(name: ErrorName, message?: string, options?: ErrorOptions) {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
-    super(message === undefined ? errorSentence(name) : truncateText(message, maxMessageLength), options);
+    super(message === undefined ? errorSentence(name) : shortText(message, maxMessageLength), options);
     Error.stackTraceLimit = stackTraceLimit;
     this.name = 'KafkaError';
     this.errorName = name;
@@ -238,11 +238,6 @@ export class KafkaError extends Error {
  * could not be encoded.
  */
 const maxMessageLength = 8000;
-
-/** Truncates text that may quote a very long string from a client. @param maxLength in characters */
-export function truncateText(text: string, maxLength: number): string {
-  return text.length <= maxLength ? text : `${text.slice(0, maxLength).toWellFormed()}...`;
-}
 
 /**
  * Converts any exception to a KafkaError. An exception of another type becomes the cause of an UNKNOWN_SERVER_ERROR.

@@ -30,7 +30,6 @@ export {
   errorSentence,
   isRetriable,
   KafkaError,
-  truncateText,
 } from './errors.ts';
 export { brokerMechanism } from './extensions/broker-mechanism.ts';
 export { baseOffsetOfCondition, expectedEndOffsetOf } from './extensions/conditional-append.ts';

@@ -2,6 +2,7 @@ import { type Address, type Clock, type Connection, type Listener, type Logger, 
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
+import { shortText } from '#util';
 import type { Admission, ListenerAdmission } from './admission.ts';
 import type { ClientConnection, HttpSocket, ResponseOrPromise } from './client-connection.ts';
 import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
@@ -294,7 +295,7 @@ export class KafkaServer {
 
   #logClientError(kind: string, remote: Address, message: string, advice?: string): void {
     this.#options.onClientError?.(remote, message.replace(/[;,] closing the connection$/, ''));
-    const text = advice === undefined ? message : `${message}. ${advice}`;
+    const text = shortText(advice === undefined ? message : `${message}. ${advice}`, 2_000);
     const warn = (suffix = '') => this.#options.log.warn({ remote }, `${remote.host}:${remote.port} ${text}${suffix}`);
     if (this.#errorLogLimiter.admit(`${kind} ${remote.host}`, (notice) => warn(` (${notice})`))) warn();
   }

@@ -1,6 +1,7 @@
 import type { AuditLine, AuditOutput, Clock } from '#platform';
 import { networkOf } from '#platform';
 import type { Principal } from '#transport';
+import { shortText } from '#util';
 import { DenialSummaries } from './denial-summaries.ts';
 import type { DecidingRule, Denial } from './standard-authorizer.ts';
 
@@ -120,9 +121,9 @@ export class AuditLog {
   }
 }
 
-/** Truncates a long text. The result is a copy, so that it does not keep the whole text in memory. */
+/** Copies a client's text, because the summaries keep it for as long as its denial repeats. */
 function shorten(text: string): string {
-  return text.length <= maxNameLength ? text : Buffer.from(`${text.slice(0, maxNameLength)}...`).toString();
+  return shortText(text, maxNameLength);
 }
 
 function nameOf({ principal }: AuditedClient): string {

@@ -15,6 +15,7 @@ import {
 } from '#client';
 import { KafkaError } from '#protocol';
 import { type PositionSpec, pluralize } from '#text';
+import { shortText } from '#util';
 import type { DirectCluster } from './direct-cluster.ts';
 import { untilMarkersWritten } from './ending-transactions.ts';
 import { type ReadRecord, readRecord } from './record.ts';
@@ -153,7 +154,7 @@ const maxRecordTextLength = 80;
 
 function formatRecord({ partition, offset, key, value }: ReadRecord): string {
   const text = JSON.stringify({ partition, offset: Number(offset), key, value });
-  return text.length > maxRecordTextLength ? `${text.slice(0, maxRecordTextLength)}...` : text;
+  return shortText(text, maxRecordTextLength);
 }
 
 /** Merges the partitions by timestamp. The order within each partition is preserved. */

@@ -1,4 +1,5 @@
 import { dirname, isAbsolute, join } from 'node:path';
+import { shortText } from '#util';
 
 /** The mistakes in a description, one per line. */
 export class InitError extends Error {
@@ -88,7 +89,5 @@ function isSecret(path: Path): boolean {
 function formatValue(value: unknown, isHidden: boolean): string {
   if (typeof value === 'object' && value !== null && !(value instanceof ExactNumber)) return '{…}';
   if (isHidden) return '"***"';
-  return typeof value === 'string'
-    ? JSON.stringify(value.length > maxValueLength ? `${value.slice(0, maxValueLength)}…` : value)
-    : String(value);
+  return typeof value === 'string' ? JSON.stringify(shortText(value, maxValueLength)) : String(value);
 }

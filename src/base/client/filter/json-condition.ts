@@ -2,6 +2,7 @@ import { KafkaError } from '#protocol/records/index.ts';
 import { compareNumbers, parseExactNumber } from '#schemas/json-text/numbers.ts';
 import { parseTimestamp } from '#schemas/json-text/times.ts';
 import { allElements, hasTooManyValues, type JsonStep, parseJsonPath } from '#text';
+import { shortText } from '#util';
 import { exactJson } from '../exact-json.ts';
 import { TextPattern } from './text-pattern.ts';
 
@@ -25,7 +26,7 @@ export function parseJsonCondition(text: string): JsonCondition {
   if (path === undefined || operator === undefined)
     throw new KafkaError(
       'INVALID_REQUEST',
-      `"where" must be a path, an operator (${operators.join(' ')}) and a value, such as $.customer.country=NZ or $.items[0].price>=5, not ${JSON.stringify(text.slice(0, 100))}.`,
+      `"where" must be a path, an operator (${operators.join(' ')}) and a value, such as $.customer.country=NZ or $.items[0].price>=5, not ${JSON.stringify(shortText(text, 100))}.`,
     );
   const operand = rest.slice(operator.length).trim();
   return { path, operator, ...parseOperand(operand) };

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { isError } from '#util';
+import { isError, shortText } from '#util';
 import { type AuditOutput, formatAuditLine } from '../audit-output.ts';
 import type { Clock } from '../clock.ts';
 import type { Logger } from '../log.ts';
@@ -97,7 +97,7 @@ function shortenFields(fields: Record<string, unknown>): Record<string, unknown>
 }
 
 function shortenText(text: string): string {
-  return text.length > maxTextLength ? `${text.slice(0, maxTextLength)}... (${text.length} characters)` : text;
+  return text.length > maxTextLength ? `${shortText(text, maxTextLength)} (${text.length} characters)` : text;
 }
 
 function shortenValue(value: unknown): unknown {

@@ -1,4 +1,5 @@
-import { type ErrorName, errorCode, KafkaError, truncateText } from '../errors.ts';
+import { shortText } from '#util';
+import { type ErrorName, errorCode, KafkaError } from '../errors.ts';
 import { type FieldContext, isNullable, isTagged } from './decoder.ts';
 import { createDefaultCheck, createDefaultFactory } from './defaults.ts';
 import type { Field, Fields } from './fields.ts';
@@ -235,7 +236,7 @@ function createStringEncoder(nullable: boolean, compact: boolean, context: Field
 function truncateMessages(encode: EncodeFunction, nullable: boolean): EncodeFunction {
   const omitted = nullable ? null : '';
   return (writer, value: string | null) => {
-    const message = value && (writer.errorMessageLength < maxErrorMessagesLength ? truncateText(value, maxErrorMessageLength) : omitted);
+    const message = value && (writer.errorMessageLength < maxErrorMessagesLength ? shortText(value, maxErrorMessageLength) : omitted);
     writer.errorMessageLength += message?.length ?? 0;
     encode(writer, message as never);
   };

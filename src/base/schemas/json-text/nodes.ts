@@ -1,4 +1,4 @@
-import { finishSteps, type Steps } from '#util';
+import { finishSteps, type Steps, shortText } from '#util';
 
 /** A parsed JSON value. `at` is the index of its first character in the text. */
 export type JsonNode = JsonObject | JsonArray | JsonString | JsonNumber | JsonBoolean | JsonNull;
@@ -85,14 +85,10 @@ export function printJson(node: JsonNode, options?: PrintOptions): string {
 export function describeJson(node: JsonNode): string {
   if (node.type === 'object' || node.type === 'array') return `an ${node.type}`;
   if (node.type === 'string') return quote(node.value);
-  return node.type === 'number' ? shorten(node.text) : printJson(node);
+  return node.type === 'number' ? shortText(node.text, 60) : printJson(node);
 }
 
 /** Quotes a client's text for an error message, and shortens it. */
 export function quote(text: string): string {
-  return JSON.stringify(shorten(text));
-}
-
-function shorten(text: string): string {
-  return text.length > 60 ? `${text.slice(0, 60)}...` : text;
+  return JSON.stringify(shortText(text, 60));
 }

@@ -1,5 +1,5 @@
 /** Regular expressions in JSON schemas. They use JavaScript syntax, but run on RE2, which matches in linear time. */
-import { BoundedMap, compileClientRe2, expandedSizeOf, translateToRe2 } from '#util';
+import { BoundedMap, compileClientRe2, expandedSizeOf, shortText, translateToRe2 } from '#util';
 import { measureWidth } from './pattern-width.ts';
 
 const maxPatternLength = 2000;
@@ -50,7 +50,7 @@ export function compilePattern(source: string): Pattern {
   if (pattern === undefined) {
     pattern = compile(source);
     // Copy the key, because a substring would keep the whole text of its schema in memory.
-    compiled.set(Buffer.from(source, 'utf16le').toString('utf16le'), pattern);
+    compiled.set(shortText(source, maxPatternLength), pattern);
   }
   return pattern;
 }

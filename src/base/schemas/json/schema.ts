@@ -1,4 +1,5 @@
 /** A JSON Schema after parsing. It has the same form for all drafts, and its references are resolved, so it can have cycles. */
+import { shortText } from '#util';
 import type { JsonNode, JsonNumber } from '../json-text/index.ts';
 
 /** A set of types is a sum of these bits. `number` includes `integer`. */
@@ -127,5 +128,5 @@ export function describeTypes(types: number): string {
 
 export function describeBound({ limit, isExclusive }: Bound, keyword: 'minimum' | 'maximum'): string {
   const words = keyword === 'minimum' ? ['at least', 'more than'] : ['at most', 'less than'];
-  return `${words[Number(isExclusive)]} ${limit.text.slice(0, 60)}`;
+  return `${words[Number(isExclusive)]} ${shortText(limit.text, 60)}`;
 }

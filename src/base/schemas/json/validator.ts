@@ -1,4 +1,5 @@
 import { pluralize } from '#text';
+import { shortText } from '#util';
 import {
   describeJson,
   didYouMean,
@@ -316,7 +317,7 @@ export class Validator {
     const closest = meant[0] ?? sameType[0] ?? failures[0]!;
     const field = closest.path.toReversed();
     const { reason } = closest;
-    const example = () => `${field.length > 0 ? `${formatPath(field)}: ` : ''}${reason()}`.slice(0, 300);
+    const example = () => shortText(`${field.length > 0 ? `${formatPath(field)}: ` : ''}${reason()}`, 300);
     return fail(() => `found ${describeJson(node)}, which matches no schema of "${keyword}" (closest: ${example()})`);
   }
 

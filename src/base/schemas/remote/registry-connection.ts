@@ -1,7 +1,6 @@
 import { fetchText, type TextRequest, type TextResponse } from '#platform';
-import { truncateText } from '#protocol';
 import { tryParseJson } from '#text';
-import { isError, Semaphore } from '#util';
+import { isError, Semaphore, shortText } from '#util';
 import { RegistryError } from '../model/errors.ts';
 
 const mediaType = 'application/vnd.schemaregistry.v1+json';
@@ -142,7 +141,7 @@ function errorOfResponse(base: string, status: number, json: unknown): RegistryE
   // Also accept the message in `detail`, which the /v1 routes of this project's brokers use.
   const { error_code: given, detail, message = detail } = (json ?? {}) as Record<string, unknown>;
   const code = Number.isInteger(given) && String(given).startsWith(String(status)) ? (given as number) : status;
-  const reason = typeof message === 'string' ? truncateText(message, maxMessageLength) : undefined;
+  const reason = typeof message === 'string' ? shortText(message, maxMessageLength) : undefined;
   // Up to Confluent 8.1, an incompatible schema has the code 409.
   if (code === 409) return new RegistryError('INCOMPATIBLE_SCHEMA', reason ?? 'The schema is incompatible with an earlier version.');
   if (code !== status && reason !== undefined && status !== 401) return new RegistryError(code, reason);

@@ -2,6 +2,7 @@ import { kraftVersionFeature, type MetadataImage, supportedFeatures } from '#met
 import { privateApis, type RequestOf, type ResponseInput } from '#protocol';
 import { apiVersions } from '#protocol/apis/api-versions.ts';
 import type { ClientLogins } from '#security';
+import { shortText } from '#util';
 import type { Caller } from './caller.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -42,7 +43,7 @@ function listApiVersions(
   if (apiVersion >= 3) {
     const { clientSoftwareName: name, clientSoftwareVersion: version } = request;
     if (!softwareNamePattern.test(name) || !softwareNamePattern.test(version)) return { errorCode: 'INVALID_REQUEST', apiKeys: [] };
-    if (caller.connection !== undefined) caller.connection.clientSoftware = { name, version };
+    if (caller.connection !== undefined) caller.connection.clientSoftware = { name: shortText(name), version: shortText(version) };
   }
   const responder = { nodeId, isOtherCluster: isOtherCluster(request.clusterId, clusterId()) };
   if (responder.isOtherCluster || (request.nodeId !== -1 && request.nodeId !== nodeId)) {

@@ -40,6 +40,7 @@ import { giveUpRange } from '#protocol/extensions/damaged-ranges.ts';
 import { electDesignatedLeaders, salvageReplica } from '#protocol/extensions/offline-partitions.ts';
 import { restoreRecords } from '#protocol/extensions/restore-records.ts';
 import { describeOffsets } from '#storage';
+import { shortText } from '#util';
 import type { Caller } from './caller.ts';
 
 /** Maximum length of a name. A longer name is truncated, and its hash is appended. */
@@ -369,7 +370,7 @@ export function abortByFencing(transactionalId: string): Changes {
 }
 
 function cut(name: string, maxLength = maxNameLength): string {
-  return name.length <= maxLength ? name : `${name.slice(0, maxLength)}... (SHA-256 ${hash('sha256', name)})`;
+  return name.length <= maxLength ? name : `${shortText(name, maxLength)} (SHA-256 ${hash('sha256', name)})`;
 }
 
 function cutShort(name: string): string {

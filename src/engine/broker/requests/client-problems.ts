@@ -123,8 +123,8 @@ export function describeClient(connection: ClientConnection, clock: Clock): Clie
   const toWallTime = (monotonic: number) => Math.round(clock.now() - (clock.monotonic() - monotonic));
   return {
     clientId: requests.clientId,
-    software: clientSoftware === undefined ? null : shortText(clientSoftware.name),
-    version: clientSoftware === undefined ? null : shortText(clientSoftware.version),
+    software: clientSoftware?.name ?? null,
+    version: clientSoftware?.version ?? null,
     user: isAnonymous(principal) ? null : principal.name,
     address: `${remote.host}:${remote.port}`,
     listener: listener.name,

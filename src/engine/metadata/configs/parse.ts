@@ -1,4 +1,5 @@
 import { parseBoolean } from '#text';
+import { shortText } from '#util';
 import type { ConfigDefinition, ConfigType, ConfigValue } from './definition.ts';
 
 /** Describes the valid values of each config type in error messages. */
@@ -103,6 +104,6 @@ export function validateConfigValue(definition: ConfigDefinition, text: string):
 
 /** Makes user input safe for error messages: truncates it and replaces control characters. */
 export function escapeUserInput(text: string): string {
-  const short = text.length > 100 ? `${text.slice(0, 100)}...` : text;
+  const short = shortText(text, 100);
   return short.replace(/[\u0000-\u001f\u007f-\u009f]/g, '?');
 }

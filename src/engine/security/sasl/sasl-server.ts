@@ -1,5 +1,6 @@
 import { KafkaError } from '#protocol';
 import type { ClientConnection, Principal } from '#transport';
+import { shortText } from '#util';
 import type { LoginAttempt, PasswordCheck } from './login-limiter.ts';
 
 /** The Kafka or HTTP connection of a login. Each wait of the login must end when its signal aborts. */
@@ -48,8 +49,9 @@ export interface LoginLimits {
   ): Promise<VerifiedUser | undefined>;
 }
 
+/** The principal of a verified user. Its name is a whole copy, because quotas and reports keep it, and must not keep the login message. */
 export function userPrincipal(name: string): Principal {
-  return { type: 'User', name };
+  return { type: 'User', name: shortText(name, name.length) };
 }
 
 export function loginError(message: string): KafkaError {

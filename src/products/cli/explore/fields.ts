@@ -1,7 +1,9 @@
 /** Splits the results of a service into fields, so that a comparison can ignore single ones. */
+
 import type { ReadRecord } from '#embed';
 import { unknownSchema } from '#schemas/formats.ts';
 import { PayloadError } from '#schemas/model/errors.ts';
+import { shortText } from '#util';
 
 /** An output record, or a line of the dump. */
 export type Result = Pick<ReadRecord, 'key' | 'value' | 'keyBytes' | 'valueBytes'>;
@@ -38,7 +40,7 @@ export function formatResult(result: Result, compared: readonly [place: string, 
   const whole = JSON.stringify(key === null ? value : `${key}: ${value}`).replaceAll('\\"', '"');
   if (whole.length <= maxLength) return whole;
   const fields = compared.flatMap(([place, text]) => (text === 'null' ? [] : `${place.split('.').at(-1)}=${text}`)).join(' ');
-  return `{${fields.length > maxLength ? `${fields.slice(0, maxLength)}...` : fields}}`;
+  return `{${shortText(fields, maxLength)}}`;
 }
 
 /** Whether a field is a number that a database may have generated. */

@@ -1,7 +1,8 @@
 import { outcomeUnknownAdvice, UnknownOutcomeError } from '#client';
 import { type Logger, NetworkError } from '#platform';
-import { asSentence, type ErrorName, errorSentence, isRetriable, KafkaError, truncateText } from '#protocol';
+import { asSentence, type ErrorName, errorSentence, isRetriable, KafkaError } from '#protocol';
 import { RegistryError } from '#schemas/model/errors.ts';
+import { shortText } from '#util';
 
 /** HTTP error response, with a status, a stable error code for programs and a message for people. */
 export class HttpProblem extends Error {
@@ -132,7 +133,7 @@ export function invalidRequestError(message: string): HttpProblem {
 
 /** Quotes the start of a client's text for an error message. */
 export function quote(text: string): string {
-  return JSON.stringify(truncateText(text, 60));
+  return JSON.stringify(shortText(text, 60));
 }
 
 /** Creates the 504 error for a write that may or may not have taken effect. */

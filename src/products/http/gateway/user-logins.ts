@@ -12,6 +12,7 @@ import {
   type Principal,
   type SaslClient,
 } from '#transport';
+import { shortText } from '#util';
 import { findRejectedLogin, GatewayCluster } from './gateway-cluster.ts';
 
 /** Maximum number of logins with open connections. Each login has its own connections to the brokers. */
@@ -197,7 +198,9 @@ export class UserLogins implements Pick<ClientLogins, 'verifyPassword' | 'verify
     const session = open().catch((error: unknown) => {
       throw toLoginError(error);
     });
-    const login: Login = { principal: { type: 'User', name }, session, opened: undefined, rejectedAt: undefined, lastUsed: 0 };
+    // Copy the name, because a rejected login stays until the next sweep.
+    const principal: Principal = { type: 'User', name: shortText(name, 1_000) };
+    const login: Login = { principal, session, opened: undefined, rejectedAt: undefined, lastUsed: 0 };
     this.#byPrincipal.set(login.principal, login);
     session.then(
       (opened) => (login.opened = opened),

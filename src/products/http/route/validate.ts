@@ -1,8 +1,8 @@
 import { Ajv, type ErrorObject, type KeywordDefinition, type SchemaValidateFunction, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
 import Type, { type TSchema } from 'typebox';
-import { type ErrorName, truncateText } from '#protocol';
-import { getOrInsert } from '#util';
+import type { ErrorName } from '#protocol';
+import { getOrInsert, shortText } from '#util';
 import { httpProblemOfErrorCode } from '../errors/problem.ts';
 import { type Api, v1Api } from './apis.ts';
 import { closeObjects, type JsonSchema, mapSchemas } from './json-schema.ts';
@@ -101,8 +101,8 @@ function describeInputError(error: ErrorObject, where: Where): string {
   // For a query parameter, report only its name. A repeatable parameter is validated as an array, but the user has written no array index.
   const path = where === 'query' ? keys[0]! : keys.join('.');
   const prefix = { body: '', header: 'header ', path: 'parameter ', query: 'parameter ' }[where];
-  const nameOf = (key: string) => `${prefix}"${truncateText(path === '' ? key : `${path}.${key}`, 60)}"`;
-  const value = path === '' ? `the ${where}` : `${prefix}"${truncateText(path, 60)}"`;
+  const nameOf = (key: string) => `${prefix}"${shortText(path === '' ? key : `${path}.${key}`, 60)}"`;
+  const value = path === '' ? `the ${where}` : `${prefix}"${shortText(path, 60)}"`;
   const subject = propertyName === undefined ? value : `a key of ${value}`;
   if (isTooLong(error)) return toSentence(`${subject} is longer than ${(parentSchema as JsonSchema).maxLength} bytes`);
   if (where === 'query' && keyword === 'type' && Array.isArray(data)) return toSentence(`${subject} is given more than once`);
@@ -178,7 +178,7 @@ function describeAllowed({ anyOf, enum: values, const: value, type, pattern, min
 
 function quote(value: unknown): string {
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object';
-  return JSON.stringify(typeof value === 'string' ? truncateText(value, 60) : value) ?? 'undefined';
+  return JSON.stringify(typeof value === 'string' ? shortText(value, 60) : value) ?? 'undefined';
 }
 
 function toSentence(text: string): string {

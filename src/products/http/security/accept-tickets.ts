@@ -1,4 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { shortText } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import type { Tickets } from './tickets.ts';
 
@@ -47,7 +48,7 @@ async function useTicket(ticket: string, request: FastifyRequest, tickets: Ticke
   const { topics, authorization, expiresAt } = await tickets.open(ticket);
   const other = requestedTopics(request).find((topic) => !topics.includes(topic));
   if (other !== undefined)
-    throw new HttpProblem(403, 'TOPIC_AUTHORIZATION_FAILED', `The ticket is not valid for ${JSON.stringify(other.slice(0, 100))}.`);
+    throw new HttpProblem(403, 'TOPIC_AUTHORIZATION_FAILED', `The ticket is not valid for ${JSON.stringify(shortText(other, 100))}.`);
   // Reject from=group:NAME, because the ticket holder could use it to find out the offsets of any group.
   const starts = [(request.query as { from?: unknown }).from, request.headers['last-event-id']];
   if (starts.some((each) => String(each).startsWith('group:')))

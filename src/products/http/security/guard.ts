@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { truncateText } from '#protocol';
+import { shortText } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
 import { forwardedHostsOf } from '../request/reverse-proxy.ts';
 import type { HttpAccess } from './access.ts';
@@ -93,7 +93,8 @@ export class CrossSiteGuard {
   #allowsHost(header: string): boolean {
     if (this.#allowedHeaders.has(header)) return true;
     if (!this.#hosts.allows(hostNameOf(header))) return false;
-    if (this.#allowedHeaders.size < maxCachedHosts) this.#allowedHeaders.add(header);
+    const copy = shortText(header);
+    if (copy === header && this.#allowedHeaders.size < maxCachedHosts) this.#allowedHeaders.add(copy);
     return true;
   }
 
@@ -153,7 +154,7 @@ function crossSiteError(site: string): HttpProblem {
   return new HttpProblem(
     403,
     'ORIGIN_NOT_ALLOWED',
-    `Cross-site requests from web pages are not allowed (Sec-Fetch-Site: ${truncateText(site, 100)}).`,
+    `Cross-site requests from web pages are not allowed (Sec-Fetch-Site: ${shortText(site, 100)}).`,
   );
 }
 
@@ -164,5 +165,5 @@ function contentTypeError(type: string | undefined, bodies: BrowserBodies): Http
 }
 
 function quote(text: string): string {
-  return JSON.stringify(truncateText(text, 100));
+  return JSON.stringify(shortText(text, 100));
 }

@@ -1,5 +1,6 @@
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { type Logger, PausedWorkLimit } from '#platform';
+import { shortText } from '#util';
 import { HttpProblem, httpProblemOfException, toHttpProblem } from '../errors/problem.ts';
 import { jsonContentType, sendProblem } from '../errors/problem-format.ts';
 import { toJsonInSteps } from '../json.ts';
@@ -111,7 +112,7 @@ async function serve(route: Route, context: RouteContext, validator: InputValida
 /** Converts an error to an HTTP error. If the request has a malformed Content-Type, the message lists the types that the route supports. */
 function problemOf(error: Error & { code?: string }, { route, headers }: FastifyRequest, log: Logger): HttpProblem {
   if (error.code !== 'FST_ERR_CTP_INVALID_MEDIA_TYPE') return toHttpProblem(error, log);
-  const contentType = JSON.stringify((headers['content-type'] ?? '').slice(0, 100));
+  const contentType = JSON.stringify(shortText(headers['content-type'] ?? '', 100));
   const types = route?.kind === 'raw' && route.requests !== undefined ? Object.keys(route.requests) : ['application/json'];
   const supported = types.map((type) => (type === '*/*' ? 'any other type, such as text/plain' : type)).join(', ');
   return new HttpProblem(415, 'UNSUPPORTED_MEDIA_TYPE', `The Content-Type ${contentType} is not a media type. Supported: ${supported}.`);

@@ -10,7 +10,7 @@ const KiB = 1024;
 const header = { correlationId: 1, clientId: null };
 const repeat = (count: number, itemOf: (name: string) => string) => Array.from({ length: count }, (_, index) => itemOf(index.toString(36)));
 /** Bytes that are not UTF-8. Each becomes a character of two bytes, which needs three bytes in a response. */
-const invalidText = (length: number) => '\xff'.repeat(length);
+export const invalidText = (length: number) => '\xff'.repeat(length);
 const bytesOf = (text: string) => Buffer.from(text, 'latin1');
 
 /** A TLS ClientHello that announces its length, and lacks its last bytes. */
@@ -25,7 +25,8 @@ export function unfinishedClientHello(length: number): Buffer {
   return Buffer.concat(records);
 }
 
-function login(mechanism: string, message: string): Buffer {
+/** The first two requests of a SASL login. @param message one character per byte */
+export function login(mechanism: string, message: string): Buffer {
   return Buffer.concat([
     ...encodeRequest(saslHandshake, 1, header, { mechanism }),
     ...encodeRequest(saslAuthenticate, 1, header, { authBytes: bytesOf(message) }),

@@ -1,7 +1,7 @@
 /**
  * A broker that reports its memory to the parent process. Run it with --expose-gc. The first argument is JSON with its settings. It sends its
  * ports when it is ready, a {@link Measurement} for the message `measure`, the number of closed connections in its memory
- * for `retained`, and the charged bytes for any other message.
+ * for `retained`, and the charged bytes for `charged`. After `freeze`, its periodic timers do nothing.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Broker } from '#broker';
@@ -30,6 +30,9 @@ export type Ports = Record<(typeof names)[number], number>;
 const numbers = await freePorts(names.length);
 const ports = Object.fromEntries(names.map((name, index) => [name, numbers[index]])) as Ports;
 const platform = { ...nodePlatform(), disk: memoryDisk() };
+let isFrozen = false;
+const every = platform.clock.every.bind(platform.clock);
+platform.clock.every = (intervalMs, callback) => every(intervalMs, () => isFrozen || callback());
 const hosts = ['127.0.0.1'];
 const broker = await Broker.start({
   platform,
@@ -59,7 +62,12 @@ async function measure(): Promise<Measurement> {
   return { retainedBytes, chargedBytes: budget.usedBytes };
 }
 
-const answers: Readonly<Record<string, () => unknown>> = { measure, retained: countRetainedConnections, charged: () => budget.usedBytes };
+const answers: Readonly<Record<string, () => unknown>> = {
+  measure,
+  retained: countRetainedConnections,
+  charged: () => budget.usedBytes,
+  freeze: () => (isFrozen = true),
+};
 process.on('message', async (message: string) => process.send!(await answers[message]!()));
 process.on('disconnect', () => process.exit());
 process.send!(ports);

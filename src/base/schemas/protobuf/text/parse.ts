@@ -1,4 +1,4 @@
-import type { Steps } from '#util';
+import { type Steps, shortText } from '#util';
 import {
   type Container,
   type Definition,
@@ -75,7 +75,7 @@ class Parser {
     const value = tokens.string(`the ${keyword}`).toString();
     const known = keyword === 'syntax' ? ['proto2', 'proto3'] : [...editions.keys()];
     if (!known.includes(value))
-      tokens.fail(`the ${keyword} ${JSON.stringify(value.slice(0, 40))} is unknown. Use ${known.join(' or ')}.`, at);
+      tokens.fail(`the ${keyword} ${JSON.stringify(shortText(value, 40))} is unknown. Use ${known.join(' or ')}.`, at);
     this.#file.syntax = keyword === 'syntax' ? (value as 'proto2' | 'proto3') : 'editions';
     if (keyword === 'edition') this.#file.edition = value;
     tokens.expect(';');

@@ -1,3 +1,4 @@
+import { shortText } from '#util';
 import { invalidSchema } from '../../model/errors.ts';
 import { isIdentifier } from '../definitions.ts';
 import { protobufLimits } from '../limits.ts';
@@ -99,7 +100,7 @@ export class Tokens {
   }
 
   unexpected(expected: string): never {
-    const found = this.next === '' ? 'the end of the schema' : this.isAtString ? 'a string' : JSON.stringify(this.next.slice(0, 40));
+    const found = this.next === '' ? 'the end of the schema' : this.isAtString ? 'a string' : JSON.stringify(shortText(this.next, 40));
     return this.fail(`expected ${expected}, but found ${found}.`);
   }
 

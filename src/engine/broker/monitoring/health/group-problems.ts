@@ -3,7 +3,7 @@ import { findGroupsBehind } from '#client/diagnosis/diagnosed-groups.ts';
 import { listGroupsOfBroker } from '#client/groups/list-groups.ts';
 import type { Problem } from '#metadata';
 import { pluralize } from '#text';
-import { escapeControlCharacters } from '#util';
+import { escapeControlCharacters, shortText } from '#util';
 
 const requestTimeoutMs = 3_000;
 /**
@@ -19,7 +19,7 @@ export async function findGroupProblems(slowCluster: Cluster, broker: number): P
   const behind = found?.behind.filter(({ causes }) => causes[0]!.level === 'problem') ?? [];
   const problems = behind.slice(0, maxGroupsOfBroker).map(({ groupId, causes }): Problem => {
     const { title, evidence, nextStep } = causes[0]!;
-    const text = `group ${escapeControlCharacters(groupId.slice(0, maxNameLength))} is behind: ${title}`;
+    const text = `group ${escapeControlCharacters(shortText(groupId, maxNameLength))} is behind: ${title}`;
     return { kind: 'group-behind', group: groupId, text, advice: `${evidence} ${nextStep}` };
   });
   const more = behind.length - problems.length;

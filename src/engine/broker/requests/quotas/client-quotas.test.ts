@@ -258,5 +258,5 @@ test('long client ids do not fill the memory of the quotas', async () => {
 
   quotas.countBytes('produced', 1, { principal: anonymous, clientId: 'x'.repeat(32_000), brokerId: undefined });
 
-  expect(quotas.all.flatMap(({ uses }) => [...uses].map(({ clientId }) => clientId!.length))).toEqual([250]);
+  expect(quotas.all.flatMap(({ uses }) => [...uses].map(({ clientId }) => clientId))).toEqual([`${'x'.repeat(250)}...`]);
 });

@@ -5,7 +5,7 @@ import { apiVersions } from '#protocol/apis/api-versions.ts';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
 import { saslHandshake } from '#protocol/apis/sasl-handshake.ts';
 import type { Principal } from '#transport';
-import { BoundedMap, TokenBucket } from '#util';
+import { BoundedMap, shortText, TokenBucket } from '#util';
 import { ConnectionRates } from './connection-rates.ts';
 import { ControllerMutations } from './controller-mutations.ts';
 import { HostQuotas, type HostQuotasOptions } from './host-quotas.ts';
@@ -133,7 +133,11 @@ export class ClientQuotas {
   }
 
   #noteThrottledConsumer({ clientId }: QuotaClient, quota: string, limit: number, throttleTimeMs: number): number {
-    this.#throttledConsumers.set(shortenClientId(clientId ?? ''), { quota, limit, until: this.#clock.monotonic() + throttleTimeMs });
+    this.#throttledConsumers.set(shortText(clientId ?? '', maxClientIdLength), {
+      quota,
+      limit,
+      until: this.#clock.monotonic() + throttleTimeMs,
+    });
     return throttleTimeMs;
   }
 
@@ -180,11 +184,6 @@ export class ClientQuotas {
 
   #find<Meter>(quota: Quota<Meter>, { principal, clientId, brokerId }: QuotaClient, now: number): QuotaUse<Meter> | undefined {
     if (!this.isActive || brokerId !== undefined) return undefined;
-    return quota.ofClient(principal.name, shortenClientId(clientId ?? ''), now);
+    return quota.ofClient(principal.name, shortText(clientId ?? '', maxClientIdLength), now);
   }
-}
-
-/** Truncates a long client id. The result is a copy, because a substring would keep the whole id in memory. */
-function shortenClientId(clientId: string): string {
-  return clientId.length <= maxClientIdLength ? clientId : Buffer.from(clientId.slice(0, maxClientIdLength)).toString();
 }

@@ -1,10 +1,11 @@
 import type { PayloadRunner } from '#client';
 import type { PartValidation } from '#metadata';
-import { asSentence, type LogRecord, truncateText } from '#protocol';
+import { asSentence, type LogRecord } from '#protocol';
 import type { Codec } from '#schemas';
 import { describeMismatch, PayloadError } from '#schemas/model/errors.ts';
 import { defaultContext, qualifySubject, topicContextConfig } from '#schemas/model/subjects.ts';
 import { findPayload, type RecordPart, type SchemaId } from '#schemas/model/wire.ts';
+import { shortText } from '#util';
 import type { Answer, Question, SchemaLookups } from './schema-lookups.ts';
 
 /** Maximum number of different schemas for the keys or the values of one batch. */
@@ -84,8 +85,8 @@ export class RecordChecker {
 
   #explainMismatch(id: SchemaId, error: unknown): string {
     if (!(error instanceof PayloadError)) throw error;
-    const field = error.field === '' ? '' : `field ${truncateText(error.field, maxTextLength)}: `;
-    const reason = asSentence(describeMismatch(this.#part, id, `${field}${truncateText(error.reason, maxTextLength)}`));
+    const field = error.field === '' ? '' : `field ${shortText(error.field, maxTextLength)}: `;
+    const reason = asSentence(describeMismatch(this.#part, id, `${field}${shortText(error.reason, maxTextLength)}`));
     return `${reason} Correct the ${this.#part}, or use the id of its schema.`;
   }
 
@@ -121,7 +122,7 @@ export class RecordChecker {
   /** The message does not list the other subjects of the schema, because the producer may not be authorized to see them. */
   #explainSubject({ id, allSubjects }: Codec, subject: string): string {
     const start = `The ${this.#part} has schema id ${id}, which`;
-    const shown = truncateText(subject, maxTextLength);
+    const shown = shortText(subject, maxTextLength);
     return allSubjects.has(subject)
       ? `${start} was deleted from subject ${shown}. Use a current version, or register the schema again.`
       : `${start} is not registered under subject ${shown}. Register it there, or change confluent.${this.#part}.subject.name.strategy.`;
