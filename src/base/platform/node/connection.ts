@@ -32,6 +32,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   #finished = false;
   #destroyed = false;
   #paused = false;
+  /** Whether a TLS handshake is complete. The socket cannot be asked, because Bun's `getFinished()` returns nothing. */
+  #isSecure = false;
   #connectTimeout: NodeJS.Timeout | undefined;
   /** Sends large writes in pieces. Created when the first large write occurs. */
   #largeWrites: LargeWrites | undefined;
@@ -63,9 +65,8 @@ export class NodeConnection extends ConnectionEvents implements Connection {
   }
 
   get channelBinding(): Buffer | undefined {
-    const socket = this.#socket as Partial<TLSSocket>;
-    const isSecure = !this.#destroyed && socket.getFinished?.() !== undefined && socket.getPeerFinished?.() !== undefined;
-    return isSecure ? socket.exportKeyingMaterial?.(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)) : undefined;
+    if (!this.#isSecure || this.#destroyed) return undefined;
+    return (this.#socket as Partial<TLSSocket>).exportKeyingMaterial?.(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
   }
 
   get pendingBytes(): number {
@@ -148,6 +149,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
       onSecure: (secured, certificate) => {
         this.peerCertificate = certificate;
         this.#socket = secured;
+        this.#isSecure = true;
         this.#listen(secured);
         if (this.#paused) secured.pause();
         if (this.#data !== undefined) secured.on('data', this.#onData);
@@ -222,6 +224,7 @@ export class NodeConnection extends ConnectionEvents implements Connection {
 
   readonly #onConnect = (): void => {
     clearTimeout(this.#connectTimeout);
+    this.#isSecure = 'encrypted' in this.#socket;
     if (!this.#destroyed) this.connectHandler?.();
   };
 
