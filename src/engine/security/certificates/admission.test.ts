@@ -70,8 +70,8 @@ function connect(protocol = 'SASL_SSL'): ClientConnection {
 }
 
 /** @param keyStore the key and the certificate with which the client proves the identity */
-async function assertIdentity(brokerId: number, keyStore?: string) {
-  const [connection, proof] = [connect(), keyStore === undefined ? undefined : createProof(keyStore, channelBinding)];
+async function assertIdentity(brokerId: number, keyStore?: string, signedBinding = channelBinding) {
+  const [connection, proof] = [connect(), keyStore === undefined ? undefined : createProof(keyStore, signedBinding)];
   const message = encodeBrokerMessage({
     logins: { SASL_SSL: 'PLAIN' },
     brokerId,
@@ -114,6 +114,15 @@ test('a certificate proves only the broker id for which it was issued', async ()
 
   expect(await assertIdentity(5, privateKey + chain)).toEqual({ type: 'Broker', name: '5' });
   await expect(assertIdentity(4, privateKey + chain)).rejects.toThrow('its certificate belongs to broker 5');
+});
+
+test('if a proxy ends TLS between two brokers, the error names the proxy, not the CA', async () => {
+  const { chain } = await join(createToken());
+  const connectionToProxy = Buffer.alloc(32, 1);
+
+  await expect(assertIdentity(5, privateKey + chain, connectionToProxy)).rejects.toThrow(
+    /its certificate is valid, but it has not signed this TLS connection. A proxy between brokers must pass TLS through$/,
+  );
 });
 
 test('neither the login of a super user nor the certificate of another CA proves an asserted identity', async () => {

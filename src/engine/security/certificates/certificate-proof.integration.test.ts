@@ -22,8 +22,8 @@ async function createBroker({ ageMs = 0, hosts = [] as string[] } = {}) {
 test('a proof is valid only on its own connection', async () => {
   const { authorities, proof } = await createBroker();
 
-  expect(verifyProof(proof, connection, authorities)?.issuer).toBe(authorities[0]);
-  expect(verifyProof(proof, otherConnection, authorities)).toBeUndefined();
+  expect(verifyProof(proof, connection, authorities)).toEqual({ x509: expect.anything(), issuer: authorities[0] });
+  expect(verifyProof(proof, otherConnection, authorities)).toBe('wrong signature');
 });
 
 test("a proof needs a certificate of a trusted CA, and that certificate's key", async () => {
@@ -35,7 +35,12 @@ test("a proof needs a certificate of a trusted CA, and that certificate's key", 
     { ...proof, certificate: '?' },
   ];
 
-  expect(forged.map((each) => verifyProof(each, connection, authorities))).toEqual(Array(4).fill(undefined));
+  expect(forged.map((each) => verifyProof(each, connection, authorities))).toEqual([
+    undefined,
+    'wrong signature',
+    'wrong signature',
+    undefined,
+  ]);
 });
 
 test('OpenSSL never parses a certificate that no trusted CA has signed, not even one that is hidden behind a signed one', async () => {
@@ -46,7 +51,7 @@ test('OpenSSL never parses a certificate that no trusted CA has signed, not even
 
   const results = [stranger.proof, { ...stranger.proof, certificate: both }].map((each) => verifyProof(each, connection, authorities));
 
-  expect(results).toEqual([undefined, undefined]);
+  expect(results).toEqual([undefined, 'wrong signature']);
   expect(vi.mocked(X509Certificate).mock.calls).toEqual([[expect.stringContaining(proof.certificate)]]);
 });
 

@@ -26,13 +26,14 @@ export function createProof(keyStore: string, channelBinding: Buffer): Certifica
 }
 
 /**
- * Returns the certificate and its CA, if one of the CAs has issued it, both are valid now, and its key has signed this connection.
+ * Returns the certificate and its CA, if one of the CAs has issued it, both are valid now, and its key has signed this connection. Returns
+ * 'wrong signature' if only the last condition fails.
  */
 export function verifyProof<Authority extends { readonly x509: X509Certificate }>(
   { certificate, signature }: CertificateProof,
   channelBinding: Buffer,
   authorities: readonly Authority[],
-): { readonly x509: X509Certificate; readonly issuer: Authority } | undefined {
+): { readonly x509: X509Certificate; readonly issuer: Authority } | 'wrong signature' | undefined {
   try {
     // Check the CA's signature before OpenSSL parses the certificate. Parsing a crafted key can take a second.
     const [{ encoded, content } = noElement] = derElementsIn(Buffer.from(certificate, 'base64'));
@@ -43,7 +44,7 @@ export function verifyProof<Authority extends { readonly x509: X509Certificate }
     const x509 = new X509Certificate(`-----BEGIN CERTIFICATE-----\n${encoded.toString('base64')}\n-----END CERTIFICATE-----\n`);
     if (!x509.verify(issuer.x509.publicKey) || !isValidNow(x509) || !isValidNow(issuer.x509)) return undefined;
     const isSigned = verify('sha256', Buffer.concat([purpose, channelBinding]), x509.publicKey, Buffer.from(signature, 'base64'));
-    return isSigned ? { x509, issuer } : undefined;
+    return isSigned ? { x509, issuer } : 'wrong signature';
   } catch {
     return undefined;
   }

@@ -61,7 +61,10 @@ export class ClusterCertificates {
    */
   acceptBroker(brokerId: number, proof: CertificateProof | undefined, connection: ClientConnection): void {
     const { channelBinding } = connection;
-    const { x509, issuer } = (proof && channelBinding && verifyProof(proof, channelBinding, this.#authorities)) ?? {};
+    const verified = proof && channelBinding && verifyProof(proof, channelBinding, this.#authorities);
+    if (verified === 'wrong signature')
+      throw refusal('its certificate is valid, but it has not signed this TLS connection. A proxy between brokers must pass TLS through');
+    const { x509, issuer } = verified ?? {};
     const owner = x509 && brokerIdIn(x509);
     if (issuer === undefined || owner === undefined)
       throw refusal(
