@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { saslAuthenticate } from '#protocol/apis/sasl-authenticate.ts';
+import type { ListenerTls } from './listener-tls.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { type FakeConnection, settlePromises } from './testing.ts';
 import { largeRequestFrame, requestFrame, startServer } from './testing-server.ts';
@@ -221,4 +222,56 @@ test('max.connections counts only the clients that have logged in', async () => 
   const clients = [await logIn(), await logIn(), await logIn()];
 
   expect(clients.map(({ isServed }) => isServed)).toEqual([true, true, false]);
+});
+
+describe('a connection that sends nothing after its TLS handshake', () => {
+  /** Starts 16 handshakes, which take all places of their address. */
+  async function startPool() {
+    const tls = { server: {}, close() {} } as ListenerTls;
+    const started = await startWithLogins({ listener: { name: 'CLIENTS', protocol: 'SASL_SSL' }, tls });
+    const startHandshake = (host = '10.0.0.9') => {
+      const peer = started.network.accept(from(host));
+      peer.receive(Buffer.from([0x16]));
+      return peer;
+    };
+    const pool = Array.from({ length: 16 }, () => startHandshake());
+    await setImmediate();
+    return { ...started, pool, startHandshake };
+  }
+
+  test('gives its place to a login from its address after 3 s', async () => {
+    const { clock, pool, startHandshake } = await startPool();
+    for (const peer of pool) peer.completeHandshake!();
+    const next = startHandshake();
+
+    await clock.advance(3_000);
+    expect([countOpen(pool), next.usesTls]).toEqual([16, false]);
+    await clock.advance(1_000);
+    await setImmediate();
+
+    expect(next.usesTls).toBe(true);
+  });
+
+  test('stays while no login from its address waits', async () => {
+    const { clock, pool, startHandshake } = await startPool();
+    for (const peer of pool) peer.completeHandshake!();
+    const others = Array.from({ length: 40 }, () => startHandshake('10.0.0.10'));
+
+    await clock.advance(29_000);
+
+    expect([countOpen(pool), others.some(({ usesTls }) => !usesTls)]).toEqual([16, true]);
+  });
+
+  test('is not confused with a slow handshake or a slow login', async () => {
+    const { clock, pool, startHandshake } = await startPool();
+    startHandshake();
+
+    await clock.advance(12_000);
+    for (const peer of pool) peer.completeHandshake!();
+    await clock.advance(3_000);
+    for (const peer of pool) peer.receive(loginFrame().subarray(0, 1));
+    await clock.advance(12_000);
+
+    expect(countOpen(pool)).toBe(16);
+  });
 });

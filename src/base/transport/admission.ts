@@ -1,7 +1,7 @@
 /**
  * Limits the connections that have not logged in, with a count and a deadline, as PostgreSQL and OpenSSH do. A login needs one of a fixed
- * number of places, and keeps it until it ends. No connection is closed to make room for another one: the broker cannot tell a slow client
- * from a hostile one, and kafkajs takes a closed connection for a wrong password. See docs/internals/transport.md.
+ * number of places, and keeps it until it ends. No login is ended to make room for another one: the broker cannot tell a slow client from a
+ * hostile one, and kafkajs takes a closed connection for a wrong password. See docs/internals/transport.md.
  */
 
 import assert from 'node:assert/strict';
@@ -9,6 +9,9 @@ import { type Address, networkOf, queueMicrotask } from '#platform';
 import { getOrInsert } from '#util';
 import { timeoutCheckIntervalMs } from './connection-timeouts.ts';
 import { waitingConnectionBytes } from './login-memory.ts';
+
+/** How long a connection that sends nothing after its TLS handshake may keep others from its address waiting. */
+const maxUnusedMs = 3_000;
 
 /** A step that a client must complete before it may send ordinary requests. A listener with neither TLS nor SASL requires no such step. */
 export type SetupStep = 'first byte' | 'TLS handshake' | 'login';
@@ -64,6 +67,10 @@ export class LoginPlaces {
 
   get usedBytes(): number {
     return this.places.used + this.waitingRoom.used;
+  }
+
+  hasQueue(source: string): boolean {
+    return this.#queues.has(source);
   }
 
   enqueue(login: WaitingLogin): void {
@@ -123,6 +130,7 @@ export class Admission {
   #state: AdmissionState = 'new';
   /** The time in this state. It counts the checks, so that a stall of the broker does not count. */
   #ageMs = 0;
+  #unusedMs = 0;
   #work: Promise<unknown> | undefined;
   #hasDescriptor = false;
   #waitingBytes = 0;
@@ -207,6 +215,15 @@ export class Admission {
     if (step === 'first byte') onLate(this.#remote, step, `sent nothing for ${time}, but this listener requires TLS or a login`);
     else if (this.#state !== 'login ended') onLate(this.#remote, step, `did not complete its ${step} within ${time}`);
     return false;
+  }
+
+  /**
+   * Called once per second while the client has sent nothing since its TLS handshake, like a spare connection in an HTTP pool. Returns false
+   * if a login from the same address needs its place. The caller must then close the connection.
+   */
+  checkUnused(): boolean {
+    this.#unusedMs += timeoutCheckIntervalMs;
+    return this.#unusedMs <= maxUnusedMs || this.#state !== 'logging in' || !this.#listener.logins.hasQueue(this.#source);
   }
 
   /** Keeps the place until a request before the login has ended, even if the connection closes earlier. So the places limit such work too. */

@@ -301,6 +301,8 @@ export class ServerConnection implements ClientConnection, SlowReader {
     this.#request?.reconsider();
     const isMuted = this.#unmuteTimer !== undefined;
     if (!isMuted && !this.admission.checkDeadline(this.#pendingSetup())) return void this.destroy();
+    const isUnused = this.#tls === 'complete' && this.#state === 'sniffing' && this.#firstBytes === undefined;
+    if (isUnused && !this.admission.checkUnused()) return void this.destroy();
     // The deadline may have admitted a connection that was waiting above max.connections.
     this.#handleFirstBytes();
     const { pendingBytes, pendingFileBytes = 0 } = this.#connection;

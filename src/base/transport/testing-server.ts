@@ -21,6 +21,7 @@ export async function startServer(
     memory?: MemoryBudget;
     limits?: Partial<ServerLimits>;
     listener?: KafkaServerOptions['listener'];
+    tls?: KafkaServerOptions['tls'];
     allowsPlaintext?: boolean;
     port?: number;
   } = {},

@@ -94,6 +94,8 @@ export class FakeConnection implements Connection {
   isEnded = false;
   isDestroyed = false;
   usesTls = false;
+  /** Ends the handshake that {@link startTls} has started. */
+  completeHandshake: (() => void) | undefined;
   peerCertificate: PeerCertificate | undefined;
   /** The unread bytes that were passed to {@link detach}. */
   detached: Buffer | undefined;
@@ -197,8 +199,9 @@ export class FakeConnection implements Connection {
   }
 
   /** Accepts TLS. The test then receives and sends decrypted bytes. */
-  startTls(): boolean {
+  startTls(_server: unknown, _unread: Buffer, onSecure?: () => void): boolean {
     this.usesTls = true;
+    this.completeHandshake = onSecure;
     return true;
   }
 }
