@@ -1,10 +1,12 @@
 import { type Clock, sleep } from './clock.ts';
 import type { Random } from './random.ts';
 
-/** Delays between attempts: the first is `initialMs`, and each is twice as long as the one before, up to `maxMs`. */
+/** Delays between attempts: the first is `initialMs`, and each is `factor` times as long as the one before, up to `maxMs`. */
 export interface BackoffPolicy {
   readonly initialMs: number;
   readonly maxMs: number;
+  /** Default: 2. */
+  readonly factor?: number;
 }
 
 /**
@@ -34,15 +36,17 @@ export const backoffs = {
    * while.
    */
   filledDisk: { initialMs: 30_000, maxMs: 1_800_000 },
+  /** For a failed job of a queue. With Kafka's limit of five deliveries, the four delays must outlast an outage of ten minutes. */
+  job: { initialMs: 2_000, maxMs: 900_000, factor: 7 },
 } as const satisfies Record<string, BackoffPolicy>;
 
 /**
  * Returns the delay before the next attempt. @param earlierFailures number of consecutive failures before the current failure. Omit it to
  * retry at a fixed interval
  */
-export function backoffMs({ initialMs, maxMs }: BackoffPolicy, earlierFailures = 0): number {
-  // Cap the exponent so that the power of 2 stays finite. If `initialMs` is 0, multiplying it by infinity would give NaN.
-  return Math.min(maxMs, initialMs * 2 ** Math.min(earlierFailures, 64));
+export function backoffMs({ initialMs, maxMs, factor = 2 }: BackoffPolicy, earlierFailures = 0): number {
+  // Cap the exponent so that the power stays finite. If `initialMs` is 0, multiplying it by infinity would give NaN.
+  return Math.min(maxMs, initialMs * factor ** Math.min(earlierFailures, 64));
 }
 
 /** Exponential backoff for one thing that can fail, such as a connection. */

@@ -104,7 +104,9 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       });
       const { partition, offset } = second.body.records[0];
       const except = [{ topic, partition, offset, type: 'reject' }];
-      expect(await post(`${claims}/acknowledge`, { claim: second.body.claim, type: 'release', except })).toMatchObject({ status: 204 });
+      expect(await post(`${claims}/acknowledge`, { claim: second.body.claim, type: 'release', delayMs: 0, except })).toMatchObject({
+        status: 204,
+      });
 
       const rest: number[] = [];
       for (;;) {
@@ -132,6 +134,21 @@ export function describeHttpApi(name: string, start: () => Promise<HttpTarget>):
       expect(statuses).toEqual(target.isGateway ? [501, 204] : [204, 409]);
       expect((await claimNext()).records).toMatchObject([{ value: 'job', deliveryCount: 2 }]);
       expect(performance.now() - startedAt).toBeGreaterThan(target.isGateway ? 0 : 400);
+    });
+
+    test('a released record waits by default, or comes with the time to hold it, and the claim has the delivery limit', async () => {
+      const topic = await createTopic(1);
+      const group = `/v1/groups/workers-of-${topic}`;
+      await send('PATCH', `${group}/config`, { 'share.auto.offset.reset': 'earliest', 'share.delivery.count.limit': 3 });
+      await post(`/v1/topics/${topic}/records`, { value: 'job' });
+      const claimNext = async () => (await send('POST', `${group}/claims?topic=${topic}&wait=30`)).body;
+      const { claim, records } = await claimNext();
+      const startedAt = performance.now();
+
+      await post(`${group}/claims/acknowledge`, { claim, type: 'release' });
+
+      expect(await claimNext()).toMatchObject({ deliveryLimit: 3, records: [{ deliveryCount: 2 }] });
+      expect(performance.now() - startedAt + (records[0].holdMs ?? 0)).toBeGreaterThan(1_900);
     });
 
     test('a renewal acknowledges finished records and keeps the others, also if it is repeated', async () => {

@@ -25,7 +25,7 @@ type AcknowledgeType = keyof typeof acknowledgeTypes;
 /** The outcome of one record of a claim. */
 export interface RecordOutcome {
   readonly type: AcknowledgeType;
-  /** How long a released record waits before its next delivery. Default: the backoff of the group. Apache Kafka ignores this delay. */
+  /** How long a released record waits before its next delivery. Default: the group's backoff, or `backoffs.job`. Apache Kafka ignores this delay. */
   readonly delayMs?: number | undefined;
 }
 
@@ -80,6 +80,8 @@ export interface ClaimedRecords {
   /** Estimated memory of the records. */
   readonly bytes: number;
   readonly lockMs: number;
+  /** The group's `share.delivery.count.limit`. Undefined if the broker cannot delay released records, such as Apache Kafka. */
+  readonly deliveryLimit: number | undefined;
 }
 
 /**
@@ -178,6 +180,7 @@ async function sendOutcomes(cluster: Cluster, groupId: string, claim: Claim, out
     groupId,
     memberId: claim.memberId,
     isRenewAck: isRenewal,
+    backsOff: true,
     topics: [...Map.groupBy(claim.ranges, ({ topicId }) => topicId)].map(([topicId, ranges]) => ({
       topicId,
       partitions: [...Map.groupBy(ranges, ({ partition }) => partition)].map(([partitionIndex, sameRanges]) => ({
@@ -278,6 +281,7 @@ async function claimFrom(
         records,
         bytes,
         lockMs: response.acquisitionLockTimeoutMs,
+        deliveryLimit: response.deliveryCountLimit > 0 ? response.deliveryCountLimit : undefined,
       };
   }
   if (failure !== undefined) throw failure;

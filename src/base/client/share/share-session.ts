@@ -47,6 +47,7 @@ export class ShareSession {
       maxRecords: records,
       batchSize: records,
       shareAcquireMode: strictMode,
+      backsOff: true,
       topics: topics.map(([topicId, partitions]) => ({
         topicId,
         partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, acknowledgementBatches: [] })),

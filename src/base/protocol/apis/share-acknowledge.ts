@@ -1,4 +1,4 @@
-import { acknowledgementBatchExtensions } from '../extensions/tagged-fields.ts';
+import { acknowledgementBatchExtensions, shareRequestExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   bool,
@@ -48,6 +48,7 @@ export const shareAcknowledge = defineApi({
       },
       { unique: ['topicId'] },
     ),
+    ...shareRequestExtensions,
   },
   response: {
     throttleTimeMs: int32(),

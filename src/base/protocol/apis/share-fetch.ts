@@ -1,3 +1,4 @@
+import { shareFetchResponseExtensions, shareRequestExtensions } from '../extensions/tagged-fields.ts';
 import {
   array,
   bool,
@@ -50,6 +51,7 @@ export const shareFetch = defineApi({
       { unique: ['topicId'] },
     ),
     forgottenTopicsData: array({ topicId: uuid(), partitions: array(int32(), { unique: true }) }, { unique: ['topicId'] }),
+    ...shareRequestExtensions,
   },
   response: {
     throttleTimeMs: int32(),
@@ -75,6 +77,7 @@ export const shareFetch = defineApi({
       port: int32(),
       rack: string({ nullable: '0+', default: null }),
     }),
+    ...shareFetchResponseExtensions,
   },
 });
 

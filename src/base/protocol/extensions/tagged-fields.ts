@@ -195,6 +195,18 @@ export const acknowledgementBatchExtensions = {
   releaseDelayMs: int32({ versions: '0+', tag: 10_000, default: -1 }),
 };
 
+/** Fields of ShareFetch and ShareAcknowledge requests. */
+export const shareRequestExtensions = {
+  /** The member wants `backoffs.job` for its released records, if the group has not set `share.retry.backoff.ms`. */
+  backsOff: bool({ versions: '0+', tag: 10_000, default: false }),
+};
+
+/** Fields of a ShareFetch response. */
+export const shareFetchResponseExtensions = {
+  /** The group's `share.delivery.count.limit`. -1 unless the request has `backsOff`, and the broker knows that field. */
+  deliveryCountLimit: int32({ versions: '0+', tag: 10_000, default: -1 }),
+};
+
 const replicaKey = () => ({ id: int32({ default: -1 }), directoryId: uuid() });
 
 /** Fields of a partition in a DescribeQuorum response. */

@@ -436,6 +436,23 @@ describe('the backoff of released records', () => {
     expect(partition.nextOffset(small)).toBeUndefined();
   });
 
+  test('a record in retry backoff does not hold up more later records than the lock limit', () => {
+    const small = { ...withBackoff, maxRecordLocks: 10 };
+    const partition = newPartition();
+    partition.acquire('a', 0n, [batch(0n, 0n)], limits, small, 0);
+    partition.acknowledge('a', acknowledge(0n, 0n, release), small, 0);
+
+    for (let offset = 1n; offset < 100n; offset++) {
+      store(partition);
+      expect(partition.nextOffset(small)).toBe(offset);
+      partition.acquire('a', offset, [batch(offset, offset)], limits, small, 0);
+      partition.acknowledge('a', acknowledge(offset, offset, accept), small, 0);
+    }
+
+    partition.expireLocks(small, 1_000_000);
+    expect(partition.acquire('a', 0n, [batch(0n, 0n)], limits, small, 0)).toEqual([{ firstOffset: 0n, lastOffset: 0n, deliveryCount: 2 }]);
+  });
+
   test('whatever the members do, a record is redelivered exactly when its retry backoff has ended, even after a failover', () => {
     const step = fc.record({
       action: fc.constantFrom('release', 'release', 'pass', 'pass', 'reopen', 'failover'),

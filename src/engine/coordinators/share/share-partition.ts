@@ -1,5 +1,5 @@
 import { backoffMs } from '#platform';
-import { KafkaError } from '#protocol';
+import { KafkaError, maxOffset, minOffset } from '#protocol';
 import { type AcknowledgedRange, type AcknowledgementBatch, acknowledgedRanges, checkAcknowledgements } from './acknowledgements.ts';
 import {
   type AcquiredRecords,
@@ -63,6 +63,7 @@ export class SharePartition {
   #hasUnsavedStart = false;
   /** Records below this offset were deleted from the log. */
   #deletedBefore = 0n;
+  readonly #givenUp: AcquiredRecords[] = [];
 
   /**
    * Restores the state from `__share_group_state`. Offsets between the stored batches were delivered, but not acknowledged, so they are
@@ -243,6 +244,11 @@ export class SharePartition {
       }));
   }
 
+  /** Takes the records that have failed their last delivery since the previous call. */
+  takeGivenUp(): AcquiredRecords[] {
+    return this.#givenUp.splice(0);
+  }
+
   /** Marks records as archived, after they were written to the dead-letter topic. */
   archive(firstOffset: bigint, lastOffset: bigint): void {
     this.#change(firstOffset, lastOffset, ({ state }) => ({ state: state === 'archiving' ? 'archived' : state }));
@@ -330,7 +336,11 @@ export class SharePartition {
 
   /** Whether the limit of locked records is reached. New records are then not delivered, but earlier records can be delivered again. */
   #isFull({ maxRecordLocks }: DeliveryConfig): boolean {
-    return this.#endOffset - this.#startOffset >= BigInt(maxRecordLocks);
+    if (this.#endOffset - this.#startOffset < BigInt(maxRecordLocks)) return false;
+    // During a retry backoff, count only incomplete records. Otherwise, one failing record would stop its partition for minutes.
+    const incomplete = [...this.#ranges].filter(({ state }) => !isComplete(state));
+    const hasBackoff = incomplete.some((range) => isRetry(range) && range.lockedUntil > 0);
+    return !hasBackoff || countRecords(incomplete) >= maxRecordLocks || this.#ranges.length >= maxRecordLocks;
   }
 
   /** Extends the tracked range up to this offset. The added records have never been delivered. */
@@ -379,6 +389,9 @@ export class SharePartition {
         this.#change(first, last, () => ({ state: failed, isRejected: config.hasDeadLetterTopic }));
         return;
       case 'release':
+        for (const { firstOffset, lastOffset, deliveryCount } of this.#ranges.overlapping(first, last))
+          if (deliveryCount >= config.deliveryCountLimit)
+            this.#givenUp.push({ firstOffset: maxOffset(first, firstOffset), lastOffset: minOffset(last, lastOffset), deliveryCount });
         this.#change(first, last, ({ deliveryCount }) =>
           deliveryCount < config.deliveryCountLimit
             ? { state: 'available', lockedUntil: endOfWait(deliveryCount, delayMs, config, now) }

@@ -118,7 +118,7 @@ const definitions = [
     'share.retry.backoff.ms',
     'int',
     0,
-    'How long a released record waits after its first delivery. The wait doubles with each delivery. Apache Kafka does not have this setting.',
+    'How long a released record waits after its first delivery. The wait doubles with each delivery. If it is not set, HTTP workers get a default backoff. Apache Kafka does not have this setting.',
     { rule: between(0, maxReleaseDelayMs) },
   ),
   defineConfig(

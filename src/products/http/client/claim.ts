@@ -1,7 +1,7 @@
 import { KafkaHttpError } from './error.ts';
-import { type Job, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
-import type { RouteMethods } from './routes.ts';
-import { after, Condition, withTimeout } from './wait.ts';
+import { type Job, JobGivenUpError, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
+import type { ClaimedRecords, RouteMethods } from './routes.ts';
+import { after, Condition, wait, withTimeout } from './wait.ts';
 
 /** How long a finished job waits for the other jobs of its claim, so that one request acknowledges them together. */
 const batchMs = 50;
@@ -37,15 +37,24 @@ export class Claim {
   readonly #changed = new Condition();
   /** Outcomes of the jobs that have finished but are not acknowledged yet, so the claim's token still covers them. */
   #finished: Outcome[] = [];
+  readonly #deliveryLimit: number | undefined;
+  /** Number of running jobs that have failed, and only keep their locks until their retry is due. */
+  #held = 0;
   #token: string;
   #lockMs: number;
   #isLost = false;
   #cancelExpiry = () => {};
 
-  constructor(context: ClaimContext, token: string, lockMs: number) {
+  constructor(context: ClaimContext, token: string, { lockMs, deliveryLimit }: ClaimedRecords) {
     this.#context = context;
     this.#token = token;
     this.#lockMs = lockMs;
+    this.#deliveryLimit = deliveryLimit;
+  }
+
+  /** The part of {@link size} that only waits for a retry. */
+  get held(): number {
+    return this.#held;
   }
 
   /** Number of jobs that count towards the worker's concurrency limit: running jobs, and finished jobs that are not acknowledged yet. */
@@ -69,6 +78,7 @@ export class Claim {
   async release(jobs: readonly Job[]): Promise<void> {
     this.#watchLock();
     this.#finished = jobs.map((job) => ({ ...positionOf(job), type: 'release', delayMs: 0 }));
+    for (const job of jobs) this.#reportIfLast(job, new Error('The worker is stopping'));
     await this.#end();
   }
 
@@ -84,15 +94,36 @@ export class Claim {
       await handler(job, signal);
       this.#finished.push({ ...position, type: 'accept' });
     } catch (error) {
-      const delay = error instanceof RetryJobError && { delayMs: error.delayMs };
-      this.#finished.push({ ...position, type: error instanceof RejectJobError ? 'reject' : 'release', ...delay });
       // Also check `cause`, because Node.js wraps the abort reason in an AbortError.
       const isAborted = signal.aborted && [error, Object(error).cause].includes(signal.reason);
       if (!isAborted) this.#context.report(error, job);
+      this.#finished.push({ ...position, ...(await this.#decideRetry(job, error, signal)) });
     }
     this.#running.delete(controller);
     this.#changed.notify();
     this.#context.onProgress();
+  }
+
+  /** Chooses the outcome of a failed job. Apache Kafka cannot delay a retry, so this keeps the job locked during the delay. */
+  async #decideRetry(job: Job, error: unknown, signal: AbortSignal): Promise<Pick<Outcome, 'type' | 'delayMs'>> {
+    if (error instanceof RejectJobError) return { type: 'reject' };
+    if (this.#reportIfLast(job, error)) return { type: 'release' };
+    const delay = error instanceof RetryJobError ? { delayMs: error.delayMs } : undefined;
+    if (job.holdMs === undefined) return { type: 'release', ...delay };
+    this.#held++;
+    this.#context.onProgress();
+    await wait(delay?.delayMs ?? job.holdMs, signal).catch(() => {});
+    this.#held--;
+    return { type: 'release' };
+  }
+
+  /** @returns whether this is the last delivery of the job */
+  #reportIfLast(job: Job, cause: unknown): boolean {
+    const { topic, partition, offset, deliveryCount } = job;
+    if (deliveryCount !== this.#deliveryLimit) return false;
+    const message = `Gave up the job at offset ${offset} of ${topic}-${partition} after ${deliveryCount} deliveries.`;
+    this.#context.report(new JobGivenUpError(message, { cause }), job);
+    return true;
   }
 
   /**
@@ -146,7 +177,7 @@ export class Claim {
       try {
         return await withTimeout(this.#lockMs / 2, undefined, (options) => request(outcomes, options));
       } catch (error) {
-        // Repeat the request without redelivery delays, because a gateway to Apache Kafka does not support them.
+        // Repeat the request without redelivery delays, because a gateway does not support them.
         if (isPermanent(error) && error.status === 501 && outcomes.some(({ delayMs }) => delayMs)) {
           this.#context.report(error);
           const withoutDelays = outcomes.map(({ delayMs: _, ...outcome }) => outcome);

@@ -12,7 +12,7 @@ import { type QueueWorker, type WorkOptions, work } from './work.ts';
 
 export { KafkaHttpError } from './error.ts';
 export type { SearchProgress, StreamOptions } from './follow-records.ts';
-export { type Job, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
+export { type Job, JobGivenUpError, type JobHandler, RejectJobError, RetryJobError } from './job.ts';
 export type { ClientOptions, RequestOptions } from './requests.ts';
 export type * from './routes.ts';
 export type { QueueWorker, WorkOptions } from './work.ts';

@@ -4,7 +4,7 @@ import type { ClaimedRecords } from './routes.ts';
 export type Job<Value = unknown> = Omit<ClaimedRecords['records'][number], 'value'> & { value: Value };
 
 /**
- * Processes a job. Return to accept it. Throw to release it: the job is delivered again after the group's backoff.
+ * Processes a job. Return to accept it. Throw to release it: the job is delivered again after a backoff, which grows with each failure.
  * @param signal aborted when the worker stops, or when it has lost the lock of the job
  */
 export type JobHandler<Value = unknown> = (job: Job<Value>, signal: AbortSignal) => unknown;
@@ -12,6 +12,11 @@ export type JobHandler<Value = unknown> = (job: Job<Value>, signal: AbortSignal)
 /** Throw this in a handler if the job can never succeed. The job is not delivered again, and goes to the group's dead-letter topic. */
 export class RejectJobError extends Error {
   override name = 'RejectJobError';
+}
+
+/** Passed to `onError` if a job has not succeeded in its last delivery. `cause` is the last error of the handler. */
+export class JobGivenUpError extends Error {
+  override name = 'JobGivenUpError';
 }
 
 /** The longest delay that brokers accept. */

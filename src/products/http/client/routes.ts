@@ -434,11 +434,15 @@ export type ClaimedRecords = {
     transaction?: RecordTransaction | null;
     /** Number of deliveries, including this one */
     deliveryCount: number;
+    /** Only from Apache Kafka, which cannot delay a released record. If the work fails, renew the claim for this long before you release the record. */
+    holdMs?: number;
   }[];
   /** `null` if there are no records */
   claim: string | null;
   /** How long the records are locked, in milliseconds */
   lockMs: number;
+  /** The queue gives up a record that fails in this delivery */
+  deliveryLimit?: number;
 };
 
 export type OffsetToCommit = {
@@ -1665,7 +1669,7 @@ export interface RouteMethods {
     claim: string;
     /** What happens to the records */
     type: 'accept' | 'release' | 'reject';
-    /** How long released records wait before their next delivery. Default: the backoff of the group (`share.retry.backoff.ms`). */
+    /** How long released records wait before their next delivery. Default: the backoff of the group (`share.retry.backoff.ms`). Without one, 2 s, and seven times as long after each further delivery. */
     delayMs?: number;
     /** Records with another outcome */
     except?: {

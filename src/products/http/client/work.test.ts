@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { createClient, type Job, type JobHandler, RejectJobError, RetryJobError, type WorkOptions } from './index.ts';
+import { backoffMs, backoffs } from '#platform';
+import { createClient, type Job, JobGivenUpError, type JobHandler, RejectJobError, RetryJobError, type WorkOptions } from './index.ts';
 import { wait } from './wait.ts';
 
 const lockMs = 30_000;
@@ -199,4 +200,76 @@ test('the errors of work() and RetryJobError name the invalid argument', () => {
   expect(() => work(() => {}, { concurrency: 0 })).toThrow('"concurrency" must be an integer of at least 1, not 0');
   expect(() => work(() => {}, { group: '' })).toThrow('"group" must be a name');
   expect(() => new RetryJobError('busy', { delayMs: Number.NaN })).toThrow('"delayMs" must be from 0 to 86400000, not NaN');
+});
+
+/** A gateway to Apache Kafka: a released job returns at once, and a job is dropped after five deliveries. */
+function kafkaQueueOf(count: number) {
+  const waiting = Array.from({ length: count }, (_, offset) => ({ offset, deliveryCount: 1 }));
+  const locked = new Map<string, { offset: number; deliveryCount: number; until: number }>();
+  const seen = { mostClaims: 0, expiredLocks: 0 };
+  const queue = queueOf(0, async ({ route, body }) => {
+    if (route === 'claims') {
+      const job = waiting.shift();
+      if (job === undefined) return sleep(500).then(() => Response.json({ records: [], claim: null, lockMs: 0 }));
+      const claim = `c${job.offset}`;
+      locked.set(claim, { ...job, until: Date.now() + lockMs });
+      seen.mostClaims = Math.max(seen.mostClaims, locked.size);
+      const records = [{ topic: 'orders', partition: 0, ...job, holdMs: backoffMs(backoffs.job, job.deliveryCount - 1) }];
+      return Response.json({ records, claim, lockMs, deliveryLimit: 5 });
+    }
+    const job = locked.get(String(body['claim']))!;
+    if (job.until < Date.now()) seen.expiredLocks++;
+    job.until = Date.now() + lockMs;
+    if (route === 'renew') return Response.json({ claim: body['claim'], lockMs });
+    locked.delete(String(body['claim']));
+    if (JSON.stringify(body).includes('release') && job.deliveryCount < 5)
+      waiting.unshift({ offset: job.offset, deliveryCount: job.deliveryCount + 1 });
+    return undefined;
+  });
+  return { ...queue, seen };
+}
+
+test('behind a gateway to Apache Kafka, all jobs outlast an outage of ten minutes, and the worker holds a limited number', async () => {
+  const queue = kafkaQueueOf(120);
+  const outageEnd = Date.now() + 600_000;
+  const done = new Set<unknown>();
+
+  const worker = queue.work(({ offset }) => (Date.now() < outageEnd ? Promise.reject(new Error('down')) : done.add(offset)));
+  await pass(810_000);
+  await stop(worker);
+
+  expect(done.size).toBe(120);
+  expect(queue.seen).toEqual({ mostClaims: 101, expiredLocks: 0 });
+});
+
+test('behind a gateway to Apache Kafka, a job waits for the delay of its RetryJobError, and other jobs continue meanwhile', async () => {
+  const startedAt = Date.now();
+  const calls: [unknown, number][] = [];
+
+  const worker = kafkaQueueOf(2).work(({ offset, deliveryCount }) => {
+    calls.push([offset, Math.floor((Date.now() - startedAt) / 1000)]);
+    if (offset === 0 && deliveryCount === 1) throw new RetryJobError('busy', { delayMs: 60_000 });
+  });
+  await pass(61_000);
+  await stop(worker);
+
+  expect(calls).toEqual([
+    [0, 0],
+    [1, 0],
+    [0, 60],
+  ]);
+});
+
+test('a job that fails its last delivery is reported as given up, by default on the console', async () => {
+  const [reported, logged] = [kafkaQueueOf(1), kafkaQueueOf(1)];
+  const print = vi.spyOn(console, 'error').mockImplementation(() => {});
+  const cause = new Error('down');
+  const fail = () => Promise.reject(cause);
+
+  const workers = [reported.work(fail), logged.work(fail, { onError: undefined as never })];
+  await pass(810_000);
+  for (const worker of workers) await stop(worker);
+
+  expect(reported.errors.filter(({ error }) => error instanceof JobGivenUpError)).toMatchObject([{ error: { cause }, job: { offset: 0 } }]);
+  expect(print).toHaveBeenLastCalledWith('Gave up the job at offset 0 of orders-0 after 5 deliveries.');
 });

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { Claim, type ClaimContext, isPermanent } from './claim.ts';
 import { KafkaHttpError } from './error.ts';
-import type { Job, JobHandler } from './job.ts';
+import { type Job, JobGivenUpError, type JobHandler } from './job.ts';
 import type { RouteMethods } from './routes.ts';
 import { after, Condition, withTimeout } from './wait.ts';
 
@@ -12,6 +12,8 @@ const claimWaitSeconds = 20;
 const claimTimeoutMs = (claimWaitSeconds + 15) * 1_000;
 /** How long a stopping worker waits for a pending claim response. Without this wait, the jobs in that response would stay locked. */
 const lastClaimMs = 500;
+/** How many failed jobs can wait in this worker without using a slot. Each can need a share session of the broker, and renewals. */
+const maxHeldJobs = 100;
 const retryDelays = { initialMs: 100, maxMs: 5_000 };
 
 export interface WorkOptions<Value = unknown> {
@@ -23,7 +25,8 @@ export interface WorkOptions<Value = unknown> {
   readonly signal?: AbortSignal;
   /**
    * Called for errors that do not stop the worker. `job` is set if the handler has thrown the error, and undefined for a failed request or
-   * a lost lock. If this function throws, the worker stops with that error. Default: logs to the console.
+   * a lost lock. After the last delivery of a job, it also gets a `JobGivenUpError`. If this function throws, the worker stops with that
+   * error. Default: logs to the console.
    */
   readonly onError?: (error: unknown, job?: Job<Value>) => void;
 }
@@ -54,7 +57,8 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
   let isStopping = false;
   let failure: { readonly error: unknown } | undefined;
   const context: ClaimContext = { api, group, report, onProgress: () => changed.notify() };
-  const freeSlots = () => [...claims].reduce((free, { size }) => free - size, concurrency);
+  const count = (kind: 'size' | 'held') => [...claims].reduce((sum, claim) => sum + claim[kind], 0);
+  const freeSlots = () => concurrency - count('size') + Math.min(count('held'), maxHeldJobs);
 
   function beginStop(): void {
     if (isStopping) return;
@@ -82,7 +86,7 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
     const input = { group, topic, limit: Math.min(freeSlots(), maxClaimRecords), wait: claimWaitSeconds };
     const claimed = await withTimeout(claimTimeoutMs, claiming.signal, (options) => api.claimRecords(input, options));
     if (claimed.claim === null) return;
-    const claim = new Claim(context, claimed.claim, claimed.lockMs);
+    const claim = new Claim(context, claimed.claim, claimed);
     claims.add(claim);
     void (isStopping ? claim.release(claimed.records) : claim.work(claimed.records, handler)).then(() => {
       claims.delete(claim);
@@ -124,6 +128,7 @@ export function work(api: Api, topic: string, handler: JobHandler, options: Work
 function logError(error: unknown, job?: Job): void {
   // biome-ignore-start lint/style/noRestrictedGlobals: a worker runs in the user's program, and logs the errors of the user's handler
   if (job === undefined) console.error('Worker will continue after an error:', error);
+  else if (error instanceof JobGivenUpError) console.error(error.message);
   else console.error(`Job at offset ${job.offset} of ${job.topic}-${job.partition} failed in delivery ${job.deliveryCount}:`, error);
   // biome-ignore-end lint/style/noRestrictedGlobals: see above
 }

@@ -12,8 +12,9 @@ import {
   readMetadata,
   recordJson,
   renewClaim,
+  requestSettings,
 } from '#client';
-import { ignoreError, SystemRandom } from '#platform';
+import { backoffMs, backoffs, ignoreError, SystemRandom } from '#platform';
 import { KafkaError } from '#protocol';
 import { maxReleaseDelayMs } from '#protocol/apis/share-acknowledge.ts';
 import { type Task, wait as waitFor } from '#util';
@@ -36,6 +37,7 @@ const maxFetchBytes = 1024 * 1024;
  */
 const maxDecodedLength = 16 * 1024 * 1024;
 const maxWaitMs = 60_000;
+const kafkaDeliveryLimit = 5;
 
 /** An expired claim token for the example commands. If a user runs an example with this token, the error says what to do. */
 const exampleClaim = 'WyJtIiwxLDEsW11d';
@@ -94,10 +96,17 @@ export const claimRoutes: readonly Route[] = [
             Type.Object({
               ...KafkaRecord.properties,
               deliveryCount: Type.Integer({ description: 'Number of deliveries, including this one' }),
+              holdMs: Type.Optional(
+                Type.Integer({
+                  description:
+                    'Only from Apache Kafka, which cannot delay a released record. If the work fails, renew the claim for this long before you release the record.',
+                }),
+              ),
             }),
           ),
           claim: Type.Union([claimText, Type.Null()], { description: '`null` if there are no records' }),
           lockMs,
+          deliveryLimit: Type.Optional(Type.Integer({ description: 'The queue gives up a record that fails in this delivery' })),
         },
         { title: 'ClaimedRecords' },
       ),
@@ -127,12 +136,16 @@ export const claimRoutes: readonly Route[] = [
         throw memoryUsedUpError('Retry later.');
       }
       try {
+        const deliveryLimit = claimed.deliveryLimit ?? (await readDeliveryLimit(groupId, claimed.records, context));
         const records = await clock.scheduler.run(
-          context.quota.measureSteps(formatRecords(claimed.records, decode ? createDecoder(context) : undefined)),
+          context.quota.measureSteps(
+            formatRecords(claimed.records, claimed.deliveryLimit !== undefined, decode ? createDecoder(context) : undefined),
+          ),
         );
         context.caller.authorize('read', { group: groupId });
         for (const topic of names) context.caller.authorize('read', { topic });
-        return reply.send(`{"records":[${records.join(',')}],"claim":"${encodeClaim(claimed.claim)}","lockMs":${claimed.lockMs}}`);
+        const rest = JSON.stringify({ claim: encodeClaim(claimed.claim), lockMs: claimed.lockMs, deliveryLimit });
+        return reply.send(`{"records":[${records.join(',')}],${rest.slice(1)}`);
       } finally {
         context.memory.release(claimed.bytes);
       }
@@ -152,7 +165,7 @@ export const claimRoutes: readonly Route[] = [
         claim: claimText,
         type: oneOf(['accept', 'release', 'reject'], 'What happens to the records'),
         delayMs: releaseDelay(
-          'How long released records wait before their next delivery. Default: the backoff of the group (`share.retry.backoff.ms`).',
+          'How long released records wait before their next delivery. Default: the backoff of the group (`share.retry.backoff.ms`). Without one, 2 s, and seven times as long after each further delivery.',
         ),
         except: exceptions('Records with another outcome', 'the outer `delayMs`'),
       },
@@ -190,7 +203,14 @@ export const claimRoutes: readonly Route[] = [
   }),
 ];
 
-function* formatRecords(records: readonly ClaimedRecord[], decoder: RecordDecoder | undefined): Task<string[]> {
+/** Asks Apache Kafka for the delivery limit of a group, if a record can have reached it. Assumes Kafka's default if Kafka does not tell. */
+async function readDeliveryLimit(name: string, records: readonly ClaimedRecord[], { cluster }: RouteContext): Promise<number | undefined> {
+  if (records.every(({ deliveryCount }) => deliveryCount === 1)) return undefined;
+  const settings = await requestSettings(cluster, { kind: 'group', name }).catch(ignoreError);
+  return Number(settings?.find((each) => each.name === 'share.delivery.count.limit')?.value ?? kafkaDeliveryLimit);
+}
+
+function* formatRecords(records: readonly ClaimedRecord[], canDelay: boolean, decoder: RecordDecoder | undefined): Task<string[]> {
   const tooLarge = { error: 'The records of this claim are too large to decode. Use a lower limit.' };
   const texts: string[] = [];
   let length = 0;
@@ -199,7 +219,8 @@ function* formatRecords(records: readonly ClaimedRecord[], decoder: RecordDecode
     const usable = length < maxDecodedLength ? schemas : { key: schemas?.key && tooLarge, value: schemas?.value && tooLarge };
     const decoded = usable && (yield* waitFor(decoder!.decodeWith(usable, record)));
     const json = recordJson.recordAsJson(JSON.stringify(topic), partition, record, 'json', decoded);
-    texts.push(`${json.slice(0, -1)},"deliveryCount":${deliveryCount}}`);
+    const hold = canDelay ? '' : `,"holdMs":${backoffMs(backoffs.job, deliveryCount - 1)}`;
+    texts.push(`${json.slice(0, -1)},"deliveryCount":${deliveryCount}${hold}}`);
     length += json.length;
     yield;
   }

@@ -39,9 +39,12 @@ export interface OpenSharePartitionOptions {
   readonly states: Pick<ShareStateClient, 'write' | 'summarize'>;
   /** Memory limit for the state of all groups. */
   readonly memory: StateMemory;
-  config(): DeliveryConfig;
+  /** @param backsOff see `ShareGroupMember.backsOff` */
+  config(backsOff?: boolean): DeliveryConfig;
   /** Writes records to the dead-letter topic. Resolves when the records are written, or when it is clear that they can never be written. */
   writeDeadLetters(letters: readonly DeadLetters[], isActive: () => boolean): Promise<void>;
+  /** Called for records that were not accepted in their last delivery. */
+  onGivenUp(records: AcquiredRecords): void;
   /** Called when this broker must no longer use the state. */
   onFenced(): void;
 }
@@ -136,9 +139,9 @@ export class OpenSharePartition {
    * Applies the acknowledgements of a member. Resolves when they are stored.
    * @throws KafkaError INVALID_RECORD_STATE, INVALID_REQUEST; NOT_LEADER_OR_FOLLOWER, COORDINATOR_NOT_AVAILABLE if they were not stored
    */
-  async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Promise<void> {
+  async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[], backsOff: boolean): Promise<void> {
     if (this.#isClosed) throw new KafkaError('INVALID_RECORD_STATE', `member ${memberId} has lost its locks`);
-    this.#partition.acknowledge(memberId, batches, this.config, this.#options.clock.monotonic());
+    this.#partition.acknowledge(memberId, batches, this.#options.config(backsOff), this.#options.clock.monotonic());
     this.#scheduleExpiry();
     await this.#saves.run().catch((error: unknown) => {
       throw clientErrorOf(error);
@@ -201,7 +204,8 @@ export class OpenSharePartition {
   async #save(): Promise<void> {
     const progress = this.#partition.takeUnsaved();
     if (progress === undefined) return;
-    const { key, states, stateEpoch, leaderEpoch, onFenced } = this.#options;
+    const { key, states, stateEpoch, leaderEpoch, onFenced, onGivenUp } = this.#options;
+    for (const records of this.#partition.takeGivenUp()) onGivenUp(records);
     try {
       await states.write(key, { stateEpoch, leaderEpoch, ...progress });
     } catch (thrown) {

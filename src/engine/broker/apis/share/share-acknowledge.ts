@@ -16,12 +16,13 @@ export const handleShareAcknowledge = handler(
     failed: shareErrorResponse,
   },
   async (request, context, dependencies: ShareDependencies): Promise<ShareAcknowledgeResponseInput> => {
-    const { groupId, memberId } = checkShareMember(request, context, dependencies);
+    const member = checkShareMember(request, context, dependencies);
+    const { groupId, memberId } = member;
     if (request.shareSessionEpoch === 0) throw new KafkaError('INVALID_SHARE_SESSION_EPOCH', 'only ShareFetch can open a share session');
     const { sessions } = dependencies.share;
     const isOpen = sessions.update({ groupId, memberId, epoch: request.shareSessionEpoch, added: [], forgotten: [] }) !== undefined;
     const errors = new Map<string, KafkaError>();
-    await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, ({ topicId, partition }, error) => {
+    await acknowledgeAll(request.topics, member, context, dependencies, ({ topicId, partition }, error) => {
       if (error !== undefined) errors.set(`${topicId}:${partition}`, error);
     });
     if (!isOpen) sessions.end(groupId, memberId);

@@ -45,7 +45,8 @@ export const handleShareFetch = handler(
   async (request, context, dependencies: ShareDependencies): Promise<ShareFetchResponseInput> => {
     const { caller } = context;
     const { image, share } = dependencies;
-    const { groupId, memberId } = checkShareMember(request, context, dependencies);
+    const member = checkShareMember(request, context, dependencies);
+    const { groupId, memberId } = member;
     if (request.shareSessionEpoch === 0 && hasAcknowledgements(request))
       throw new KafkaError('INVALID_REQUEST', 'a request that opens a share session cannot acknowledge records');
     const partitions = share.sessions.update({
@@ -64,17 +65,17 @@ export const handleShareFetch = handler(
       share.sessions.endOnDisconnect(groupId, memberId, (callback) => connection.onClose(callback));
     const results = new FetchedPartitions();
     // Include each acknowledged partition in the response. If a partition is omitted, clients report that its acknowledgement has failed.
-    await acknowledgeAll(request.topics, { groupId, memberId }, context, dependencies, (target, error) => {
+    await acknowledgeAll(request.topics, member, context, dependencies, (target, error) => {
       results.of(target).acknowledgeError ??= error;
     });
     if (partitions === undefined) share.sessions.end(groupId, memberId);
     // A request that renews locks gets no records, because the member is still busy (KIP-1222).
     else if (!request.isRenewAck && request.maxRecords > 0) {
-      await fetchUntilDue([...partitions], request, { groupId, memberId }, (target) => results.of(target), context, dependencies);
+      await fetchUntilDue([...partitions], request, member, (target) => results.of(target), context, dependencies);
       caller.authorize('read', { group: groupId });
       results.removeForbidden(caller, image());
     }
-    return results.toResponse(groupId, dependencies);
+    return results.toResponse(member, dependencies);
   },
 );
 
@@ -84,14 +85,14 @@ function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
 
 /** @throws KafkaError INVALID_REQUEST, GROUP_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION */
 export function checkShareMember(
-  { groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null },
+  { groupId, memberId, backsOff }: Pick<ShareFetchRequest, keyof ShareGroupMember>,
   { caller }: Context,
   { image }: ShareDependencies,
 ): ShareGroupMember {
   checkGroupFeature('share', image());
   caller.authorize('read', { group: groupId ?? '' });
   if (!groupId || !memberId) throw new KafkaError('INVALID_REQUEST', 'the request has no group id or no member id');
-  return { groupId, memberId };
+  return { groupId, memberId, backsOff };
 }
 
 /**
@@ -123,14 +124,14 @@ export async function acknowledgeAll(
 async function acknowledge(
   target: SessionPartition,
   batches: readonly AcknowledgementBatch[],
-  { groupId, memberId }: ShareGroupMember,
+  { groupId, memberId, backsOff }: ShareGroupMember,
   context: Context,
   dependencies: ShareDependencies,
 ): Promise<void> {
   const partition = findSharePartition(target, context, dependencies);
   const opened = await dependencies.share.partitions.findCurrent(groupId, partition);
   if (opened === undefined) throw new KafkaError('INVALID_RECORD_STATE', `member ${memberId} has lost its locks`);
-  await opened.acknowledge(memberId, batches);
+  await opened.acknowledge(memberId, batches, backsOff);
 }
 
 class FetchedPartitions {
@@ -152,7 +153,7 @@ class FetchedPartitions {
     }
   }
 
-  toResponse(groupId: string, dependencies: ShareDependencies): ShareFetchResponseInput {
+  toResponse({ groupId, backsOff }: ShareGroupMember, dependencies: ShareDependencies): ShareFetchResponseInput {
     const byTopic = new Map<string, PartitionResponse[]>();
     const leaders = new Set<number>();
     for (const { target, found } of this.#results.values()) {
@@ -178,6 +179,7 @@ class FetchedPartitions {
       errorCode: 'NONE',
       errorMessage: null,
       acquisitionLockTimeoutMs: lockDurationOf(groupId, dependencies),
+      deliveryCountLimit: backsOff ? dependencies.configs.group(dependencies.image(), groupId, 'share.delivery.count.limit') : -1,
       responses: [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions })),
       nodeEndpoints: nodeEndpointsOf(leaders, dependencies),
     };

@@ -30,6 +30,7 @@ export class ShareGroups {
     this.states = new ShareStateClient({ clock, image, send });
     this.partitions = new SharePartitions({
       clock,
+      log: options.logger,
       configs,
       image,
       states: this.states,

@@ -1,16 +1,25 @@
-import { type DeliveryConfig, partitionBytes, SharePartition, type SharePartitionKey, StateMemory } from '#coordinators';
+import {
+  type AcquiredRecords,
+  type DeliveryConfig,
+  partitionBytes,
+  SharePartition,
+  type SharePartitionKey,
+  StateMemory,
+} from '#coordinators';
 import type { EffectiveConfigs, MetadataImage } from '#metadata';
-import type { Clock } from '#platform';
+import { backoffs, type Clock, type Logger, LogLimiter } from '#platform';
 import type { Partition } from '#replication';
 import { parseDuration } from '#text';
 import { idKey } from '#util';
 import type { DeadLetterTopics } from './dead-letter-topics.ts';
+import type { ShareGroupMember } from './fetch-records.ts';
 import { clientErrorOf, OpenSharePartition } from './open-share-partition.ts';
 import { RememberedWaits } from './remembered-waits.ts';
 import type { ShareStateClient } from './share-state-client.ts';
 
 export interface SharePartitionsOptions {
   readonly clock: Clock;
+  readonly log: Logger;
   readonly configs: EffectiveConfigs;
   readonly image: () => MetadataImage;
   readonly states: ShareStateClient;
@@ -33,9 +42,11 @@ export class SharePartitions {
   readonly #options: SharePartitionsOptions;
   readonly #open = new Map<string, Opening>();
   readonly #waits = new RememberedWaits();
+  readonly #givenUpLines: LogLimiter;
 
   constructor(options: SharePartitionsOptions) {
     this.#options = options;
+    this.#givenUpLines = new LogLimiter(options.clock, { linesPerKey: 100 });
   }
 
   /**
@@ -44,14 +55,14 @@ export class SharePartitions {
    * @returns the partition itself if it is already open
    * @throws KafkaError
    */
-  open(groupId: string, partition: Partition): OpenSharePartition | Promise<OpenSharePartition> {
+  open({ groupId, backsOff }: Omit<ShareGroupMember, 'memberId'>, partition: Partition): OpenSharePartition | Promise<OpenSharePartition> {
     const key = { groupId, topicId: partition.topicId, partition: partition.index };
     const name = nameOf(key);
     const { epoch: leaderEpoch } = partition.leader!;
     const known = this.#open.get(name);
     if (known?.leaderEpoch === leaderEpoch) return known.opened ?? known.partition;
     if (known !== undefined) this.#close(name, known);
-    const opening: Opening = { leaderEpoch, partition: this.#read(key, leaderEpoch, partition) };
+    const opening: Opening = { leaderEpoch, partition: this.#read(key, leaderEpoch, partition, backsOff) };
     this.#open.set(name, opening);
     opening.partition.then(
       (opened) => {
@@ -88,7 +99,7 @@ export class SharePartitions {
     for (const [name, opening] of this.#open) this.#close(name, opening);
   }
 
-  async #read(key: SharePartitionKey, leaderEpoch: number, partition: Partition): Promise<OpenSharePartition> {
+  async #read(key: SharePartitionKey, leaderEpoch: number, partition: Partition, backsOff: boolean): Promise<OpenSharePartition> {
     const { clock, states, deadLetters, memory = new StateMemory() } = this.#options;
     memory.checkRoom(partitionBytes, true);
     const { stateEpoch, startOffset, batches } = await this.#readState(key, leaderEpoch, partition).catch((error: unknown) => {
@@ -97,7 +108,7 @@ export class SharePartitions {
     const isNew = startOffset === -1n;
     const start = isNew ? await this.#initialOffset(key.groupId, partition) : startOffset;
     const state = new SharePartition({ startOffset: start, batches });
-    state.restoreWaits(this.#waits.get(nameOf(key), leaderEpoch), this.#configOf(key.groupId), clock.monotonic());
+    state.restoreWaits(this.#waits.get(nameOf(key), leaderEpoch), this.#configOf(key.groupId, backsOff), clock.monotonic());
     const opened: OpenSharePartition = new OpenSharePartition({
       key,
       partition: state,
@@ -106,7 +117,8 @@ export class SharePartitions {
       clock,
       states,
       memory,
-      config: () => this.#configOf(key.groupId),
+      config: (memberBacksOff) => this.#configOf(key.groupId, memberBacksOff),
+      onGivenUp: (records) => this.#logGivenUp(key.groupId, partition, records),
       writeDeadLetters: (letters, isActive) =>
         deadLetters.write({
           key,
@@ -161,17 +173,28 @@ export class SharePartitions {
     return found === undefined || found.offset > partition.highWatermark ? partition.highWatermark : found.offset;
   }
 
-  #configOf(groupId: string): DeliveryConfig {
+  #logGivenUp(groupId: string, { topic, index: partition }: Partition, records: AcquiredRecords): void {
+    const { log } = this.#options;
+    const { hasDeadLetterTopic } = this.#configOf(groupId);
+    const message = `share group has given up records after their last delivery, and ${hasDeadLetterTopic ? 'writes them to its' : 'has no'} dead-letter topic`;
+    if (this.#givenUpLines.admit('', (notice) => log.warn({}, `${message} (${notice})`)))
+      log.warn({ groupId, topic, partition, ...records }, message);
+  }
+
+  #configOf(groupId: string, backsOff = false): DeliveryConfig {
     const { configs, image } = this.#options;
     const read = configs.ofGroup(image(), groupId);
     const initialMs = read('share.retry.backoff.ms');
+    const maxMs = read('share.retry.backoff.max.ms');
+    const own = image().configs.of('group', groupId);
+    const jobBackoff = { ...backoffs.job, ...(own.has('share.retry.backoff.max.ms') && { maxMs }) };
     return {
       lockDurationMs: read('share.record.lock.duration.ms'),
       deliveryCountLimit: read('share.delivery.count.limit'),
       maxRecordLocks: read('share.partition.max.record.locks'),
       mayRenew: read('share.renew.acknowledge.enable'),
       hasDeadLetterTopic: read('errors.deadletterqueue.topic.name') !== '',
-      retryBackoff: { initialMs, maxMs: Math.max(initialMs, read('share.retry.backoff.max.ms')) },
+      retryBackoff: backsOff && !own.has('share.retry.backoff.ms') ? jobBackoff : { initialMs, maxMs: Math.max(initialMs, maxMs) },
     };
   }
 

@@ -108,6 +108,59 @@ describe('share groups', () => {
     expect(broker.world.nowMs - startedAt).toBeLessThan(2400);
   });
 
+  describe('with a member that asks for a backoff, as HTTP workers do', () => {
+    beforeEach(async () => {
+      broker.commitMetadata(configRecord(32, 'workers', 'share.auto.offset.reset', 'earliest'));
+      await join('a');
+      await broker.appendCommitted(buildBatch(['one']));
+    });
+
+    /** Fetches and releases the record in each of its five deliveries. Returns the seconds from the first delivery to each one. */
+    async function failEachDelivery(backsOff: boolean, afterRelease = () => {}): Promise<number[]> {
+      const times: number[] = [];
+      for (let member = 0; times.length < 5; member++) {
+        const response = await fetch(`m${member}`, 0, { backsOff, maxWaitMs: 20_000 });
+        if (offsetsIn(response).length === 0) continue;
+        expect(response.deliveryCountLimit).toBe(backsOff ? 5 : -1);
+        times.push(broker.world.nowMs);
+        await broker.send(shareAcknowledge, 2, { ...acknowledgeRequest(`m${member}`, -1, 0n, 0n, release), backsOff });
+        afterRelease();
+      }
+      return times.map((ms) => Math.round((ms - times[0]!) / 1000));
+    }
+
+    test.each([
+      { backsOff: true, settings: {}, seconds: [0, 2, 16, 114, 800] },
+      { backsOff: false, settings: {}, seconds: [0, 0, 0, 0, 0] },
+      { backsOff: true, settings: { 'share.retry.backoff.ms': '0' }, seconds: [0, 0, 0, 0, 0] },
+      { backsOff: true, settings: { 'share.retry.backoff.ms': '1000' }, seconds: [0, 1, 3, 7, 15] },
+      { backsOff: true, settings: { 'share.retry.backoff.max.ms': '20000' }, seconds: [0, 2, 16, 36, 56] },
+    ])('with backsOff $backsOff and $settings, a failing record comes after $seconds s', async ({ backsOff, settings, seconds }) => {
+      for (const [name, value] of Object.entries(settings)) broker.commitMetadata(configRecord(32, 'workers', name, value));
+
+      expect(await failEachDelivery(backsOff)).toEqual(seconds);
+      expect(givenUpLines()).toHaveLength(1);
+    });
+
+    test('the deliveries of a failing record outlast ten minutes, even if each release is followed by a failover', async () => {
+      const seconds = await failEachDelivery(true, () => broker.commitMetadata(newLeaderRecord(ordersId, 0, 1)));
+
+      expect(seconds.at(-1)).toBeGreaterThan(600);
+    });
+
+    test('the broker logs a record that it gives up because its workers have crashed', async () => {
+      for (let delivery = 1; delivery <= 5; delivery++) {
+        expect(givenUpLines()).toEqual([]);
+        expect(offsetsIn(await fetch(`m${delivery}`, 0, { backsOff: true }))).toEqual([`0-0 x${delivery}`]);
+        await broker.pass(31_000);
+      }
+
+      expect(givenUpLines()).toEqual([expect.stringContaining('has no dead-letter topic')]);
+    });
+
+    const givenUpLines = () => broker.lines.filter((line) => line.includes('has given up records'));
+  });
+
   describe('with share.retry.backoff.ms', () => {
     /** Releases offsets 0 and 1, and ends the session, as a worker does over HTTP. The leader then closes the partition. */
     beforeEach(async () => {
