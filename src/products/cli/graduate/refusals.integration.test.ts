@@ -73,6 +73,12 @@ const refusals: { what: string; change(directory: string): void; error: RegExp; 
   { what: 'an invalid directory id', change: (at) => appendFileSync(join(at, '1/meta.properties'), 'directory.id=zz\n'), error: /'zz'/ },
   { what: 'the data of Apache Kafka', change: signAsKafka, error: /`adopt` has not converted it/, commands: ['graduate'] },
   {
+    what: 'the data of Apache Kafka without its settings',
+    change: signAsKafka,
+    error: /to \S+\/1\/server\.properties,/,
+    commands: ['adopt'],
+  },
+  {
     what: 'a partition of Apache Kafka without its topic id',
     change(at) {
       signAsKafka(at);
@@ -118,4 +124,20 @@ test('adopt accepts a metadata log whose last batch is torn', async () => {
   rmSync(join(directory, '1/.kafka_cleanshutdown'));
 
   expect(await runInProcess(['adopt', directory])).toMatchObject({ code: 0 });
+});
+
+test.each([
+  { file: '', flags: [] },
+  { file: 'log.retention.hours=-1', flags: ['--config=log.retention.hours=-1'] },
+  { file: 'log.retention.ms=-1\nhttp.ticket.secret=hidden', flags: ['--config=log.retention.ms=-1'] },
+  { file: 'log.retention.minutes=99999\nnode.id=1', flags: ['--config=log.retention.minutes=99999'] },
+])("adopt prints a command with the retention of Kafka's server.properties: $flags", async ({ file, flags }) => {
+  const directory = copyCluster();
+  signAsKafka(directory);
+  writeFileSync(join(directory, '1/server.properties'), file);
+
+  const { output } = await runInProcess(['adopt', directory]);
+
+  expect(output).toContain('kafka-lite-cluster up ');
+  expect(output.match(/--config=\S+/g) ?? []).toEqual(flags);
 });

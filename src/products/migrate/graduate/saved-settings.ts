@@ -95,14 +95,14 @@ export function settingsForKafka(disk: Disk, directory: string, metadataVersion:
 
 /**
  * Reads Apache Kafka's server.properties. Returns only the settings that kafka-lite-cluster knows, and whose values differ from its
- * defaults.
+ * defaults. Omits secrets, because `adopt` prints the result.
  */
 export function settingsFromKafka(disk: Disk, directory: string): Map<string, string> {
   const { settings } = readFile(disk, directory, kafkaFile);
   return new Map(
     [...settings].filter(([name, value]) => {
       const definition = brokerConfigs.get(name);
-      return definition !== undefined && definition.default !== null && definition.default !== value && !chosenSettings.test(name);
+      return definition !== undefined && definition.type !== 'password' && definition.default !== value && !chosenSettings.test(name);
     }),
   );
 }
