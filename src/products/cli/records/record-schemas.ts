@@ -23,7 +23,6 @@ import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { registryTransport } from '../common/registry-transport.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { printNotice } from '../print.ts';
 
 /** While the cluster has no schemas, a command that follows a topic checks for new schemas at this interval. */
 const recheckMs = 1_000;
@@ -98,14 +97,12 @@ function builtInRegistryOf({ metadata }: Cluster, credentials: ClientCredentials
 /** Encodes the input of `produce`. */
 export class InputEncoder {
   readonly #access: SchemaAccess;
-  readonly #flags: EncodingFlags;
   readonly #encoder: RecordEncoder;
   #count = 0;
 
   /** @throws UsageError */
   constructor(topic: string, access: SchemaAccess, flags: EncodingFlags) {
     this.#access = access;
-    this.#flags = flags;
     this.#encoder = new RecordEncoder(access, {
       topic,
       encode: flags.encode,
@@ -123,12 +120,7 @@ export class InputEncoder {
     try {
       await this.#access.clock.scheduler.run(this.#encoder.findSchemas());
     } catch (error) {
-      const isOptional = this.#flags.schemaRegistry === undefined && !this.#encoder.isChosen('key') && !this.#encoder.isChosen('value');
-      // Continue without schemas if the listener refuses HTTP requests or the user's login. Writing through the Kafka protocol can still
-      // work.
-      if (!(isOptional && error instanceof RegistryError && (error.is('FORWARDING_FAILED') || [401, 403].includes(error.status))))
-        throw asCliError(error, '');
-      printNotice(`warning: records are written without a schema, as with --no-encode. ${error.message}`);
+      throw asCliError(error, '');
     }
   }
 
