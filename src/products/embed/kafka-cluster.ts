@@ -39,6 +39,8 @@ export interface ClusterParts extends ResetParts {
   readonly security: ClusterSecurity | undefined;
   readonly data: readonly DataDirectory[];
   readonly isPersistent: boolean;
+  /** The option `directory`, if it has the data of `up` or `broker`. A test cluster must not reset that data, or remove its users. */
+  readonly borrowedDirectory: string | undefined;
   /** The current and former addresses of a broker. Snapshots store them. */
   addresses(id: number): SnapshotManifest['brokers'][number]['addresses'];
   /** Keeps the Node process alive until `close` or `unref` is called. */
@@ -305,7 +307,14 @@ export class KafkaCluster implements AsyncDisposable {
   }
 
   async #resetTo(description: Description, keepSchemas = false): Promise<void> {
-    const { brokers, clock, direct, faults } = this.#parts;
+    const { brokers, clock, direct, faults, borrowedDirectory } = this.#parts;
+    if (borrowedDirectory !== undefined)
+      throw new OptionError(
+        'directory',
+        borrowedDirectory,
+        'a reset would delete the data of `up` or `broker`',
+        'Use a new directory, or no resets',
+      );
     this.#description = description;
     faults.clear();
     forgetPendingWaits(clock);

@@ -42,7 +42,7 @@ export interface ClusterOptions {
   readonly storage?: 'memory' | 'disk';
   /**
    * The parent of the brokers' data directories `1`, `2` and so on, as for `kafka-lite-cluster up --data`. If these directories contain
-   * data from an earlier run, the cluster starts with that data.
+   * data from an earlier run, the cluster starts with that data. A reset fails if `up` or `broker` has used them.
    */
   readonly directory?: string;
   /** The port of the first broker. The other brokers use the next ports. Default 0: the system chooses a port for each broker. */

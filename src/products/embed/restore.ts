@@ -4,7 +4,7 @@ import { type ObjectStore, ObjectStoreError, openObjectStore } from '#platform';
 import { OptionError } from './option-error.ts';
 import type { ClusterOptions } from './options.ts';
 import { type RestoreOptions, timeOf } from './restore-options.ts';
-import { refuseOtherMachines } from './security/secure-backup.ts';
+import { refuseStrangers } from './security/secure-backup.ts';
 
 /** Fills the data directories of all brokers from a backup. It writes nothing to the bucket, not even a lease. @throws OptionError */
 export async function restoreBackup(
@@ -20,7 +20,7 @@ export async function restoreBackup(
     store = await openObjectStore(bucket, process.env, { retries: true });
     const source = await RestoreSource.open(new Bucket({ store, key }, platform), { takesLease: false });
     const choice = { atMs: at === undefined ? undefined : timeOf(at) };
-    const onPlan = ({ point }: RestorePlan) => void (point.isSecure && refuseOtherMachines(options));
+    const onPlan = ({ point }: RestorePlan) => void (point.isSecure && refuseStrangers(options));
     await restoreDirectories({ platform, source, choice, count: targets.length, targets, signal: options.signal, onPlan });
   } catch (error) {
     if (!(error instanceof RestoreError || error instanceof BucketError || error instanceof ObjectStoreError)) throw error;

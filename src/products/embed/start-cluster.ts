@@ -21,6 +21,7 @@ import {
   silentLogger,
 } from '#platform';
 import { checkDataFormat } from '#storage';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { parseSetting } from '#text';
 import { applySetUp } from './apply-set-up.ts';
 import { BrokerControls } from './broker-controls.ts';
@@ -29,14 +30,14 @@ import { DirectCluster } from './direct-cluster.ts';
 import { EmbeddedBroker } from './embedded-broker.ts';
 import { EmptiedTopics } from './emptied-topics.ts';
 import { FaultInjector } from './faults.ts';
-import { KafkaCluster } from './kafka-cluster.ts';
+import { type ClusterParts, KafkaCluster } from './kafka-cluster.ts';
 import { OptionError } from './option-error.ts';
 import { type ClusterOptions, checkOptions } from './options.ts';
 import { readSetUp } from './read-set-up.ts';
 import { untilCoordinatorsLoaded, untilUnfenced } from './reset.ts';
 import { ClusterSecurity } from './security/cluster-security.ts';
 import { removeOtherAccess } from './security/restore-access.ts';
-import { checkRestoredData } from './security/secure-backup.ts';
+import { checkSecureData } from './security/secure-backup.ts';
 import { readManifest, restoreBroker, type SnapshotManifest } from './snapshot.ts';
 import { TemporaryDirectory } from './temporary-directory.ts';
 import { warn } from './warn.ts';
@@ -77,8 +78,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
       const platform = { clock, log: (options.logger ?? silentLogger) as Logger, random: new SystemRandom() };
       await (await import('./restore.ts')).restoreBackup(options.restore, options, { platform, targets: parts.data });
     }
-    checkRestoredData(parts.data, options);
-    await startBrokers(brokers, parts.direct, description, options, clock.monotonic());
+    checkSecureData(parts.data, options);
+    await startBrokers(brokers, parts, description, options, clock.monotonic());
     const started = cluster;
     options.signal?.addEventListener('abort', () => void started.close(), { once: true });
     return cluster;
@@ -95,7 +96,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<KafkaC
 
 async function startBrokers(
   brokers: readonly EmbeddedBroker[],
-  direct: DirectCluster,
+  { direct, borrowedDirectory }: Pick<ClusterParts, 'direct' | 'borrowedDirectory'>,
   description: Description,
   options: ClusterOptions,
   startedAt: number,
@@ -106,8 +107,9 @@ async function startBrokers(
   await Promise.all(brokers.map((broker) => broker.start({ awaitsInit: Boolean(options.port) })));
   await untilUnfenced(direct, brokers, remainingMs(), signal);
   for (const note of description.notes) warn(logger, note);
+  if (borrowedDirectory === undefined) await removeOtherAccess(direct, description);
   await Promise.all([
-    removeOtherAccess(direct, description).then(() => applySetUp(direct, description, { warn: (message) => warn(logger, message) })),
+    applySetUp(direct, description, { warn: (message) => warn(logger, message) }),
     untilCoordinatorsLoaded(direct, remainingMs(), signal),
   ]);
   for (const { broker } of brokers) broker?.admitClients();
@@ -184,6 +186,8 @@ function createBrokers(
   });
   // Check all directories before any broker starts.
   for (const { disk, path } of data) checkDataFormat(disk, path);
+  // Only `up` and `broker` save their settings. Look before a snapshot is copied, because it can contain that file too.
+  const isBorrowed = data.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.savedSettings}`) !== undefined);
   if (manifest !== undefined) for (const each of data) restoreBroker(options.fromSnapshot!, each);
   const formerAddresses = (id: number) => manifest?.brokers.find((broker) => broker.id === id)?.addresses ?? [];
   const advertised = (id: number): Address[] =>
@@ -231,6 +235,7 @@ function createBrokers(
     security,
     data,
     isPersistent: directory !== undefined && temporaryDirectory === undefined,
+    borrowedDirectory: isBorrowed ? directory : undefined,
     temporaryDirectory,
     addresses: (id: number) => [...formerAddresses(id), ...advertised(id), addresses[ids.indexOf(id)]!],
   };

@@ -170,7 +170,7 @@ test('startCluster restores a backup as of a given time, and writes nothing to t
 });
 
 test.runIf(hasOwnNetwork)(
-  'startCluster does not expose the backup of a secure cluster to other machines, and warns about local access',
+  'startCluster does not expose the backup of a secure cluster to other machines, and to this one only on request',
   async () => {
     const old = new TestCluster(1, new SimulatedWorld({ seed: 1, wallStartMs: Date.now() - 60_000 }));
     await old.run(async () => {
@@ -182,19 +182,18 @@ test.runIf(hasOwnNetwork)(
     });
     saveBucket(old, join(root, 'secure'));
     const restore = pathToFileURL(join(root, 'secure')).href;
-    const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    onTestFinished(() => warning.mockRestore());
-    const [host, users] = ['0.0.0.0', { alice: 'secret' }];
+    const [host, users, config] = ['0.0.0.0', { alice: 'secret' }, { 'security.allow.plaintext': true }];
 
     await expect(readOrders({ restore, host })).rejects.toThrow('is from a secure cluster');
     await expect(readOrders({ restore, host, security: { users } })).rejects.toThrow('is from a secure cluster');
     expect(await readOrders({ restore, host, security: { users, login: 'certificate' } })).toEqual(['secret']);
-    expect(warning).not.toHaveBeenCalled();
-    expect(await readOrders({ restore })).toEqual(['secret']);
-    expect(warning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('is from a secure cluster'), 'KafkaLiteWarning');
+    await expect(readOrders({ restore, host, config })).rejects.toThrow('is from a secure cluster');
+    await expect(readOrders({ restore })).rejects.toThrow('is from a secure cluster');
+    expect(await readOrders({ restore, config })).toEqual(['secret']);
+    expect(await readOrders({ restore, config, security: { users } })).toEqual(['secret']);
 
     const directory = join(root, 'restored-secure');
-    await readOrders({ restore, directory });
+    await readOrders({ restore, directory, config });
     await expect(readOrders({ directory, host })).rejects.toThrow('is from a secure cluster');
   },
 );

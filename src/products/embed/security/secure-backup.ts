@@ -1,31 +1,30 @@
-/** Protects data that was restored from the backup of a secure cluster. */
+/** Protects the data of a secure cluster, from its backup or from its data directories. */
 import { isLoopback } from '#platform';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { OptionError } from '../option-error.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { DataDirectory } from '../snapshot.ts';
-import { warn } from '../warn.ts';
 
 const problem = 'the data is from a secure cluster, but everybody';
+const consent = 'security.allow.plaintext';
 
 /**
- * Rejects a `host` option that would let other machines read the restored data. Passwords are not enough protection, because a test cluster
- * also accepts unsigned tokens.
+ * Rejects options that would let strangers read the data. Passwords are not enough protection, because a test cluster also accepts unsigned
+ * tokens. The user can admit this machine with the setting that `--insecure` sets.
  * @throws OptionError
  */
-export function refuseOtherMachines({ host, security }: ClusterOptions): void {
-  if (host !== undefined && !isLoopback(host) && security?.login !== 'certificate')
+export function refuseStrangers({ host, security, config }: ClusterOptions): void {
+  if (security?.login === 'certificate') return;
+  if (host !== undefined && !isLoopback(host))
     throw new OptionError('host', host, `${problem} could read it here`, "Remove host, or set security.login to 'certificate'");
+  if (String(config?.[consent]) !== 'true')
+    throw new OptionError(
+      `${problem} on this machine could read it. Set security.login to 'certificate'. To allow that access, add '${consent}': true to config.`,
+    );
 }
 
-/**
- * Protects data that was restored from the backup of a secure cluster. Does nothing if users log in with certificates. Otherwise logs a
- * warning.
- * @throws OptionError instead of the warning if other machines can connect
- */
-export function checkRestoredData(directories: readonly DataDirectory[], options: ClusterOptions): void {
-  const isFromSecureCluster = directories.some(({ disk, path }) => disk.stat(`${path}/${ownFiles.restoredSecureCluster}`) !== undefined);
-  if (!isFromSecureCluster || options.security?.login === 'certificate') return;
-  refuseOtherMachines(options);
-  warn(options.logger, `restore: ${problem} on this machine can read it. Set security.login to 'certificate'.`);
+/** Calls {@link refuseStrangers} if a secure broker has used one of the directories, or its backup was restored there. */
+export function checkSecureData(directories: readonly DataDirectory[], options: ClusterOptions): void {
+  const marks = [ownFiles.restoredSecureCluster, ownFiles.security];
+  if (directories.some(({ disk, path }) => marks.some((mark) => disk.stat(`${path}/${mark}`) !== undefined))) refuseStrangers(options);
 }

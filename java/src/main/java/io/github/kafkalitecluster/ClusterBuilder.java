@@ -50,7 +50,7 @@ public final class ClusterBuilder {
         return this;
     }
 
-    /** Keeps the data in a directory instead of memory. A reset also deletes the data there. */
+    /** Keeps the data in a directory instead of memory. A reset fails if {@code up} or {@code broker} has used it. */
     public ClusterBuilder directory(Path directory) {
         return with("directory", directory.toString());
     }
