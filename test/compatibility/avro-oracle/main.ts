@@ -39,7 +39,8 @@ function answerOf(schema: ParsedSchema | RegistryError, other: ParsedSchema | Re
   const canonical = finishSteps(schema.canonicalText(false));
   if (other instanceof RegistryError) return { canonical };
   const problems = finishSteps(schema.findIncompatibilities(other, { readerIsNew: true, isLenient: false }));
-  return { canonical, readsOther: problems.length === 0 };
+  // Apache Avro does not compare logical types.
+  return { canonical, readsOther: problems.every(({ rule }) => rule === 'LOGICAL_TYPE_CHANGED') };
 }
 
 function withExample(text: SchemaText, schema: ParsedSchema | RegistryError): Question[number] {

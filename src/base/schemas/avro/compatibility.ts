@@ -1,6 +1,6 @@
 /**
  * Checks whether Avro schemas are compatible (schema resolution). The results and rule names match `SchemaCompatibility` in Apache Avro
- * 1.12.
+ * 1.12, except for LOGICAL_TYPE_CHANGED: Apache Avro ignores logical types, and then reads 12.30 as 0.1230.
  */
 import { getOrInsert, type Steps } from '#util';
 import type { Incompatibility } from '../model/format.ts';
@@ -75,6 +75,7 @@ type Problems = readonly Problem[];
 type Comparison = Generator<Pair, Problems, Problems>;
 
 const compatible: Problems = [];
+const logicalTypeChanged = 'LOGICAL_TYPE_CHANGED';
 
 /** Avro's type promotions: for each reader kind, the other writer kinds that it can read. */
 const promotions: Partial<Record<AvroType['kind'], readonly AvroType['kind'][]>> = {
@@ -121,6 +122,8 @@ class Checker {
     }
     if (reader.kind === 'union') return yield* this.#findBranch(reader, writer, path);
     if (!kindsMatch(reader, writer)) return [this.#typeMismatch({ reader, writer, path })];
+    const [read, written] = [meaningOf(reader), meaningOf(writer)];
+    if (read && written && read !== written) return [this.#changedMeaning({ reader: read, writer: written, path })];
     if ('items' in reader && 'items' in writer) return yield { reader: reader.items, writer: writer.items, path };
     if (!isNamed(reader) || !isNamed(writer)) return compatible;
 
@@ -142,11 +145,13 @@ class Checker {
     const { unnamed, byName } = this.#branchesOf(reader);
     const candidates = isNamed(writer) ? (byName.get(writer.name) ?? []) : unnamed;
     this.work += candidates.length >> 2;
+    const namesake = candidates.find((branch) => nameOf(branch) === nameOf(writer));
     let closest: Problems | undefined;
-    for (const branch of candidates) {
+    // Try the branches in the order of a real reader. It takes the first one that fits the bytes, whatever they mean there.
+    for (const branch of namesake === undefined ? candidates : new Set([namesake, ...candidates])) {
       if (!kindsMatch(branch, writer) || (isNamed(branch) && isNamed(writer) && !namesMatch(branch, writer))) continue;
       const problems = yield { reader: branch, writer, path };
-      if (problems.length === 0) return compatible;
+      if (problems.every(({ rule }) => rule === logicalTypeChanged)) return problems;
       closest ??= problems;
     }
     const explain = (): [string, string] =>
@@ -217,6 +222,15 @@ class Checker {
     return { rule: 'TYPE_MISMATCH', path, explain };
   }
 
+  #changedMeaning({ reader, writer, path }: Pair<string>): Problem {
+    const [next, old] = this.#newAndOld(reader, writer);
+    const explain = (): [string, string] => [
+      `The type is ${next} in the new schema and ${old} in the old schema, so the same bytes would mean another value.`,
+      `Keep the type ${old}, or add a new field with a default.`,
+    ];
+    return { rule: logicalTypeChanged, path, explain };
+  }
+
   #nameMismatch({ reader, writer, path }: Pair<NamedType>): Problem {
     const [next, old] = this.#newAndOld(reader, writer);
     const explain = (): [string, string] => [
@@ -258,6 +272,11 @@ class Checker {
 
 function kindsMatch(reader: AvroType, writer: AvroType): boolean {
   return reader.kind === writer.kind || promotions[reader.kind]?.includes(writer.kind) === true;
+}
+
+/** What the bytes of a type stand for. Undefined if the schema does not say, as for a plain `long`, which may hold any timestamp. */
+function meaningOf(type: AvroType): string | undefined {
+  return 'logical' in type ? type.logical?.meaning : type.kind === 'string' ? 'string' : undefined;
 }
 
 const aliasesOf = perType(({ aliases }: NamedType) => new Set(aliases));

@@ -18,6 +18,8 @@ import { Mismatch } from './mismatch.ts';
 export interface LogicalType<Value> {
   /** The name of the type in error messages, such as `a date`. */
   readonly description: string;
+  /** What the stored bytes stand for, such as `timestamp-millis`. Two types with different meanings cannot read each other. */
+  readonly meaning: string;
   /** An example value of this type, as JSON. */
   readonly example: string;
   /** @throws Mismatch */
@@ -26,6 +28,7 @@ export interface LogicalType<Value> {
   fromJson(node: JsonNode): Value | undefined;
 }
 
+type TimeType = Omit<LogicalType<bigint>, 'meaning'>;
 type Attributes = ReadonlyMap<string, JsonNode> | undefined;
 
 export function logicalNameOf(attributes: Attributes): string | undefined {
@@ -63,7 +66,7 @@ function timeType(
   example: string,
   toJson: (value: bigint) => string,
   parse: (text: string) => bigint | number | undefined,
-): LogicalType<bigint> {
+): TimeType {
   return {
     description,
     example: toJson(BigInt(parse(example)!)),
@@ -76,17 +79,17 @@ function timeType(
   };
 }
 
-function timeOfDay(digits: number): LogicalType<bigint> {
+function timeOfDay(digits: number): TimeType {
   const toJson = (value: bigint) => timeOfDayToJson(value, digits);
   return timeType('a time', '08:30', toJson, (text) => parseTimeOfDay(text, digits));
 }
 
-function timestamp(digits: number, zone: 'Z' | ''): LogicalType<bigint> {
+function timestamp(digits: number, zone: 'Z' | ''): TimeType {
   const toJson = (value: bigint) => timestampToJson(value, digits, zone);
   return timeType('a timestamp', '2026-01-15T08:30', toJson, (text) => parseTimestamp(text, digits));
 }
 
-const timeTypes = new Map([
+const timeTypesByKey: readonly (readonly [kindAndName: string, TimeType])[] = [
   ['int date', timeType('a date', '2026-01-15', (days) => dateToJson(Number(days)), parseDate)],
   ['int time-millis', timeOfDay(3)],
   ['long time-micros', timeOfDay(6)],
@@ -96,7 +99,8 @@ const timeTypes = new Map([
   ['long local-timestamp-millis', timestamp(3, '')],
   ['long local-timestamp-micros', timestamp(6, '')],
   ['long local-timestamp-nanos', timestamp(9, '')],
-]);
+];
+const timeTypes = new Map(timeTypesByKey.map(([key, type]) => [key, { ...type, meaning: key.split(' ')[1]! }]));
 
 /** Maximum size of a decimal in bytes. A decimal of this size has at most `maxExactDigits` digits. */
 const maxDecimalBytes = Math.floor(maxExactDigits / Math.log10(256));
@@ -104,6 +108,8 @@ const maxDecimalBytes = Math.floor(maxExactDigits / Math.log10(256));
 function decimal(precision: number, scale: number, size: number | undefined): LogicalType<Buffer> {
   return {
     description: `a decimal with at most ${precision - scale} digits before the point and ${scale} after it`,
+    // Leave out the precision, because it only limits the values.
+    meaning: `decimal with scale ${scale}`,
     get example() {
       return decimalToJson(BigInt('125'.padEnd(40, '0').slice(0, Math.min(precision, scale + 2))), scale);
     },
@@ -121,6 +127,7 @@ function decimal(precision: number, scale: number, size: number | undefined): Lo
  */
 const bigDecimal: LogicalType<Buffer> = {
   description: 'a decimal',
+  meaning: 'big-decimal',
   example: '"12.50"',
   toJson(bytes) {
     const reader = new ByteReader(bytes, 0, bytes.length);
@@ -162,6 +169,7 @@ function toTwosComplement(value: bigint, size: number | undefined): Buffer | und
 
 export const uuid: LogicalType<Buffer> = {
   description: 'a UUID',
+  meaning: 'uuid',
   example: '"123e4567-e89b-42d3-a456-426614174000"',
   toJson: (bytes) => `"${bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`,
   fromJson: (node) =>
@@ -175,6 +183,7 @@ const durationParts = ['months', 'days', 'millis'];
 /** Three unsigned little-endian integers. */
 export const duration: LogicalType<Buffer> = {
   description: 'a duration',
+  meaning: 'duration',
   example: '{"months":0,"days":1,"millis":0}',
   toJson: (bytes) => `{${durationParts.map((part, index) => `"${part}":${bytes.readUInt32LE(4 * index)}`).join(',')}}`,
   fromJson(node) {

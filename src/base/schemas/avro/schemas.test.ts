@@ -131,8 +131,55 @@ describe('compatibility', () => {
     expect(compare(writer, reader).map((problem) => problem.rule)).toEqual([rule]);
   });
 
+  const logical = (type: string, logicalType: string) => ({ type, logicalType });
+  const decimal = (precision: number, scale?: number) => ({ ...logical('bytes', 'decimal'), precision, scale });
+  const money = (name: string, scale: number) => fixed(name, 8, { logicalType: 'decimal', precision: 10, scale });
+  const [millis, micros] = [logical('long', 'timestamp-millis'), logical('long', 'timestamp-micros')];
+
+  test.each<[string, unknown, unknown]>([
+    ['another scale', decimal(10, 4), decimal(10, 2)],
+    ['a removed scale', decimal(10), decimal(10, 2)],
+    ['another scale of a fixed', money('M', 4), money('M', 2)],
+    ['a big-decimal for a decimal', logical('bytes', 'big-decimal'), decimal(10, 2)],
+    ['a decimal for a string', decimal(10, 2), 'string'],
+    ['a string for a decimal', 'string', decimal(10, 2)],
+    ['a decimal for a UUID', fixed('F', 16, { logicalType: 'decimal', precision: 9 }), fixed('F', 16, { logicalType: 'uuid' })],
+    ['another unit of a timestamp', micros, millis],
+    ['another unit of a time', logical('long', 'time-micros'), logical('int', 'time-millis')],
+    ['a timestamp for a date', millis, logical('int', 'date')],
+    ['local time for UTC', logical('long', 'local-timestamp-millis'), millis],
+    ['a change in a union', ['null', micros], ['null', millis]],
+    ['a change beside a branch that no reader would choose', ['double', micros], millis],
+    ['a change in the first branch that fits', [millis, 'double'], logical('int', 'date')],
+    ['a change beside a type of another namespace', [money('a.M', 2), money('b.M', 4)], money('b.M', 2)],
+    ['a change in a map of arrays', map(array(micros)), map(array(millis))],
+    ['a change in a record of a union', ['null', record('R', { at: micros })], record('R', { at: millis })],
+  ])('a reader must not give the same bytes another meaning: %s', (_, reader, writer) => {
+    expect(compare(reader, writer).map(({ rule }) => rule)).toEqual(['LOGICAL_TYPE_CHANGED']);
+  });
+
+  test('a changed scale in a referenced schema names the field and both scales', () => {
+    const order = (scale: number) => avro(record('Order', { price: 'Price' }), [record('Price', { amount: decimal(10, scale) })]);
+
+    expect(finishSteps(order(4).findIncompatibilities(order(2), { readerIsNew: true, isLenient: false }))).toMatchObject([
+      {
+        field: 'Order.price.amount',
+        problem: expect.stringContaining('decimal with scale 4 in the new schema and decimal with scale 2 in the old schema'),
+      },
+    ]);
+  });
+
+  test('a union reads a date with its own branch, although an earlier branch is a timestamp', () => {
+    expect(compare([millis, logical('int', 'date')], logical('int', 'date'))).toEqual([]);
+  });
+
   test.each<[string, unknown, unknown]>([
     ['string and bytes', 'string', 'bytes'],
+    ['the precision of a decimal', decimal(10, 2), decimal(20, 2)],
+    ['the spelling of the scale 0', decimal(10), decimal(10, 0)],
+    ['a timestamp on a plain long', millis, 'long'],
+    ['a decimal on plain bytes', decimal(10, 2), 'bytes'],
+    ['a UUID on a plain string', logical('string', 'uuid'), 'string'],
     ['namespaces', record('a.R', {}), record('b.R', {})],
     ['logical types', { type: 'int', logicalType: 'date' }, 'int'],
     ['fields with defaults', record('R', { a: field('int', { default: 0 }) }), record('R', {})],

@@ -10,6 +10,8 @@ function compare(reader: ParsedSchema, writer: ParsedSchema, readerIsNew: boolea
 const types = 'enum E { X = 0; } enum F { Y = 0; } message A {} message B {}';
 const m3 = (fields: string) => proto3(`message M { ${fields} } ${types}`);
 const m2 = (fields: string) => `message M { ${fields} } ${types}`;
+const edition = (fields: string) => `edition = "2023"; message M { ${fields} }`;
+const relabeled = 'FIELD_NUMERIC_LABEL_CHANGED M.a';
 const [a, b, c] = ['int32 a = 1;', 'string b = 2;', 'bool c = 3;'];
 
 /** The change, the old and the new schema, and the rules that BACKWARD and FORWARD report. */
@@ -72,6 +74,12 @@ const changes: [string, string, string, string, string][] = [
     '',
     '',
   ],
+  ['making a repeated number singular', m3(`repeated ${a}`), m3(a), relabeled, relabeled],
+  ['making a singular enum repeated', m3('E a = 1;'), m3('repeated E a = 1;'), relabeled, relabeled],
+  ['moving a repeated number into a oneof', m3(`repeated ${a}`), m3(`oneof o { ${a} }`), relabeled, relabeled],
+  ['making a repeated number singular in an edition', edition(`repeated ${a}`), edition(a), relabeled, relabeled],
+  ['making a singular string repeated', m3(b), m3(`repeated ${b}`), '', ''],
+  ['unpacking a repeated number', m3(`repeated ${a}`), m3('repeated int32 a = 1 [packed = false];'), '', ''],
   ['giving a number a label', m3(a), m3(`optional ${a}`), '', ''],
   [
     'changing the package',

@@ -109,13 +109,15 @@ class Comparison {
     const typeRule = this.#compareTypes(reader, writer);
     const labelOf = (field: Field) => (field.isRequired ? 'required' : field.label);
     const [oldLabel, newLabel] = [labelOf(before), labelOf(after)];
+    const [from, to] = [oldLabel ?? 'singular', newLabel ?? 'singular'];
+    const isRelabeled = reader.isRepeated !== writer.isRepeated || (oldLabel && newLabel && oldLabel !== newLabel);
     if (typeRule !== undefined) {
       const encoding = scalarOf(before)?.encoding;
       const allowed = [...scalars.values()].filter((scalar) => scalar.encoding === encoding).map(({ name }) => name);
       const keep = allowed.length > 1 ? `Use one of the types ${allowed.join(', ')},` : `Keep the type ${describeType(before)},`;
       changed(typeRule, describeType(before), describeType(after), `${keep} ${orAdd}`);
-    } else if (oldLabel && newLabel && oldLabel !== newLabel && (scalarOf(reader)?.encoding ?? 'bytes') !== 'bytes')
-      changed('FIELD_NUMERIC_LABEL_CHANGED', oldLabel, newLabel, `Keep the field ${oldLabel}, ${orAdd}`);
+    } else if (isRelabeled && (scalarOf(reader)?.encoding ?? 'bytes') !== 'bytes')
+      changed('FIELD_NUMERIC_LABEL_CHANGED', from, to, `Keep the field ${from}, ${orAdd}`);
     else if (reader.isRequired && !writer.isRequired)
       changed('REQUIRED_FIELD_ADDED', oldLabel ?? 'optional', newLabel ?? 'optional', `Keep the field ${oldLabel ?? 'optional'}.`);
   }
