@@ -4,7 +4,7 @@ import type { Codec, SchemaCodecs } from '#schemas';
 import { PayloadError, RegistryError } from '#schemas/model/errors.ts';
 import { subjectOfReference } from '#schemas/model/references.ts';
 import { defaultContext, qualifySubject, splitSubject, topicContextConfig } from '#schemas/model/subjects.ts';
-import { addIdPrefix, createGuidHeader, type RecordPart, type SchemaId, schemaIdHeaders } from '#schemas/model/wire.ts';
+import { addIdPrefix, createGuidHeader, type RecordPart, readIdPrefix, type SchemaId, schemaIdHeaders } from '#schemas/model/wire.ts';
 import type { GivenJson, GivenParts, SchemaName } from '#text';
 import { type Task, wait } from '#util';
 import type { ParsedRecord } from '../record-json.ts';
@@ -56,7 +56,8 @@ export class SchemaMismatch extends Error {
  * 3. The record has an offset, so a reader has not decoded it: it is copied unchanged.
  * 4. The topic has a subject: its latest version is used.
  *
- * Bytes and tombstones are never encoded. Neither is text that already names a schema, in a prefix or a header.
+ * Bytes and tombstones are never encoded. Neither is text that already names a schema, in a prefix or a header. Any other text is encoded or
+ * refused, also if it is not UTF-8.
  */
 export class RecordEncoder {
   readonly #access: SchemaAccess;
@@ -101,7 +102,9 @@ export class RecordEncoder {
       const header = schemaIdHeaders[part];
       const isText = given.isText || given.text.startsWith('"');
       const hasHeader = isText && record.headers?.some(({ key }) => key === header);
-      const isEncoded = hasHeader || given.text.startsWith(given.isText ? '\0' : '"\\u0000');
+      const hasPrefix = given.text.startsWith(given.isText ? '\0' : '"\\u0000');
+      // Look up the id in a line of text, because UTF-16 can start with a zero byte too.
+      const isEncoded = hasHeader || (hasPrefix && (!given.isText || (yield* wait(this.#hasKnownId(record[part] as Buffer)))));
       if (given.schema === undefined && isEncoded) continue;
       if (this.#isNamedByRecord(part, given)) {
         const { id, guid, message } = given.schema!;
@@ -124,6 +127,8 @@ export class RecordEncoder {
   *#encodeWithOwnSchema(record: ParsedRecord, part: RecordPart, given: GivenJson): Task<ParsedRecord> {
     const { id, version, message } = this.#options[part];
     const access = this.#access;
+    if (given.isText && !isUtf8(record[part] as Buffer))
+      throw new SchemaMismatch(part, this.#schemas[part]!, new PayloadError('', 'expected text, but found bytes that are not UTF-8'));
     function* encodeWith(codec: Codec) {
       return withPayload(
         record,
@@ -160,6 +165,11 @@ export class RecordEncoder {
     throw new RegistryError('SUBJECT_NOT_FOUND', `${missing} does not exist, or you may not read it.`);
   }
 
+  async #hasKnownId(bytes: Buffer): Promise<boolean> {
+    const id = readIdPrefix(bytes) ?? 0;
+    return id > 0 && (await (await this.#codecs())?.find(id, await this.#access.contextOf(this.#options.topic))) !== undefined;
+  }
+
   async #findById(id: SchemaId): Promise<Codec> {
     const codec = await (await this.#codecs())?.find(id, await this.#access.contextOf(this.#options.topic));
     if (codec === undefined || !(await this.#access.mayRead(codec, this.#options.topic)))
@@ -172,12 +182,9 @@ export class RecordEncoder {
   }
 }
 
-/**
- * Wraps text from a terminal or a URL so that it can be encoded with a schema. Returns undefined for a tombstone, and for bytes that are
- * not UTF-8.
- */
+/** Wraps text from a terminal or a URL so that it can be encoded with a schema. Returns undefined for a tombstone. */
 export function asGivenText(bytes: Buffer | null): GivenJson | undefined {
-  return bytes !== null && isUtf8(bytes) ? { text: bytes.toString('utf8'), isText: true } : undefined;
+  return bytes !== null ? { text: bytes.toString('utf8'), isText: true } : undefined;
 }
 
 function isEmptyChoice(choice: SchemaChoice): boolean {
