@@ -52,7 +52,7 @@ describe('the schema commands', { timeout: 60_000 }, () => {
 
   test('list and check create no topic', async () => {
     expect(await schema('list')).toEqual({ code: 0, output: '', errors: 'The registry has no schemas.\n' });
-    expect(await schema('check a proto/shop/payment.proto')).toMatchObject({ code: 0 });
+    expect(await schema('check a proto/shop/payment.proto --allow-new')).toMatchObject({ code: 0 });
 
     await expect(readLog()).rejects.toThrow('does not exist');
   });
@@ -72,6 +72,8 @@ describe('the schema commands', { timeout: 60_000 }, () => {
       ['check new order.avsc --reference=A=gone', 6, /^error: order.avsc: a reference does not exist/],
       ['check new proto/shop/payment.proto -I .', 6, /^error: proto\/shop\/payment.proto:3:1: cannot find the import/],
       ['check orders-value order.avsc --registry=http://127.0.0.1:2', 4, /does not respond/],
+      ['check odrers-value new.avsc', 3, /Did you mean "orders-value"\?\n.*add --allow-new/],
+      ['check orders-value new.avsc --allow-new', 5, /incompatible/],
       ['check order.avsc', 2, /The subject is missing/],
       ['get orders', 3, /Did you mean "orders-value"\?/],
       ['delete odrers-value', 3, /Did you mean "orders-value"\?/],
@@ -151,6 +153,42 @@ describe('the schema commands', { timeout: 60_000 }, () => {
     expect(await schema('delete --topic=orders --permanent --yes')).toMatchObject({ code: 2, errors: expect.stringContaining('unknown') });
 
     expect(await schema('get orders-value')).toMatchObject({ code: 0 });
+  });
+
+  test('import copies a history whose scale has changed, although register refuses that change', async () => {
+    for (const scale of [2, 4]) write(`${scale}.avsc`, JSON.stringify({ type: 'bytes', logicalType: 'decimal', precision: 9, scale }));
+    const source = `--registry=${other.schemaRegistryUrl}`;
+    await schema(`register price 2.avsc ${source}`);
+    expect(await schema(`register price 4.avsc ${source}`)).toMatchObject({ code: 5, errors: expect.stringContaining('scale 4') });
+    for (const words of ['config --compatibility=NONE', 'register price 4.avsc', 'config --compatibility=FULL_TRANSITIVE'])
+      await schema(`${words} ${source}`);
+
+    expect(await schema(`import ${other.schemaRegistryUrl}`)).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('Copied 2 versions'),
+    });
+
+    expect((await schema('register price 2.avsc')).output).toContain('version 1');
+  });
+
+  test("a subject's own config without a level keeps the level of the registry", async () => {
+    write('wider.avsc', readFileSync('order.avsc', 'utf8').replace('"long"', '"double"'));
+    await schema('register orders-value order.avsc');
+    await schema('config --compatibility=FULL');
+
+    await fetch(`${cluster.schemaRegistryUrl}/config/orders-value`, { method: 'PUT', body: '{"normalize":true}' });
+
+    expect((await schema('config orders-value')).output).toMatch(/compatibility=FULL\n.*normalize=true/s);
+    expect(await schema('register orders-value wider.avsc')).toMatchObject({ code: 5 });
+  });
+
+  test('register names a pattern that validation cannot check', async () => {
+    write('name.json', '{"type":"object","properties":{"name":{"pattern":"a(?!b)"}}}');
+
+    expect(await schema('register names name.json')).toMatchObject({
+      code: 0,
+      errors: expect.stringContaining('ignores the pattern "a(?!b)"'),
+    });
   });
 
   test('import copies an alias that has no versions, also into another context', async () => {

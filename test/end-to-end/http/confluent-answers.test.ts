@@ -102,7 +102,8 @@ const exchanges: Record<string, readonly Exchange[]> = {
   'a config without a level, and null in a config': [
     put('/config', { compatibility: 'FULL' }),
     put('/config/configured', { normalize: true, compatibilityGroup: 'major' }),
-    ['GET /config/configured', undefined, { compatibilityLevel: 'BACKWARD', compatibilityGroup: 'major' }],
+    // Version 8.3.1 answers BACKWARD here. Confluent has since made the level inherited (schema-registry#4579 and #4580).
+    ['GET /config/configured', undefined, { compatibilityLevel: 'FULL', compatibilityGroup: 'major' }],
     ['PUT /config/configured', { compatibilityGroup: null }, {}],
     ['GET /config/configured', undefined, expect.not.objectContaining({ compatibilityGroup: 'major' })],
     ['DELETE /config', undefined, { compatibilityLevel: 'FULL' }],

@@ -2,7 +2,7 @@
 import type { Steps } from '#util';
 import { quote } from '../json-text/index.ts';
 import { schemaLimits } from '../model/limits.ts';
-import { estimatePattern } from './patterns.ts';
+import { compilePattern, estimatePattern } from './patterns.ts';
 import type { Schema } from './schema.ts';
 import { workOfMultiple } from './values.ts';
 
@@ -29,10 +29,21 @@ export function* explainCost(root: Schema): Steps<string | undefined> {
   return 'it applies many schemas to each small value, for example a long "oneOf" in place of an "enum"';
 }
 
+/** Finds a pattern that validation ignores, because RE2 cannot run it. Compiles all patterns, so call {@link explainCost} first. */
+export function* findIgnoredPattern(root: Schema): Steps<string | undefined> {
+  const estimate = new Estimate();
+  yield* estimate.perByte(root, 0);
+  for (const source of estimate.patterns.keys()) {
+    if (compilePattern(source).test === undefined) return quote(source);
+    yield;
+  }
+  return undefined;
+}
+
 class Estimate {
   compilationCost = 0;
   slowestPattern = { source: '', cost: 0 };
-  readonly #patterns = new Map<string, number>();
+  readonly patterns = new Map<string, number>();
   readonly #perValue = new Map<Schema, number>();
   readonly #perByte = new Map<Schema, number>();
 
@@ -97,13 +108,13 @@ class Estimate {
   }
 
   #costOf(source: string): number {
-    if (!this.#patterns.has(source)) {
+    if (!this.patterns.has(source)) {
       const { compilationCost, costPerCharacter: cost } = estimatePattern(source);
-      this.#patterns.set(source, cost);
+      this.patterns.set(source, cost);
       this.compilationCost += compilationCost;
       if (cost > this.slowestPattern.cost) this.slowestPattern = { source, cost };
     }
-    return this.#patterns.get(source)!;
+    return this.patterns.get(source)!;
   }
 }
 

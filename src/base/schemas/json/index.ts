@@ -8,7 +8,7 @@ import { schemaLimits } from '../model/limits.ts';
 import { workForPayload } from '../model/payload-work.ts';
 import { Budget } from './budget.ts';
 import { findIncompatibilities } from './comparison.ts';
-import { explainCost } from './cost.ts';
+import { explainCost, findIgnoredPattern } from './cost.ts';
 import { exampleOf } from './example.ts';
 import { readSchema } from './read-schema.ts';
 import type { Schema } from './schema.ts';
@@ -43,6 +43,10 @@ class JsonSchema implements ParsedSchema {
 
   explainCost(): Steps<string | undefined> {
     return explainCost(this.#root);
+  }
+
+  findIgnoredPattern(): Steps<string | undefined> {
+    return findIgnoredPattern(this.#root);
   }
 
   findIncompatibilities(writer: ParsedSchema, options: ComparisonOptions): Steps<Incompatibility[]> {

@@ -131,6 +131,28 @@ describe('validation', () => {
 
   test.each([
     '^(?=b)',
+    '^(?!b)',
+    '^(?!\\s*$).+',
+    '^(?=.*a)(?=.*1)(?!.*b).{3,}$',
+    '^(?!a|b(1|a))(a|b|1)+$',
+    '^(?=[)|])',
+    '^(?!\\.)(?!.*\\.\\.)[a.]+$',
+  ])('the pattern %s, which starts with a lookahead, accepts the same strings as in JavaScript', (pattern) => {
+    const schema = parse({ pattern });
+    const letters = ['', 'a', 'b', '1', '.', ' ', '|'];
+    const texts = letters.flatMap((first) => letters.flatMap((second) => letters.map((third) => first + second + third)));
+
+    const accepted = texts.filter((text) => errorOf(schema, JSON.stringify(text)) === undefined);
+
+    expect(accepted).toEqual(texts.filter((text) => new RegExp(pattern).test(text)));
+    expect(finishSteps(schema.findIgnoredPattern!())).toBeUndefined();
+  });
+
+  test.each([
+    'a(?=b)',
+    '^(?=b)|c',
+    '^(?=b)?c',
+    '^(?=(?!a))',
     '^(b)\\1',
     '(?i)^b',
     '^b++',
@@ -141,6 +163,7 @@ describe('validation', () => {
 
     expect(errorOf(schema, '"a"')).toBeUndefined();
     expect(errorOf(schema, '"aa"')).toBe('expected at most 1 character, but found 2');
+    expect(finishSteps(schema.findIgnoredPattern!())).toBe(JSON.stringify(pattern));
     expect(errorOf(parse({ patternProperties: { [pattern]: false }, additionalProperties: false }), { a: 1 })).toBeUndefined();
   });
 

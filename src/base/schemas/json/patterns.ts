@@ -18,6 +18,8 @@ export interface Pattern {
   readonly test: ((text: string) => boolean) | undefined;
 }
 
+type TranslatedPart = { readonly translated: string; readonly mustMatch: boolean };
+
 /** Splits a pattern into escapes, character classes, openings of groups, repetitions and other characters. */
 export const patternTokens =
   /\\(?:[pPu]\{[\w=]*\}|u\w{4}|x\w\w|c\w|.)|\[(?:\\.|[^\]\\])*\]|\((?:\?(?:<\w+>|<?.))?|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gsu;
@@ -56,29 +58,47 @@ export function compilePattern(source: string): Pattern {
 }
 
 /** The costs of a pattern, without compiling it. */
-export function estimatePattern(source: string): Omit<Pattern, 'test'> & { readonly translated?: string } {
+export function estimatePattern(source: string): Omit<Pattern, 'test'> & { readonly parts?: readonly TranslatedPart[] } {
   if (source.length > maxPatternLength) return tooLong;
   const compilationCost = 500 + 20 * source.length;
   const unsupported = { compilationCost, costPerCharacter: 0 };
-  const tokens = source.match(patternTokens) ?? [];
-  if (tokens.some(isUnsupported)) return unsupported;
-  const translated = translateToRe2(tokens.map(translateToken).join(''));
-  const size = expandedSizeOf(translated);
+  const split = splitLookaheads(source.match(patternTokens) ?? []);
+  if (split.some(({ tokens }) => tokens.some(isUnsupported))) return unsupported;
+  const parts = split.map(({ tokens, mustMatch }) => ({ translated: translateToRe2(tokens.map(translateToken).join('')), mustMatch }));
+  const size = parts.reduce((sum, { translated }) => sum + expandedSizeOf(translated), 0);
   // Limit the number of Unicode classes. Each class has hundreds of ranges, which RE2 copies for each repetition.
   const unicodeClasses = source.match(/\\[pP]/g)?.length ?? 0;
   if (size > maxExpandedSize || unicodeClasses > 20) return unsupported;
-  const states = expandedSizeOf(withoutIdleStates(tokens).join(''));
-  const { width, steps } = states > maxUnmeasuredStates ? measureWidth(tokens) : { width: states, steps: 0 };
-  const costPerCharacter = (8 + 2 * Math.min(states, width)) / 16;
-  return { compilationCost: compilationCost + 40 * size + 5000 * unicodeClasses + steps / 8, costPerCharacter, translated };
+  const costs = { compilationCost: compilationCost + 40 * size + 5000 * unicodeClasses, costPerCharacter: 0 };
+  for (const { tokens } of split) {
+    const states = expandedSizeOf(withoutIdleStates(tokens).join(''));
+    const { width, steps } = states > maxUnmeasuredStates ? measureWidth(tokens) : { width: states, steps: 0 };
+    costs.compilationCost += steps / 8;
+    costs.costPerCharacter += (8 + 2 * Math.min(states, width)) / 16;
+  }
+  return { ...costs, parts };
+}
+
+/** Splits `^(?=a)(?!b)c` into `^(?:a)`, `^(?:b)` and `^c`, because RE2 has no lookahead. A lookahead in any other place stays. */
+function splitLookaheads(tokens: readonly string[]): { readonly tokens: readonly string[]; readonly mustMatch: boolean }[] {
+  const parts = [];
+  let [start, depth] = [1, 0];
+  for (const [index, token] of tokens.entries()) {
+    if (tokens[0] !== '^' || (token === '|' && depth === 0)) return [{ tokens, mustMatch: true }];
+    depth += token.startsWith('(') ? 1 : token === ')' ? -1 : 0;
+    if (token !== ')' || depth > 0 || !/^\(\?[=!]$/.test(tokens[start]!) || /^[*+?{]/.test(tokens[index + 1] ?? '')) continue;
+    parts.push({ tokens: ['^', '(?:', ...tokens.slice(start + 1, index + 1)], mustMatch: tokens[start] === '(?=' });
+    start = index + 1;
+  }
+  return [...parts, { tokens: tokens.toSpliced(1, start - 1), mustMatch: true }];
 }
 
 function compile(source: string): Pattern {
-  const { translated, ...costs } = estimatePattern(source);
+  const { parts, ...costs } = estimatePattern(source);
   try {
-    const expression = translated === undefined ? undefined : compileClientRe2(translated);
+    const all = parts?.map(({ translated, mustMatch }) => ({ expression: compileClientRe2(translated), mustMatch }));
     // Use a matcher instead of RE2's `test` method, which would cache up to 8 MB of states for each pattern.
-    return { ...costs, test: expression && ((text) => expression.matcher(text).find()) };
+    return { ...costs, test: all && ((text) => all.every(({ expression, mustMatch }) => expression.matcher(text).find() === mustMatch)) };
   } catch {
     return { ...costs, costPerCharacter: 0, test: undefined };
   }

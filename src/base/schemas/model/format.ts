@@ -65,6 +65,8 @@ export interface ParsedSchema {
    * limit.
    */
   explainCost?(): Steps<string | undefined>;
+  /** Only for JSON Schema: a pattern that validation cannot check, in quotes. */
+  findIgnoredPattern?(): Steps<string | undefined>;
   /** Only for Protobuf: the FileDescriptorProto in base64. @param name the name of the file */
   serializedText?(name: string): Steps<string>;
   /**

@@ -88,7 +88,7 @@ export interface SubjectVersion extends SchemaContent {
 export interface Registration extends SubjectVersion {
   /** False if the subject already had the schema. */
   readonly isNew?: boolean;
-  /** For a new schema: a warning that explains why large records with this schema can be too expensive to validate. */
+  /** For a new schema: a warning that validation ignores one of its patterns, or can be too expensive for large records. */
   readonly warning?: string | undefined;
 }
 

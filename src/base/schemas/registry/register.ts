@@ -50,10 +50,16 @@ export function* register(core: Core, subject: string, request: SchemaRequest, o
     throw new RegistryError('INVALID_SCHEMA', `The next version of subject '${subject}' is ${next}, not ${version}. Remove the version.`);
   const messages = yield* findIncompatibilities(core, subject, { content, parsed });
   if (messages.length > 0) throw incompatible(state, subject, messages);
-  const cost = parsed.explainCost && (yield* parsed.explainCost());
-  const warning = cost && `Large valid records can be too expensive to validate or decode with this schema, because ${cost}.`;
+  const warning = yield* findWarning(parsed);
   const { records, result } = yield* addVersion(state, subject, next, withVersionProperty(content, next));
   return { records, result: { ...result, ...(warning && { warning }) } };
+}
+
+function* findWarning(parsed: Candidate['parsed']): Task<string | undefined> {
+  const cost = parsed.explainCost && (yield* parsed.explainCost());
+  if (cost) return `Large valid records can be too expensive to validate or decode with this schema, because ${cost}.`;
+  const pattern = parsed.findIgnoredPattern && (yield* parsed.findIgnoredPattern());
+  return pattern && `Validation ignores the pattern ${pattern}, because RE2 cannot run it. See docs/schemas/formats.md.`;
 }
 
 /**

@@ -53,15 +53,10 @@ function scopesOf(scope: string): string[] {
   return [scope, qualifySubject(splitSubject(scope).context, ''), globalScope];
 }
 
-/**
- * Returns the config that applies to a subject or context. As in Confluent's registry, a subject with its own config does not inherit the
- * compatibility level. Otherwise, taking over the topic of a Confluent registry would change the level of such a subject.
- */
+/** Returns the config that applies to a subject or context. Each field comes from the most specific scope that sets it. */
 export function effectiveConfig(state: RegistryState, scope: string): RegistryConfig & { compatibilityLevel: CompatibilityLevel } {
   const configs = scopesOf(scope).map((each) => state.configs.get(each));
-  const [own] = configs;
-  const defaults = { compatibilityLevel: 'BACKWARD' };
-  return Object.assign({}, defaults, ...configs.reverse(), own !== undefined && !isContext(scope) && { ...defaults, ...own });
+  return Object.assign({ compatibilityLevel: 'BACKWARD' }, ...configs.reverse());
 }
 
 export function effectiveMode(state: RegistryState, scope: string): Mode {

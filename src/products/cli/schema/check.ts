@@ -13,6 +13,7 @@ import {
 } from '#schemas';
 import { wait } from '#util';
 import { CliError } from '../cli-error.ts';
+import { notFoundMessage } from '../common/did-you-mean.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printJson } from '../print.ts';
 import { blameSchema, readSchemaFiles, type SchemaFileFlags } from './schema-file.ts';
@@ -30,9 +31,22 @@ interface Verdict {
 }
 
 /** `schema check`: tells whether `schema register` would accept the schema and its imports. */
-export async function schemaCheck(first: string | undefined, second: string | undefined, flags: SchemaFileFlags): Promise<ExitCode> {
+export async function schemaCheck(
+  first: string | undefined,
+  second: string | undefined,
+  flags: SchemaFileFlags & { allowNew?: boolean },
+): Promise<ExitCode> {
   const schemas = await readSchemaFiles([first, second], flags);
-  const verdicts = await withRegistry(flags, (registry) => checkSchemas(registry, schemas, { normalize: flags.normalize }));
+  const verdicts = await withRegistry(flags, async (registry) => {
+    const all = await checkSchemas(registry, schemas, { normalize: flags.normalize });
+    const { subject, result } = all.at(-1)!;
+    // Refuse an unknown subject, because every schema would pass under a misspelled name.
+    if (result === 'first' && !flags.allowNew) {
+      const help = 'To check the first version of a subject, add --allow-new.';
+      throw new CliError(notFoundMessage('subject', subject, await registry.listSubjects()), exitCodes.notFound, { help });
+    }
+    return all;
+  });
   const compatible = verdicts.every(({ result }) => result !== 'incompatible');
   if (flags.json) printJson({ compatible, ...verdicts.at(-1), imports: verdicts.slice(0, -1) });
   else print(verdicts.flatMap((verdict) => (verdict.result === 'incompatible' ? [] : `${describe(verdict)}\n`)).join(''));

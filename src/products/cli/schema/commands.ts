@@ -33,6 +33,7 @@ export function addSchemaCommands(program: Command): void {
     )
     .runs(async () => (await import('./register.ts')).schemaRegister);
   addFileOptions(add('check [subject] [file]', 'check that a schema is valid and compatible; changes nothing'))
+    .option('--allow-new', 'accept a subject that has no version yet')
     .addHelpText('after', help(['check orders-value order.avsc', 'check --topic=orders < order.avsc'], { 0: 'compatible', ...schemaCodes }))
     .runs(async () => (await import('./check.ts')).schemaCheck);
   addTopicOptions(add('delete [subject]', 'delete a subject or one version; records can still be read, unless --permanent is given'))

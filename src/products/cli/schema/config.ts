@@ -37,7 +37,7 @@ export async function schemaConfig(argument: string | undefined, flags: SchemaCo
     const isFreezing = newMode?.startsWith('READONLY');
     if (newMode !== undefined && !isFreezing) await registry.setMode(subject, newMode);
     if ((level ?? policy) !== undefined) {
-      // Send the inherited compatibility level explicitly, because a config without a level would mean BACKWARD.
+      // Send the inherited compatibility level explicitly, because a config without a level means BACKWARD in Confluent's registry 8.3.
       const compatibilityLevel = level ?? (await registry.getConfig(subject, { defaultToGlobal: true })).compatibilityLevel;
       await registry.updateConfig(subject, { compatibilityLevel, compatibilityPolicy: policy });
     }
