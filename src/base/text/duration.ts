@@ -33,6 +33,8 @@ export const durationExamples = '500ms, 30s, 1h30m, 7d or PT90S';
  */
 export function parseDuration(text: string): number | undefined {
   if (!iso8601.test(text) && !withUnits.test(text)) return undefined;
+  // Reject the unit M. A user who writes retention.ms=6M means months, and six minutes would delete the records.
+  if (/^\d.*M(?![A-Za-z])/.test(text)) return undefined;
   // Without the letters P and T, an ISO 8601 duration is also a list of numbers with units.
   const units = iso8601.test(text) ? text.replaceAll(/[PT]/gi, '') : text;
   const parts = Array.from(units.toLowerCase().matchAll(/([\d.]+) ?([a-z]+)/g), ([, number, unit]) => Number(number) * lengthOf(unit!));

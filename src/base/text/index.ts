@@ -3,6 +3,7 @@ export { formatBytes, listFirst, pluralize } from './amounts.ts';
 export { originOfDeadLetter, resendGroupOf } from './dead-letters.ts';
 export { decodeExactly, decodeText, InvalidTextError, readByteOrderMark } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';
+export { parseHeader, type TextHeader } from './header.ts';
 export { allElements, formatJsonPath, type JsonStep, parseJsonPath } from './json-path.ts';
 export {
   endOfString,
@@ -56,4 +57,4 @@ export {
   toHex,
 } from './show-bytes.ts';
 export { findSimilarNames } from './similar-names.ts';
-export { datetimeExamples, parseDatetime, parseTime } from './time.ts';
+export { datetimeExamples, isInSeconds, parseDate, parseDatetime, parseTime, parseTimeOfDay, parseTimestamp } from './time.ts';

@@ -15,7 +15,8 @@ export function readSettingsFile(bytes: Uint8Array, path: string): Map<string, s
  * @throws InvalidTextError if `\u` lacks its four digits, as in a path of Windows
  */
 export function parseProperties(content: string, source = 'properties'): Map<string, string> {
-  const text = content.replaceAll(/\r\n?/g, '\n');
+  // Remove lines with only a backslash, because the library takes them for an empty name.
+  const text = content.replaceAll(/\r\n?/g, '\n').replaceAll(/^[ \t\f]*\\\n/gm, '');
   const settings = new Map<string, string>();
   for (const node of parseLines(text, true)) {
     if (!('key' in node && 'value' in node)) continue;

@@ -1,4 +1,5 @@
 import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
+import { isInSeconds, parseDatetime } from './time.ts';
 
 /**
  * Maximum nesting depth of an embedded JSON value. Deeper values are formatted as text, because many JSON parsers would reject the whole
@@ -230,7 +231,7 @@ export class RecordJson<Bytes extends Uint8Array> {
       topic,
       partition: partition as number | undefined,
       sourceOffset: offset === undefined ? undefined : BigInt(parseIntegerField('offset', offset)),
-      timestamp: timestamp === undefined || timestamp === null ? undefined : parseIntegerField('timestamp', timestamp),
+      timestamp: timestamp === undefined || timestamp === null ? undefined : parseRecordTime(timestamp, offset !== undefined),
       key: givenKey !== undefined && typeof key !== 'string' ? this.#codec.encodeText(givenKey.text) : this.#parseKey(key ?? null),
       value: givenValue !== undefined && typeof value !== 'string' ? givenValue.text : this.#parseValue(value, sources.value),
       headers: this.#parseHeaders(headers),
@@ -352,6 +353,17 @@ function unknownFieldError(name: string, record: Readonly<Record<string, unknown
 function describeJson(value: unknown): string {
   if (Array.isArray(value)) return `an array of length ${value.length}`;
   return typeof value === 'object' && value !== null ? 'an object' : JSON.stringify(value).slice(0, 100);
+}
+
+/** Parses the `timestamp` of a record. An exported record keeps even a time in 1970. @throws RecordJsonError */
+function parseRecordTime(value: unknown, isExported: boolean): bigint | number {
+  const date = typeof value === 'string' ? parseDatetime(value) : undefined;
+  const time = date ?? parseIntegerField('timestamp', value);
+  if (date === undefined && !isExported && isInSeconds(time))
+    throw new RecordJsonError(
+      `"timestamp" must be in milliseconds, but ${time} is in 1970. Write ${time}000, or a date and time in quotes`,
+    );
+  return time;
 }
 
 function parseIntegerField(name: string, value: unknown): bigint | number {

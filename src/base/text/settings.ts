@@ -48,8 +48,7 @@ function timeUnit(names: RegExp, plural: string, lengthMs: number, examples: str
     plural,
     examples,
     parse(text) {
-      // Reject the unit M. A user who writes retention.ms=6M means months, and six minutes would delete the records.
-      const durationMs = /^\d.*M(?![A-Za-z])/.test(text) ? undefined : parseDuration(text);
+      const durationMs = parseDuration(text);
       return durationMs === undefined ? undefined : durationMs / lengthMs;
     },
     format: (amount) => durationInWords(amount * lengthMs),

@@ -1,28 +1,64 @@
+/**
+ * Parses dates and times. `digits` is the number of decimal places of the unit: 0 for seconds, 3 for milliseconds, 6 or 9. The parsers
+ * return undefined for invalid text, and for text that is more precise than the unit.
+ */
+
 /** For error messages. */
 export const datetimeExamples = '2026-11-25T08:30:00.000, in UTC unless a time zone such as +01:00 follows';
 
+/** Parses a date to days since 1970. */
+export function parseDate(text: string): number | undefined {
+  const time = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
+  // Check the day of the month, because Date.parse turns February 31 into a day in March.
+  return new Date(time).getUTCDate() === Number(text.slice(8)) ? time / 86_400_000 : undefined;
+}
+
+/** Parses a time such as `08:30` or `08:30:00.123` to units since midnight. */
+export function parseTimeOfDay(text: string, digits: number): bigint | undefined {
+  const [, hours, minutes, seconds = '0', fraction = ''] = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,18}))?)?$/.exec(text) ?? [];
+  if (hours === undefined || /[1-9]/.test(fraction.slice(digits))) return undefined;
+  return BigInt(`${Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)}${fraction.slice(0, digits).padEnd(digits, '0')}`);
+}
+
+/** Parses a date and time to units since 1970. A text without a time zone is in UTC. */
+export function parseTimestamp(text: string, digits: number): bigint | undefined {
+  const [, date = '', time = '', sign, hours = '0', minutes = '0'] =
+    /^(.{10})[Tt ]([\d:.]{5,27})(?: ?(?:[Zz]|UTC|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?))?$/.exec(text) ?? [];
+  const days = parseDate(date);
+  const sinceMidnight = parseTimeOfDay(time, digits);
+  if (days === undefined || sinceMidnight === undefined) return undefined;
+  const offset = (sign === '-' ? -60 : 60) * (Number(hours) * 60 + Number(minutes));
+  return BigInt(days * 86_400 - offset) * 10n ** BigInt(digits) + sinceMidnight;
+}
+
 /**
- * Parses an ISO 8601 date, or date and time, to milliseconds since 1970. A date without a time means the start of that day. Assumes UTC if
- * the text has no time zone, as Kafka's tools do. Returns undefined if the text is invalid.
+ * Parses a date, or a date and time, as people type them and logs print them, to milliseconds since 1970. A date alone means the start of
+ * that day. Digits below a millisecond are dropped. Assumes UTC if the text has no time zone, as Kafka's tools do.
  */
 export function parseDatetime(text: string): number | undefined {
-  if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseDatetime(`${text}T00:00`);
-  const [, moment, zone] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?)(Z|[+-]\d\d(?::?\d\d)?)?$/.exec(text) ?? [];
-  if (moment === undefined) return undefined;
-  // Check the day of the month, because Date.parse accepts February 31, and turns it into a day in March.
-  if (new Date(moment.slice(0, 10)).getUTCDate() !== Number(moment.slice(8, 10))) return undefined;
-  const time = Date.parse(moment + normalizeTimeZone(zone));
-  return Number.isNaN(time) ? undefined : time;
+  const time = parseTimestamp(
+    text
+      .trim()
+      .replace(/^.{10}$/, '$&T00:00')
+      .replace(/[.,](\d{1,3})\d*/, '.$1'),
+    3,
+  );
+  return time === undefined ? undefined : Number(time);
 }
 
-function normalizeTimeZone(zone: string | undefined): string {
-  if (zone === undefined || zone === 'Z') return 'Z';
-  const digits = zone.slice(1).replace(':', '').padEnd(4, '0');
-  return `${zone[0]}${digits.slice(0, 2)}:${digits.slice(2)}`;
+/** Whether a number of milliseconds since 1970 was meant as seconds: it is a time from January to April 1970, or from 1973 to 2286. */
+export function isInSeconds(time: number | bigint): boolean {
+  return time >= 1e8 && time < 1e10;
 }
 
-/** Parses milliseconds since 1970, or a date and time as {@link parseDatetime} does. */
+/**
+ * Parses a number since 1970, or a date and time as {@link parseDatetime} does, to milliseconds. The size of a number tells its unit:
+ * seconds, milliseconds, or for the years 2001 to 2065 also microseconds and nanoseconds.
+ */
 export function parseTime(text: string): bigint | undefined {
-  const time = /^[0-9]{1,18}$/.test(text) ? text : parseDatetime(text);
+  const [, whole = '', fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(text.trim()) ?? [];
+  if (isInSeconds(Number(whole))) return BigInt(whole + fraction.padEnd(3, '0').slice(0, 3));
+  if (/^[12](\d{15}|\d{18})$/.test(whole)) return BigInt(whole.slice(0, 13));
+  const time = /^\d{1,18}$/.test(whole) && fraction === '' ? whole : parseDatetime(text);
   return time === undefined ? undefined : BigInt(time);
 }

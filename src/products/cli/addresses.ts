@@ -1,6 +1,7 @@
 import { type Address, maxPort } from '#platform';
 import { hideSecret } from '#util';
 import { UsageError } from './cli-error.ts';
+import { parseInteger, parseIntegerFlag } from './integer-flag.ts';
 
 /** Loopback host names and addresses. They are interchangeable: `localhost:8080` and `127.0.0.1:8080` are the same broker. */
 const loopbackNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
@@ -19,11 +20,6 @@ export function parsePort(flag: string, text: string, min = 1, flagValue = text)
   if (port === undefined || port < min || port > maxPort)
     throw new UsageError(flag, flagValue, `must be a port number from ${min} to ${maxPort}`);
   return port;
-}
-
-/** Parses a non-negative integer. Returns undefined for anything else. */
-export function parseInteger(text: string): number | undefined {
-  return /^[0-9]{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
 /**
@@ -80,7 +76,5 @@ const maxNodeId = 2 ** 31 - 1;
 
 /** Parses the broker id of a flag. @throws UsageError */
 export function parseNodeId(flag: string, text: string): number {
-  const id = parseInteger(text);
-  if (id === undefined || id > maxNodeId) throw new UsageError(flag, text, `must be a broker id from 0 to ${maxNodeId}`);
-  return id;
+  return parseIntegerFlag(flag, text, 0, maxNodeId);
 }

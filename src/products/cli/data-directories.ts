@@ -2,8 +2,8 @@ import { findDataDirectory } from '#container/data-directory.ts';
 import { runsInImage } from '#container/status.ts';
 import { type Disk, findPathOfOtherAccount } from '#platform';
 import { explainUnfinishedRestore } from '#storage/format/restore-marker.ts';
-import { parseInteger } from './addresses.ts';
 import { UsageError } from './cli-error.ts';
+import { parseInteger } from './integer-flag.ts';
 
 /** The default of --data for a cluster. In the container image, the default is the data volume. */
 export function defaultDataDirectory(disk: Disk): string {

@@ -34,6 +34,6 @@ export const restoreRule: Rule = (value, name) => {
 
 /** Converts the value of the `at` option to a timestamp. @returns milliseconds since 1970; NaN if the value is not a valid time */
 export function timeOf(at: unknown): number {
-  if (typeof at === 'string') return Number(parseTime(at));
-  return typeof at === 'number' || builtInTypeOf(at) === 'Date' ? Number(at) : Number.NaN;
+  if (typeof at === 'string' || typeof at === 'number') return Number(parseTime(String(typeof at === 'number' ? Math.floor(at) : at)));
+  return builtInTypeOf(at) === 'Date' ? Number(at) : Number.NaN;
 }

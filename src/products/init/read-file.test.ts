@@ -153,6 +153,13 @@ test.each([
   ['topics: { a: { records: [{ value: .inf }] } }', '1:35: YAML would change this number'],
   ['topics: { a: { records: [{ value: { zip: 01234 } }] } }', '1:42: YAML would change this number'],
   ['topics: { a: { records: [{ value: +4915112345 }] } }', '1:35: YAML would change this number'],
+  ['topics: { a: { records: [{ value: 0x52908400098527886E0F7030069857D2E4169EE7 }] } }', '1:35: YAML would change this number'],
+  ['topics: { a: { records: [{ value: 0123e4 }] } }', '1:35: YAML would change this number'],
+  ['topics: { a: { records: [{ value: { price: 12,50 } }] } }', '1:47: this key has no value'],
+  ['topics: { a: { records: [{ value: { name: Null } }] } }', '1:43: YAML would change this word to null'],
+  ['topics:\n  a:\n    records:\n      - value: order #5\n', '4:16: YAML would drop the text from # on'],
+  ['topics:\n  a:\n    records:\n      - value: #ff0000\n', '4:16: YAML would drop the text from # on'],
+  ['topics: { a: { records: [{ value: a, timestamp: 1795595400 }] } }', '1795595400 is in 1970. Write 1795595400000'],
 ])('the init file %s is rejected, because it would lose data or grant unintended access', async (content, message) => {
   await expect(read(content)).rejects.toThrow(message);
 });
@@ -162,4 +169,15 @@ test.each([
   '/dev/fd/63',
 ])('the pipe %s is refused as an init file, because the brokers that `up` starts could not read it again', async (file) => {
   await expect(readInitFile(file, { disk: memoryDisk(), environment: {} })).rejects.toThrow('cannot be a pipe');
+});
+
+test('seed records may have comments, quotes and dates', async () => {
+  const records = '      - value: "0x1 #5" #a\n        timestamp: 2126-11-25 08:30:00\n      - value: b # c\n      #- value: d\n';
+
+  const { topics } = await read(`topics:\n  a:\n    partitions: 1 #one\n    records:\n${records}`);
+
+  expect(topics[0]!.records.map(({ value, timestamp }) => [String(value), timestamp])).toEqual([
+    ['0x1 #5', Date.UTC(2126, 10, 25, 8, 30)],
+    ['b', undefined],
+  ]);
 });

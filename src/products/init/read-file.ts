@@ -1,4 +1,4 @@
-import type { Document, LineCounter } from 'yaml';
+import type { Document, LineCounter, Scalar } from 'yaml';
 import { DiskError } from '#platform';
 import { decodeText, namesPipe } from '#text';
 import type { Description } from './description.ts';
@@ -39,25 +39,42 @@ export async function readInitFile(file: string, context: ReadContext): Promise<
 /**
  * Returns the syntax errors of a YAML document. Also replaces numbers with ExactNumber where a JavaScript number would change their digits.
  */
-function prepare({ visit }: Yaml, document: Document): { offset: number; problem: string }[] {
+function prepare({ visit, isPair, isScalar }: Yaml, document: Document): { offset: number; problem: string }[] {
   const errors = [...document.errors, ...document.warnings].map(({ code, pos, message }) => ({
     offset: pos[0],
     problem: `invalid YAML: ${explanations[code] ?? message}`,
   }));
+  const isData = (path: readonly unknown[]) =>
+    path.some((step) => isPair(step) && isScalar(step.key) && (step.key.value === 'records' || step.key.value === 'users'));
   visit(document, {
-    Scalar(_, node) {
+    Scalar(_, node, path) {
       const { value, source = '' } = node;
-      if (typeof value !== 'number' || String(value) === source) return;
-      if (jsonNumber.test(source)) node.value = new ExactNumber(source);
-      // Reject numbers that YAML would change: a zip code or phone number would lose its leading 0 or +, and .inf would become null.
-      else if (!Number.isFinite(value) || /^(\+|-?0)\d+$/.test(source))
-        errors.push({ offset: node.range![0], problem: 'YAML would change this number. Put it in quotes, or write it as in JSON' });
+      const problem = findChange(node, isData(path));
+      if (problem !== undefined) errors.push({ offset: node.range![0], problem });
+      else if (typeof value === 'number' && String(value) !== source) node.value = new ExactNumber(source);
+    },
+    Pair(_, { key, value }, path) {
+      if (value === null && isScalar(key) && isData(path))
+        errors.push({
+          offset: key.range![0],
+          problem: 'this key has no value. If the comma before it belongs to a value, put that in quotes',
+        });
     },
     Alias(_, node) {
       if (node.resolve(document) === undefined) errors.push({ offset: node.range![0], problem: `invalid YAML: ${explanations.BAD_ALIAS}` });
     },
   });
   return errors.sort((a, b) => a.offset - b.offset);
+}
+
+/** Says how YAML would change a value without quotes. @param isData whether the value is part of a record or a user */
+function findChange({ type, value, source = '', comment }: Scalar, isData: boolean): string | undefined {
+  // A zip code or phone number would lose its leading 0 or +, an address such as 0x7f... its digits, and .inf would become null.
+  if (typeof value === 'number' && !jsonNumber.test(source))
+    return 'YAML would change this number. Put it in quotes, or write it as in JSON';
+  if (!isData || type !== 'PLAIN') return undefined;
+  if (/^[^\s#]/.test(comment ?? '')) return 'YAML would drop the text from # on. Put the value in quotes, or start a comment with "# "';
+  return value === null && /^N/.test(source) ? 'YAML would change this word to null. Put it in quotes, or write null' : undefined;
 }
 
 /** Replacements for those messages of the YAML library that suggest no fix. */

@@ -83,7 +83,7 @@ const record: Schema = {
       description: 'Default: chosen by the hash of the key, or round-robin without a key.',
       rule: 'must be an integer of at least 0',
     },
-    timestamp: { description: 'Milliseconds since 1970. Default: the current time.' },
+    timestamp: { description: 'Milliseconds since 1970, or an ISO 8601 time. Default: the current time.' },
     topic: { description: 'Ignored. Exported records have it.' },
     offset: { description: 'Ignored. Exported records have it.' },
   },

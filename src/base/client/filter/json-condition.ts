@@ -1,7 +1,6 @@
 import { KafkaError } from '#protocol/records/index.ts';
 import { compareNumbers, parseExactNumber } from '#schemas/json-text/numbers.ts';
-import { parseTimestamp } from '#schemas/json-text/times.ts';
-import { allElements, hasTooManyValues, type JsonStep, parseJsonPath } from '#text';
+import { allElements, hasTooManyValues, type JsonStep, parseJsonPath, parseTimestamp } from '#text';
 import { shortText } from '#util';
 import { exactJson } from '../exact-json.ts';
 import { TextPattern } from './text-pattern.ts';

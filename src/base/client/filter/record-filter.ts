@@ -1,5 +1,5 @@
 import { KafkaError, type LogRecord } from '#protocol/records/index.ts';
-import { type DecodedRecord, jsonOfPart } from '#text';
+import { type DecodedRecord, jsonOfPart, parseHeader, type TextHeader } from '#text';
 import { createJsonFilter, findTextOfOperand, findTextOfPath, parseJsonCondition } from './json-condition.ts';
 import { maxPatternBytes, TextPattern } from './text-pattern.ts';
 
@@ -9,7 +9,7 @@ export interface FilterQuery {
   /** The key to match, as base64. The raw bytes are compared, even if the key has a schema. */
   readonly keyBase64?: string;
   /** Headers in the form `name:value`. */
-  readonly header?: readonly string[];
+  readonly header?: readonly (string | TextHeader)[];
   /** Texts to search for in the key, the value and the headers. The search is case-insensitive. */
   readonly contains?: readonly string[];
   /** Conditions for the JSON value, such as `$.customer.country=NZ`. */
@@ -58,7 +58,7 @@ type Condition = (record: LogRecord, decoded?: DecodedRecord) => boolean;
 export function createRecordFilter(query: FilterQuery): RecordFilter | undefined {
   const { key, keyBase64, header = [], contains = [], where = [] } = query;
   const keyBytes = keyBase64 === undefined ? undefined : Buffer.from(keyBase64, 'base64');
-  const headers = header.map(parseHeader);
+  const headers = header.map(readHeader);
   const jsonConditions = where.map(parseJsonCondition);
   const matchesJson = createJsonFilter(jsonConditions);
   const conditions: Condition[] = [
@@ -70,7 +70,7 @@ export function createRecordFilter(query: FilterQuery): RecordFilter | undefined
   if (conditions.length === 0 && keyBytes === undefined) return undefined;
   const texts = [
     ...(key === undefined ? [] : [key]),
-    ...headers.flatMap(({ name, value }) => [name, value]),
+    ...headers.flatMap(({ key, value }) => [key, value]),
     ...contains.flatMap((text) => text.split(spaceAfterName)),
   ];
   const operands = jsonConditions.flatMap((condition) => findTextOfOperand(condition) ?? []);
@@ -123,18 +123,13 @@ function hasKey(text: string): Condition {
   };
 }
 
-interface Header {
-  readonly name: string;
-  readonly value: string;
+function readHeader(given: string | TextHeader): TextHeader {
+  const header = typeof given === 'string' ? parseHeader(given) : given;
+  if (header === undefined) throw new KafkaError('INVALID_REQUEST', '"header" must have the form name:value.');
+  return header;
 }
 
-function parseHeader(header: string): Header {
-  const [, name, value] = /^([^:]+): ?(.*)$/s.exec(header) ?? [];
-  if (name === undefined) throw new KafkaError('INVALID_REQUEST', '"header" must have the form name:value.');
-  return { name, value: value! };
-}
-
-function hasHeader({ name, value }: Header): Condition {
+function hasHeader({ key: name, value }: TextHeader): Condition {
   const bytes = Buffer.from(value);
   return ({ headers }) => headers.some((each) => each.key === name && each.value?.equals(bytes) === true);
 }

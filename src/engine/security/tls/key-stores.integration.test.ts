@@ -100,6 +100,18 @@ test('a JKS keystore yields the key with its chain, and a JKS truststore yields 
   );
 });
 
+test('a PEM file may be in UTF-16, and a certificate in DER form does not blame the password', async () => {
+  writeFileSync(path('utf-16.pem'), `\uFEFF${authority.cert.replaceAll('\n', ' \r\n')}`, 'utf16le');
+  writeFileSync(path('ca.cer'), new X509Certificate(authority.cert).raw);
+
+  const { ca } = await read({ 'ssl.truststore.location': path('utf-16.pem') });
+
+  expect(new X509Certificate(ca!).subject).toBe('CN=Test CA');
+  await expect(read({ 'ssl.truststore.location': path('ca.cer') })).rejects.toThrow(
+    'is a certificate in DER form. Convert it with: openssl',
+  );
+});
+
 test('certificates and keys can be set as text in one line', async () => {
   const stores = await read({
     'ssl.keystore.key': readFileSync(path('encrypted.pem'), 'utf8').replaceAll('\n', ' '),

@@ -6,6 +6,7 @@ import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { print, printNotice } from '../print.ts';
 import { promptPassword } from '../prompt-password.ts';
 import { ownLoginLast, readOwnLogin } from './own-login.ts';
@@ -21,9 +22,7 @@ export interface UserAddFlags extends AdminFlags {
 /** `user add`: adds a user, or changes the password. The cluster never sees the password, only keys that are derived from it. */
 export async function userAdd(user: string, flags: UserAddFlags): Promise<ExitCode> {
   const mechanisms = parseMechanisms(flags.mechanism);
-  const iterations = Number(flags.iterations);
-  if (!Number.isInteger(iterations) || iterations < minScramIterations || iterations > maxScramIterations)
-    throw new UsageError('--iterations', flags.iterations, `must be from ${minScramIterations} to ${maxScramIterations}`);
+  const iterations = parseIntegerFlag('--iterations', flags.iterations, minScramIterations, maxScramIterations);
   const password = await readNewPassword(user, flags.passwordFile);
   await withCluster(flags, async (cluster) => {
     const existed = (await findUsers(cluster, [user])).length > 0;

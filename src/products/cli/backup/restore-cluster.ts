@@ -4,7 +4,6 @@ import type { PointChoice } from '#bucket';
 import { nodePlatform } from '#platform';
 import { datetimeExamples, formatBytes, parseTime, pluralize } from '#text';
 import { quoteForShell } from '#util';
-import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { type BucketFlags, openBucket } from '../common/bucket-flags.ts';
 import {
@@ -15,6 +14,7 @@ import {
   maxBrokers,
 } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { printExplanation, printJson } from '../print.ts';
 import { withInterruption } from './interruption.ts';
 import { explainTakeOver, howToContinue, restoreWithProgress, withRestoreSource } from './restore-with-progress.ts';
@@ -41,9 +41,9 @@ export async function restoreCluster(flags: RestoreFlags): Promise<ExitCode> {
   const platform = nodePlatform();
   const { disk } = platform;
   const choice = readPointChoice(flags);
-  const count = readNumber('--count', flags.count, maxBrokers) ?? 3;
-  const id = readNumber('--id', flags.id, count);
-  const replicationFactor = readNumber('--replication-factor', flags.replicationFactor, count);
+  const count = parseIntegerFlag('--count', flags.count, 1, maxBrokers) ?? 3;
+  const id = parseIntegerFlag('--id', flags.id, 1, count);
+  const replicationFactor = parseIntegerFlag('--replication-factor', flags.replicationFactor, 1, count);
   if (flags.clusterId !== undefined && id === undefined) throw new UsageError('--cluster-id', flags.clusterId, 'needs --id');
   const data = flags.data ?? (id === undefined ? defaultDataDirectory(disk) : defaultBrokerDirectory(disk, id));
   if (id === undefined) checkClusterDirectory(disk, data);
@@ -97,16 +97,9 @@ export function readPointChoice({ at, point, incomplete }: PointFlags): PointCho
   if (at !== undefined && time === undefined) throw new UsageError('--at', at, 'not a time', `Use a time such as ${datetimeExamples}`);
   return {
     atMs: time === undefined ? undefined : Number(time),
-    sequence: readNumber('--point', point, Number.MAX_SAFE_INTEGER),
+    sequence: parseIntegerFlag('--point', point, 1),
     acceptsIncomplete: incomplete,
   };
-}
-
-function readNumber(flag: string, text: string | undefined, max: number): number | undefined {
-  if (text === undefined) return undefined;
-  const number = parseInteger(text);
-  if (number !== undefined && number >= 1 && number <= max) return number;
-  throw new UsageError(flag, text, max === Number.MAX_SAFE_INTEGER ? 'must be a positive integer' : `must be an integer from 1 to ${max}`);
 }
 
 function idsUpTo(count: number): number[] {

@@ -196,7 +196,7 @@ test('a broker with --memory has no data directory', () => {
 
 test.each([
   { flags: { id: undefined }, error: '--id is missing' },
-  { flags: { id: '-1' }, error: '--id=-1: must be a broker id from 0 to 2147483647' },
+  { flags: { id: '-1' }, error: '--id=-1: must be an integer from 0 to 2147483647' },
   { flags: { id: '2147483648' }, error: '--id=2147483648' },
   { flags: { id: '1.5' }, error: '--id=1.5' },
   { flags: { id: '' }, error: '--id=' },

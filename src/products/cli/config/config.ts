@@ -3,13 +3,13 @@ import { alterSettings, type Cluster, type Setting, type SettingsOwner, settings
 import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { findSimilarNames, formatSetting } from '#text';
-import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseInteger } from '../integer-flag.ts';
 import { print } from '../print.ts';
 import { parseSettingArgument } from '../setting-argument.ts';
 

@@ -49,7 +49,7 @@ test('--from-file accepts files exported by kafka-consumer-groups, and ignores t
 test.each([
   { flags: {}, error: 'Choose the new offsets with one of --to-earliest' },
   { flags: { toEarliest: true, shiftBy: '1' }, error: '--to-earliest and --shift-by are mutually exclusive' },
-  { flags: { shiftBy: 'x' }, error: '--shift-by=x: not an integer' },
+  { flags: { shiftBy: 'x' }, error: '--shift-by=x: must be an integer' },
   { flags: { toDatetime: '2026-11' }, error: '--to-datetime=2026-11: not a datetime' },
   { flags: { toDatetime: '2026-13-25T00:00' }, error: 'not a datetime' },
   { flags: { byDuration: '1y' }, error: '--by-duration=1y: not a duration' },

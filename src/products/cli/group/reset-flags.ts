@@ -1,9 +1,9 @@
 import type { ResetScope, ResetTarget } from '#admin';
 import type { TopicPartition } from '#client';
 import { datetimeExamples, durationExamples, parseDatetime, parseDuration } from '#text';
-import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { parseInt64Flag, parseInteger } from '../integer-flag.ts';
 
 /** Flags that select the partitions whose committed offsets are reset or deleted. */
 export interface ResetScopeFlags {
@@ -77,9 +77,9 @@ export function readResetTarget(
     case 'toCurrent':
       return { to: 'current' };
     case 'toOffset':
-      return { to: 'offset', offset: parseIntegerFlag('--to-offset', flags.toOffset!) };
+      return { to: 'offset', offset: parseInt64Flag('--to-offset', flags.toOffset!) };
     case 'shiftBy':
-      return { to: 'shift', by: parseIntegerFlag('--shift-by', flags.shiftBy!) };
+      return { to: 'shift', by: parseInt64Flag('--shift-by', flags.shiftBy!) };
     case 'toDatetime':
       return { to: 'time', timestamp: BigInt(parseDatetimeFlag(flags.toDatetime!)) };
     case 'byDuration':
@@ -99,11 +99,6 @@ const targetFlagNames: Record<keyof ResetTargetFlags, string> = {
   byDuration: '--by-duration',
   fromFile: '--from-file',
 };
-
-function parseIntegerFlag(flag: string, text: string): bigint {
-  if (!/^[+-]?[0-9]{1,18}$/.test(text)) throw new UsageError(flag, text, 'not an integer');
-  return BigInt(text.replace(/^\+/, ''));
-}
 
 /** Parses --to-datetime to milliseconds since 1970. @throws UsageError */
 export function parseDatetimeFlag(text: string): number {

@@ -1,7 +1,7 @@
-import { parseInteger } from '../addresses.ts';
 import { CliError } from '../cli-error.ts';
 import { topicNotFoundMessage } from '../common/did-you-mean.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { parseInteger } from '../integer-flag.ts';
 import type { ClusterClient, PartitionLeader } from './cluster-client.ts';
 import type { InteractiveSession } from './interactive-session.ts';
 

@@ -4,9 +4,10 @@ import { createJoinToken, maxJoinsPerToken, type SecurityFiles } from '#security
 import { pluralize } from '#text';
 import { refuseUnknownFormat } from '../broker/data-format.ts';
 import { findSecureBrokers } from '../broker/secure-settings.ts';
-import { CliError, UsageError } from '../cli-error.ts';
+import { CliError } from '../cli-error.ts';
 import { defaultDataDirectory } from '../data-directories.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { print, printNotice } from '../print.ts';
 
 export interface JoinTokenFlags {
@@ -16,9 +17,7 @@ export interface JoinTokenFlags {
 
 /** `join-token`: prints the address of a broker that has the key of the CA, and a token that this broker accepts. */
 export function printJoinToken(flags: JoinTokenFlags): ExitCode {
-  const maxJoins = /^\d+$/.test(flags.joins) ? Number(flags.joins) : 0;
-  if (maxJoins < 1 || maxJoins > maxJoinsPerToken)
-    throw new UsageError('--joins', flags.joins, `must be an integer from 1 to ${maxJoinsPerToken}`);
+  const maxJoins = parseIntegerFlag('--joins', flags.joins, 1, maxJoinsPerToken);
   const platform = nodePlatform();
   const dataDirectory = flags.data ?? process.env['KAFKA_LOG_DIRS'];
   const directories = dataDirectory === undefined ? findSecureBrokers(platform).map((each) => each.dataDirectory) : [dataDirectory];

@@ -1,4 +1,5 @@
 import { CliError } from '../cli-error.ts';
+import { parseInteger } from '../integer-flag.ts';
 
 /** A tool of Kafka's images, such as `kafka-topics`. */
 export interface Tool {
@@ -80,8 +81,9 @@ export class ToolArguments {
 
 /** @throws CliError if the text is not a number of 0 or more */
 export function parseCount(what: string, text = ''): number {
-  if (!/^\d+$/.test(text)) throw new CliError(`${what} must be a number, but is "${text}".`);
-  return Number(text);
+  const count = parseInteger(text);
+  if (count === undefined) throw new CliError(`${what} must be a number, but is "${text}".`);
+  return count;
 }
 
 /** Parses `name=value` pairs. A value may be in square brackets, as in `cleanup.policy=[compact,delete]`. @throws CliError */

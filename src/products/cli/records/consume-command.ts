@@ -2,12 +2,12 @@ import { readLastStableOffsets, readOffsetBounds } from '#admin';
 import { type Cluster, type KnownTopic, type ReadBatch, type ReadRange, RecordDecoder, resolveRanges, TopicReader } from '#client';
 import type { LogRecord } from '#protocol';
 import type { PositionSpec } from '#text';
-import { parseInteger } from '../addresses.ts';
-import { CliError, UsageError } from '../cli-error.ts';
+import { CliError } from '../cli-error.ts';
 import { type Progress, progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { tailFormatAdvice } from '../kafka-tool-options.ts';
 import { printNotice } from '../print.ts';
 import { ByteSink, OutputClosedError } from './byte-sink.ts';
@@ -141,8 +141,7 @@ function createProgressBar(topic: KnownTopic, ranges: readonly ReadRange[], { co
 
 /** `tail`: prints the last records of each partition, then new records. */
 export function runTail(topic: string | undefined, { last, ...flags }: ConsumeFlags & { last: string }): Promise<ExitCode> {
-  const count = parseInteger(last);
-  if (count === undefined) throw new UsageError('--last', last, 'must be an integer');
+  const count = parseIntegerFlag('--last', last, 0);
   // Explain the mistake in `tail -f orders`. Users know this form from Unix, but here `-f` takes `orders` as the format.
   if (topic === undefined && flags.topic === undefined && flags.format !== undefined)
     throw new CliError(`The topic name is missing. ${tailFormatAdvice}`, exitCodes.usage);

@@ -2,16 +2,17 @@ import type { Isolation } from '#client';
 import { createRecordFilter, type FilterQuery, type RecordFilter } from '#client/filter/record-filter.ts';
 import { KafkaError } from '#protocol';
 import type { PositionSpec } from '#text';
-import { parseInteger } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { printNotice } from '../print.ts';
-import { parsePositionFlag } from './offset-spec.ts';
+import { parseHeaderFlag, parsePositionFlag } from './offset-spec.ts';
 import { type OutputFormat, outputFormats, parseOutput } from './outputs.ts';
 import type { RegistryFlags } from './record-schemas.ts';
 
 /** The flags of `consume` and `tail` as parsed by commander. */
 export interface ConsumeFlags extends AdminFlags, RegistryFlags, FilterQuery {
+  header?: string[];
   topic?: string;
   partition?: string;
   offset?: string;
@@ -59,7 +60,7 @@ export function readConsumeFlags(flags: ConsumeFlags, defaultFrom: PositionSpec)
   return {
     from: offset === undefined ? defaultFrom : parsePositionFlag('--offset', offset),
     until: flags.until === undefined ? (exitAtEnd ? { at: 'end' } : undefined) : parsePositionFlag('--until', flags.until),
-    count: flags.count === undefined ? undefined : parseCount(flags.count),
+    count: parseIntegerFlag('--count', flags.count, 1),
     isolation,
     filter: readFilterFlags(flags),
     output: output ?? 'text',
@@ -111,23 +112,16 @@ function checkGroupFlags(flags: ConsumeFlags, offset: string | undefined): void 
     );
 }
 
-function parseCount(text: string): number {
-  const count = parseInteger(text);
-  if (count === undefined || count === 0) throw new UsageError('--count', text, 'must be a positive integer');
-  return count;
-}
-
 /**
  * Creates the record filter for --key, --key-base64, --header, --contains and --where. If a record is too large to search, the filter skips
  * it with a warning.
  * @returns undefined without these flags
  * @throws UsageError
  */
-function readFilterFlags(flags: FilterQuery): RecordFilter | undefined {
-  // Accept both forms of a header: name=value as in `produce`, and name:value as in the HTTP API.
-  const query = { ...flags, header: (flags.header ?? []).map((text) => text.replace(/[=:]/, ':')) };
+function readFilterFlags(flags: ConsumeFlags): RecordFilter | undefined {
+  const query = { ...flags, header: flags.header?.map(parseHeaderFlag) ?? [] };
   if (!/^[\w+/-]*={0,2}$/.test(query.keyBase64 ?? '')) throw new UsageError('--key-base64', query.keyBase64!, 'is not base64');
-  for (const name of ['header', 'contains', 'where'] as const) for (const text of query[name] ?? []) checkFlag(name, text);
+  for (const name of ['contains', 'where'] as const) for (const text of query[name] ?? []) checkFlag(name, text);
   const filter = createRecordFilter(query);
   if (filter === undefined) return undefined;
   return {
@@ -144,7 +138,7 @@ function readFilterFlags(flags: FilterQuery): RecordFilter | undefined {
   };
 }
 
-function checkFlag(name: 'header' | 'contains' | 'where', text: string): void {
+function checkFlag(name: 'contains' | 'where', text: string): void {
   try {
     createRecordFilter({ [name]: [text] });
   } catch (error) {

@@ -38,7 +38,7 @@ test.each<[ConsumeFlags, string]>([
 
 test.each<[ConsumeFlags, string]>([
   [{ where: ['.price>5'] }, '--where=.price>5: must be a path, an operator'],
-  [{ header: ['type'] }, '--header=type: must have the form name:value.'],
+  [{ header: ['type'] }, '--header=type: not in the form name=value.'],
   [{ keyBase64: 'a b' }, '--key-base64=a b: is not base64.'],
 ])('the invalid filter %j is a usage error', (flags, message) => {
   expect(() => readConsumeFlags(flags, { at: 'beginning' })).toThrow(message);

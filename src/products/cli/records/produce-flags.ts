@@ -1,9 +1,9 @@
 import type { Codec } from '#protocol';
-import { parseInteger } from '../addresses.ts';
 import { UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { type InputFormat, inputFormats, type TextOptions } from './inputs.ts';
-import { parseTimeFlag } from './offset-spec.ts';
+import { parseHeaderFlag, parseTimeFlag } from './offset-spec.ts';
 import type { EncodingFlags } from './record-schemas.ts';
 
 /** The flags of `produce` as parsed by commander. */
@@ -46,9 +46,7 @@ export const codecs: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'
 export function readProduceFlags(flags: ProduceFlags): ProducePlan {
   const input = inputFormats.find((known) => known === (flags.json && flags.input === undefined ? 'text' : (flags.input ?? 'text')));
   if (input === undefined) throw new UsageError('--input', flags.input!, 'unknown input format', `Use one of ${inputFormats.join(', ')}`);
-  const partition = flags.partition === undefined ? undefined : parseInteger(flags.partition);
-  if (flags.partition !== undefined && partition === undefined)
-    throw new UsageError('--partition', flags.partition, 'not a partition number');
+  const partition = parseIntegerFlag('--partition', flags.partition, 0);
   if (partition !== undefined && flags.keepPartitions)
     throw new UsageError('--partition', partition, 'cannot be combined with --keep-partitions', 'Remove one of the two');
   checkAcks(flags.acks ?? 'all');
@@ -60,7 +58,7 @@ export function readProduceFlags(flags: ProduceFlags): ProducePlan {
     partition,
     keepPartitions: flags.keepPartitions === true,
     key: flags.key === undefined ? undefined : Buffer.from(flags.key),
-    headers: (flags.header ?? []).map(parseHeader),
+    headers: (flags.header ?? []).map(parseHeaderFlag).map(({ key, value }) => ({ key, value: Buffer.from(value) })),
     timestamp: flags.timestamp === undefined ? undefined : parseTimeFlag('--timestamp', flags.timestamp),
     compression: parseCompression(flags.compression ?? 'none'),
     isIdempotent: flags.idempotence !== false,
@@ -96,12 +94,6 @@ function parseSeparator({ keySeparator, key }: ProduceFlags, input: InputFormat)
   if (input !== 'text') throw new UsageError('--key-separator', keySeparator, 'only allowed with --input=text', 'Remove it');
   if (key !== undefined) throw new UsageError('--key', key, 'cannot be combined with --key-separator', 'Remove one of the two');
   return keySeparator.replaceAll('\\t', '\t').replaceAll('\\n', '\n');
-}
-
-function parseHeader(text: string): { key: string; value: Buffer } {
-  const at = text.indexOf('=');
-  if (at <= 0) throw new UsageError('--header', text, 'not in the form name=value');
-  return { key: text.slice(0, at), value: Buffer.from(text.slice(at + 1)) };
 }
 
 export function parseCompression(text: string): Codec {

@@ -19,10 +19,10 @@ import { RegistryError } from '#schemas/model/errors.ts';
 import { schemasTopic } from '#schemas/model/subjects.ts';
 import type { ClientCredentials } from '#security';
 import type { GivenParts } from '#text';
-import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import { registryTransport } from '../common/registry-transport.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 
 /** While the cluster has no schemas, a command that follows a topic checks for new schemas at this interval. */
 const recheckMs = 1_000;
@@ -163,11 +163,7 @@ function asCliError(error: unknown, place: string): unknown {
 }
 
 function choiceOf(part: 'key' | 'value', flags: EncodingFlags): SchemaChoice {
-  const parse = (name: string, text: string | undefined) => {
-    const number = text === undefined ? undefined : parseInteger(text);
-    if (text !== undefined && !number) throw new UsageError(`--${part}-${name}`, text, 'must be a positive integer');
-    return number;
-  };
+  const parse = (name: string, text: string | undefined) => parseIntegerFlag(`--${part}-${name}`, text, 1);
   const [subject, message] = [flags[`${part}Subject`], flags[`${part}Message`]];
   const [version, id] = [parse('version', flags[`${part}Version`]), parse('schema-id', flags[`${part}SchemaId`])];
   if (id !== undefined && (subject ?? version) !== undefined)

@@ -5,6 +5,7 @@ import { findSimilarNames } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import type { RegistryFlags } from './with-registry.ts';
 
 export interface SubjectFlags extends RegistryFlags {
@@ -52,9 +53,7 @@ export async function readSubject(argument: string | undefined, flags: SubjectFl
 
 /** @throws UsageError */
 export function readVersion(text: string): Version {
-  if (text === 'latest') return text;
-  if (!/^[1-9]\d{0,9}$/.test(text)) throw new UsageError('--schema-version', text, 'must be a number from 1, or latest');
-  return Number(text);
+  return text === 'latest' ? text : parseIntegerFlag('--schema-version', text, 1);
 }
 
 /** Parses a flag whose value is one of the registry's constants, in upper or lower case. @throws UsageError */

@@ -7,8 +7,9 @@ import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { print } from '../print.ts';
-import { maxPartitionCount, parseCountFlag, parseReplicationFactor } from './count-flag.ts';
+import { maxPartitionCount, parseReplicationFactor } from './count-flag.ts';
 
 export interface TopicAlterFlags extends GoalFlags {
   partitions?: string;
@@ -20,7 +21,7 @@ const alterTimeoutMs = 25_000;
 /** `topic alter`: increases the number of partitions of a topic, changes its replication factor, or both. */
 export async function topicAlter(name: string, flags: TopicAlterFlags): Promise<ExitCode> {
   const replicas = parseReplicationFactor(flags.replicationFactor);
-  const partitions = flags.partitions === undefined ? undefined : parseCountFlag('--partitions', flags.partitions, maxPartitionCount);
+  const partitions = flags.partitions === undefined ? undefined : parseIntegerFlag('--partitions', flags.partitions, 1, maxPartitionCount);
   if (partitions !== undefined && flags.cancel) throw new UsageError('--partitions', partitions, 'cannot be combined with --cancel');
   const goal = replicas !== undefined || flags.cancel ? replicationGoal(name, replicas) : undefined;
   if (goal === undefined && partitions === undefined)

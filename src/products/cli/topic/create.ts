@@ -4,9 +4,10 @@ import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { print } from '../print.ts';
 import { parseSettingArgument } from '../setting-argument.ts';
-import { maxPartitionCount, parseCountFlag, parseReplicationFactor } from './count-flag.ts';
+import { maxPartitionCount, parseReplicationFactor } from './count-flag.ts';
 
 export interface TopicCreateFlags extends AdminFlags {
   partitions?: string;
@@ -22,7 +23,7 @@ const clusterDefault = -1;
 /** `topic create`: creates a topic and waits until it can be used. */
 export async function topicCreate(name: string, flags: TopicCreateFlags): Promise<ExitCode> {
   const numPartitions =
-    flags.partitions === undefined ? clusterDefault : parseCountFlag('--partitions', flags.partitions, maxPartitionCount);
+    flags.partitions === undefined ? clusterDefault : parseIntegerFlag('--partitions', flags.partitions, 1, maxPartitionCount);
   const replicationFactor = parseReplicationFactor(flags.replicationFactor) ?? clusterDefault;
   const configs = (flags.config ?? [])
     .map((flag) => parseSettingArgument(flag, 'retention.ms=7d', '--config'))

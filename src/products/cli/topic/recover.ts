@@ -12,13 +12,13 @@ import {
   type Replica,
 } from '#admin/recover/index.ts';
 import { type Cluster, exactJson, nameOf } from '#client';
-import { parseInteger } from '../addresses.ts';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { kafkaErrorAsCliError } from '../common/kafka-failure.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 import { print, printNotice } from '../print.ts';
 import { damageAsText, explainOutage, listSafeActions, planAsText } from './recovery-plan.ts';
 
@@ -34,8 +34,8 @@ export interface TopicRecoverFlags extends AdminFlags {
  * accepts the loss. It requires the plan's id in --plan, as proof that the operator has seen exactly this plan.
  */
 export async function topicRecover(topic: string | undefined, flags: TopicRecoverFlags): Promise<ExitCode> {
-  const partition = parseId('--partition', flags.partition);
-  const broker = parseId('--elect', flags.elect);
+  const partition = parseIntegerFlag('--partition', flags.partition, 0);
+  const broker = parseIntegerFlag('--elect', flags.elect, 0);
   if (partition !== undefined && topic === undefined) throw new UsageError('--partition', partition, 'needs a topic', 'Add its name');
   if (flags.execute && flags.plan === undefined)
     throw new CliError(
@@ -66,13 +66,6 @@ export async function topicRecover(topic: string | undefined, flags: TopicRecove
   };
   await withCluster(flags, run, { usesPrivateApis: true });
   return exitCodes.ok;
-}
-
-function parseId(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const id = parseInteger(text);
-  if (id === undefined || id < 0) throw new UsageError(flag, text, 'must be an integer from 0');
-  return id;
 }
 
 async function selectPartitions(cluster: Cluster, topic: string | undefined, index: number | undefined): Promise<DescribedTopic[]> {

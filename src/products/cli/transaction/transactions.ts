@@ -13,7 +13,7 @@ import { type Cluster, describeListedTransactions, exactJson, isOpenTransaction,
 import { KafkaError } from '#protocol';
 import { formatDuration, pluralize } from '#text';
 import { commandLine, escapeControlCharacters } from '#util';
-import { CliError, UsageError } from '../cli-error.ts';
+import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { notFoundMessage } from '../common/did-you-mean.ts';
 import { requireTopic } from '../common/require-topic.ts';
@@ -21,6 +21,7 @@ import { formatTable } from '../common/table.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { confirm } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
+import { parseInt64Flag } from '../integer-flag.ts';
 import { print, printExplanation, printNotice } from '../print.ts';
 
 export interface TransactionListFlags extends AdminFlags {
@@ -123,7 +124,10 @@ export async function transactionAbort(id: string | undefined, flags: AbortFlags
   const { topic, partition, startOffset } = flags;
   if (id !== undefined && (topic ?? partition ?? startOffset) === undefined) await abortById(id, flags);
   else if (id === undefined && topic !== undefined && partition !== undefined && startOffset !== undefined) {
-    const start = { partition: Number(parseNatural('--partition', partition)), startOffset: parseNatural('--start-offset', startOffset) };
+    const start = {
+      partition: Number(parseInt64Flag('--partition', partition, 0)),
+      startOffset: parseInt64Flag('--start-offset', startOffset, 0),
+    };
     await abortByOffset({ topic, ...start }, flags);
   } else
     throw new CliError(
@@ -166,11 +170,6 @@ async function abortByOffset(start: TransactionStart, flags: AbortFlags): Promis
 
 function ask(consequence: string): Promise<void> {
   return confirm(`${consequence} Abort it?`, consequence);
-}
-
-function parseNatural(flag: string, text: string): bigint {
-  if (!/^\d{1,19}$/.test(text)) throw new UsageError(flag, text, 'must be an integer of at least 0');
-  return BigInt(text);
 }
 
 /** Like {@link withCluster}, but suggests similar ids if the transactional id does not exist. */

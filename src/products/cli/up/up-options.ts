@@ -4,13 +4,14 @@ import type { SecurityFiles } from '#security';
 import { containerMemoryNotes, containerMemoryPerBroker, heapLimitEnvironment, type PlannedBroker } from '#supervisor';
 import { namesPipe } from '#text';
 import { commandLine } from '#util';
-import { parseInteger, parsePort } from '../addresses.ts';
+import { parsePort } from '../addresses.ts';
 import type { SharedBrokerFlags } from '../broker/flags.ts';
 import { parseAdvertise } from '../broker/listeners.ts';
 import { acknowledgesBeforeSync, emptyEnvironment, readSettings } from '../broker/settings.ts';
 import { UsageError } from '../cli-error.ts';
 import { parseLogLevel } from '../common/log-level-flag.ts';
 import { checkClusterDirectory, defaultDataDirectory, hasBrokerData, idsWithData, maxBrokers, nameBrokers } from '../data-directories.ts';
+import { parseIntegerFlag } from '../integer-flag.ts';
 
 /** The flags of `up` as parsed by commander. */
 export interface UpFlags extends SharedBrokerFlags {
@@ -45,9 +46,7 @@ export interface ClusterPlan {
 
 /** Determines from the flags of `up` which brokers to start, and with which arguments. @throws UsageError, CliError */
 export function planCluster(flags: UpFlags, disk: Disk, environment: EnvironmentSettings = emptyEnvironment): ClusterPlan {
-  const count = parseInteger(flags.count);
-  if (count === undefined || count < 1 || count > maxBrokers)
-    throw new UsageError('--count', flags.count, `must be an integer from 1 to ${maxBrokers}`);
+  const count = parseIntegerFlag('--count', flags.count, 1, maxBrokers);
   const firstPort = parsePort('--port', flags.port);
   if (firstPort + count - 1 > maxPort)
     throw new UsageError(

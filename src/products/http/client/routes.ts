@@ -675,7 +675,7 @@ export type NewRecord = {
   headers?: Record<string, string | null | NewBytes> | [string | null | NewBytes, string | null | NewBytes][];
   /** Default: chosen by the key, as in other Kafka clients */
   partition?: number;
-  /** Milliseconds since 1970; above 2^53 as a string. Default: now */
+  /** Milliseconds since 1970 (above 2^53 as a string), or an ISO 8601 time. Default: now */
   timestamp?: number | string;
 };
 

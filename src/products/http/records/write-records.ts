@@ -4,7 +4,7 @@ import type { KnownTopic } from '#client';
 import { asGivenText, findOffsets, latestTimestamp, type ParsedRecord, recordJson } from '#client';
 import type { Scheduler } from '#platform';
 import { firstDerivedProducerId } from '#protocol';
-import { isJsonArray, RecordJsonError } from '#text';
+import { isInSeconds, isJsonArray, parseHeader, RecordJsonError, type TextHeader } from '#text';
 import { anonymous, type Principal } from '#transport';
 import type { Task } from '#util';
 import { HttpProblem } from '../errors/problem.ts';
@@ -188,11 +188,13 @@ const noDefaults = {
 /** Converts query parameters to the fields of a record. Returns undefined if there are none. */
 function toDefaults({ key, partition, timestamp, header }: WriteQuery): RecordDefaults | undefined {
   if (key === undefined && partition === undefined && timestamp === undefined && header === undefined) return undefined;
+  if (timestamp !== undefined && isInSeconds(timestamp))
+    throw new HttpProblem(400, 'INVALID_REQUEST', `Parameter "timestamp" must be in milliseconds, but ${timestamp} is in 1970. Add 000.`);
   return {
     ...(key !== undefined && { key: Buffer.from(key) }),
     ...(partition !== undefined && { partition }),
     ...(timestamp !== undefined && { timestamp }),
-    ...(header !== undefined && { headers: header.map(parseHeader) }),
+    ...(header !== undefined && { headers: header.map(readHeader) }),
   };
 }
 
@@ -216,11 +218,10 @@ function withDefaults(
   };
 }
 
-function parseHeader(text: string): { key: string; value: string } {
-  const at = text.indexOf(':');
-  if (at <= 0)
-    throw new HttpProblem(400, 'INVALID_REQUEST', `Parameter "header" must have the form name:value, not ${JSON.stringify(text)}.`);
-  return { key: text.slice(0, at), value: text.slice(at + 1).trimStart() };
+function readHeader(text: string): TextHeader {
+  const header = parseHeader(text);
+  if (header !== undefined) return header;
+  throw new HttpProblem(400, 'INVALID_REQUEST', `Parameter "header" must have the form name:value, not ${JSON.stringify(text)}.`);
 }
 
 /** Parses `If-Match: "7"`, the expected end offset. @throws HttpProblem 400; 501 if the cluster does not support it */

@@ -34,7 +34,9 @@ const NewRecord = Type.Object(
     ),
     partition: Type.Optional(Type.Integer({ minimum: 0, description: 'Default: chosen by the key, as in other Kafka clients' })),
     timestamp: Type.Optional(
-      Type.Union([Type.Integer(), text('data')], { description: 'Milliseconds since 1970; above 2^53 as a string. Default: now' }),
+      Type.Union([Type.Integer(), text('data')], {
+        description: 'Milliseconds since 1970 (above 2^53 as a string), or an ISO 8601 time. Default: now',
+      }),
     ),
   },
   { title: 'NewRecord', examples: [{ key: 'alice', value: { item: 'tea' } }] },

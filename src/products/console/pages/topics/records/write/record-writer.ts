@@ -1,5 +1,5 @@
 import { KafkaHttpError } from '#http/client/index.ts';
-import { decodeUtf8, toHex } from '#text';
+import { decodeUtf8, isInSeconds, toHex } from '#text';
 import { api } from '../../../../api.ts';
 import { toBase64 } from '../../../../decode/bytes.ts';
 import { formatCountOf } from '../../../../format.ts';
@@ -74,7 +74,7 @@ export class RecordWriter {
       value,
       headers: headers.map(([name, content]): [string, Uint8Array | null] => [name, content]),
       ...(partition !== undefined && { partition }),
-      ...(timestamp !== undefined && { timestamp }),
+      ...(timestamp !== undefined && { timestamp: isInSeconds(timestamp) ? new Date(timestamp).toISOString() : timestamp }),
     }));
     try {
       const results = records.some(({ valueSchema }) => valueSchema !== undefined)
