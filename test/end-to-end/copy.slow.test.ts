@@ -110,7 +110,7 @@ test('a topic copy warns if an existing target keeps records for less time, unti
   timeout: 60_000,
 }, async () => {
   await command('topic', 'create', 'ledger', '--config=retention.ms=-1');
-  await command('topic', 'create', 'short-ledger');
+  await command('topic', 'create', 'short-ledger', '--config=retention.ms=7d');
   const copy = async () => {
     const program = runCommand(['topic', 'copy', 'ledger', 'short-ledger', '-b', brokers.address(1)]);
     expect(await program.ended, program.errors).toBe(0);
@@ -121,6 +121,20 @@ test('a topic copy warns if an existing target keeps records for less time, unti
   await command(...advice!.split(' '));
 
   expect(await copy()).not.toContain('warning');
+});
+
+test('a topic copy refuses a target whose default retention is shorter, until you run the suggested command', {
+  timeout: 60_000,
+}, async () => {
+  await command('topic', 'create', 'archive', '--config=retention.ms=-1');
+  await command('topic', 'create', 'plain-archive');
+
+  const refused = runCommand(['topic', 'copy', 'archive', 'plain-archive', '-b', brokers.address(1)]);
+
+  expect(await refused.ended).toBe(1);
+  const [, advice] = /^error: plain-archive has the default retention\.ms=604800000, .* (config set .*)$/m.exec(refused.errors)!;
+  await command(...advice!.split(' '));
+  await command('topic', 'copy', 'archive', 'plain-archive');
 });
 
 test('with --groups, a topic copy commits offsets so that each group resumes at the same record in the target', {

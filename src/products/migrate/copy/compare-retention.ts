@@ -1,6 +1,7 @@
+import { describeSettings } from '#admin';
 import { readTopicSettings } from '#client';
 import { splitList } from '#text';
-import { commandLine } from '#util';
+import { commandLine, UserError } from '#util';
 import type { Side } from './copied-groups.ts';
 
 type Settings = ReadonlyMap<string, string | null>;
@@ -9,7 +10,8 @@ const limits = ['retention.ms', 'retention.bytes'];
 
 /**
  * Returns a warning if the target topic would delete records that its source keeps, or if the settings cannot be read. The copy still runs,
- * because a shorter retention may be intended, for example in a test cluster.
+ * because a topic's own shorter retention may be intended, for example in a test cluster.
+ * @throws UserError if a default of the target cluster would delete them
  */
 export async function compareRetention(source: Side, target: Side): Promise<string | undefined> {
   const read = async ({ cluster, topic: { name } }: Side) =>
@@ -21,6 +23,12 @@ export async function compareRetention(source: Side, target: Side): Promise<stri
   const changes = changesToKeepRecords(from, to);
   if (changes.length === 0) return undefined;
   const command = commandLine`config set topic ${name} ${changes}`;
+  const settings = await describeSettings(target.cluster, { kind: 'topic', name });
+  const inherited = settings.filter((each) => each.source !== 'topic' && changes.some((change) => change.startsWith(`${each.name}=`)));
+  if (inherited.length > 0)
+    throw new UserError(
+      `${name} has the default ${inherited.map((each) => `${each.name}=${each.value}`).join(' and ')}, which deletes records that the source keeps. Set a value of your own on that topic, and copy again. To keep them all, run this against the target cluster: ${command}`,
+    );
   return `${name} may soon delete copied records that the source keeps. To keep them, run this against the target cluster now: ${command}`;
 }
 
