@@ -103,7 +103,7 @@ gateway:
   bootstrapServers: ''
   # A Secret with the key client.properties, and the files that it names. It is mounted at /etc/gateway/client.
   clientSecret: ''
-  # Lets everyone who can reach the gateway use the cluster without a login.
+  # Lets everyone who can reach the gateway use the cluster without a login, as the user in clientSecret if it has one.
   insecure: false
   # Turn it off if an ingress terminates TLS.
   https: true

@@ -30,10 +30,10 @@ afterAll(async () => {
 });
 
 /** Runs the command `gateway` with client properties. Returns its URL. */
-async function startGateway(properties: string): Promise<{ url: string; program: Program }> {
+async function startGateway(properties: string, ...more: string[]): Promise<{ url: string; program: Program }> {
   const file = join(folder, 'client.properties');
   writeFileSync(file, properties);
-  const flags = [`--bootstrap-servers=${cluster.brokers.join(',')}`, `--command-config=${file}`, '--port=0', '--json'];
+  const flags = [`--bootstrap-servers=${cluster.brokers.join(',')}`, `--command-config=${file}`, '--port=0', '--json', ...more];
   const program = runMain(['gateway', ...flags]);
   programs.push(program);
   await program.until('"ready":true');
@@ -64,8 +64,8 @@ test('HTTP clients of a gateway log in as users of the Kafka cluster, whose ACLs
   expect([await produce('alice', 'orders'), await produce('alice', 'payments'), await produce('bob', 'orders')]).toEqual([200, 403, 403]);
 });
 
-test('a gateway uses the login from --command-config for clients without a login, and stops on Ctrl-C', async () => {
-  const { url, program } = await startGateway(cluster.clientSettings('alice').properties);
+test('with --insecure, a gateway uses the login from --command-config for clients without a login, and stops on Ctrl-C', async () => {
+  const { url, program } = await startGateway(cluster.clientSettings('alice').properties, '--insecure');
 
   expect(await listTopics(url)).toEqual(['orders']);
   expect(await listTopics(url, loginOf('bob'))).toEqual([]);

@@ -11,7 +11,10 @@ export function addGatewayCommand(program: Command): void {
     .option('-b, --bootstrap-servers <host:port,...>', 'brokers of the cluster (default: KAFKA_BOOTSTRAP_SERVERS)')
     .option('--port <port>', 'port for HTTP; 0 chooses a free port', '8080')
     .option('--listen <host>', 'address to listen on (default: loopback only; repeatable)', collectValues)
-    .option('--insecure', 'let everyone who can reach the port use the cluster without a login')
+    .option(
+      '--insecure',
+      'let everyone who can reach the port use the cluster without a login, as the user in --command-config if it has one',
+    )
     .option('--command-config <file>', commandConfigHelp)
     .option(
       '--config <name=value>',
@@ -24,8 +27,8 @@ export function addGatewayCommand(program: Command): void {
     .addHelpText(
       'after',
       `
-HTTP clients log in with the users, passwords and tokens of the cluster. Clients without a login use the one in --command-config.
-If it has no user, all clients must log in.
+HTTP clients log in with the users, passwords and tokens of the cluster. Clients without a login get the login in
+--command-config only with --insecure. They never get a login from environment variables.
 
 Examples:
   kafka-lite-cluster gateway --bootstrap-servers=kafka:9092

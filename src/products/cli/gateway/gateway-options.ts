@@ -5,10 +5,12 @@ import { type Address, type Disk, formatAddress, isLoopback, loopbackHosts } fro
 import { parsePort } from '../addresses.ts';
 import { parseListenHost } from '../broker/listeners.ts';
 import { loadEnvironment, readSettings } from '../broker/settings.ts';
-import { UsageError } from '../cli-error.ts';
+import { CliError, UsageError } from '../cli-error.ts';
 import { type ClientSettings, readClientSettings, readCredentialsIn } from '../client-settings.ts';
 import { type AdminFlags, readBootstrapServers } from '../common/admin-flags.ts';
+import { exitCodes } from '../exit-codes.ts';
 import type { HostEnvironment } from '../host-environment.ts';
+import { printNotice } from '../print.ts';
 
 export interface GatewayFlags extends AdminFlags {
   bootstrapServers?: string;
@@ -33,7 +35,7 @@ export interface GatewaySettings {
 export async function readGatewaySettings(flags: GatewayFlags, host: HostEnvironment, disk: Disk): Promise<GatewaySettings> {
   const bootstrapServer = flags.bootstrapServers ?? flags.bootstrapServer;
   const bootstrap = readBootstrapServers({ ...flags, ...(bootstrapServer !== undefined && { bootstrapServer }) }, host.environment);
-  const cluster = await readCluster(bootstrap, readClientSettings(flags, host.environment, disk));
+  const cluster = await readCluster(bootstrap, readClientSettings(flags, host.environment, disk), flags);
   const hosts = flags.listen?.map(parseListenHost) ?? loopbackHosts;
   const port = parsePort('--port', flags.port, 0);
   requireLoginOrLoopback(hosts, cluster, flags);
@@ -46,18 +48,33 @@ export function formatServers(bootstrap: readonly Address[]): string {
   return bootstrap.map(formatAddress).join(',');
 }
 
+const howToLend = 'To let requests without a login use it, pass its file with --command-config, and add --insecure';
+
 /**
- * Reads how the gateway connects to the cluster. With `security.protocol=SASL_SSL` and no user, the gateway has no login of its own, and
- * only its HTTP clients log in.
+ * Reads how the gateway connects to the cluster. Client settings give addresses and trust. Their login serves requests without a login only
+ * if the command line both names the file and has --insecure, because the shell of an operator often has the admin's settings.
  * @throws CliError
  */
-async function readCluster(bootstrap: readonly Address[], { settings, source }: ClientSettings): Promise<GatewayConnection> {
+async function readCluster(
+  bootstrap: readonly Address[],
+  { settings, source }: ClientSettings,
+  flags: GatewayFlags,
+): Promise<GatewayConnection> {
   const protocol = settings.get('security.protocol')?.trim().toUpperCase() ?? '';
   const usesSasl = protocol.startsWith('SASL_');
   const hasLogin = ['sasl.username', 'sasl.jaas.config', 'sasl.oauthbearer.token.endpoint.url'].some((name) => settings.has(name));
+  const lendsLogin = Boolean(flags.commandConfig && flags.insecure);
   const own = new Map(settings);
-  if (usesSasl && !hasLogin) own.set('security.protocol', protocol.slice('SASL_'.length));
+  if (usesSasl && !(hasLogin && lendsLogin)) {
+    own.set('security.protocol', protocol.slice('SASL_'.length));
+    // Remove the user, or the command would ask for its password.
+    own.delete('sasl.username');
+    if (hasLogin) printNotice(`note: all HTTP clients must log in. The gateway ignores the login in ${source}. ${howToLend}.`);
+  }
   const { tls, sasl } = await readCredentialsIn({ settings: own, source });
+  // Without SASL, a client certificate is the login of every request.
+  if (!usesSasl && tls?.cert !== undefined && !lendsLogin)
+    throw new CliError(`${source}: every HTTP client would get the login of this client certificate. ${howToLend}.`, exitCodes.usage);
   const mechanism = passwordMechanisms.find((name) => name === settings.get('sasl.mechanism')?.trim());
   return { bootstrap, tls, usesSasl, sasl, mechanism };
 }
@@ -70,7 +87,7 @@ function requireLoginOrLoopback(hosts: readonly string[], { usesSasl, sasl }: Ga
     '--listen',
     open,
     'everyone who can reach the port could use the cluster without a login',
-    'Add --insecure if that is intended. Otherwise use --command-config with security.protocol=SASL_SSL and no user, so that all clients must log in',
+    'Add --insecure if that is intended. Otherwise use --command-config with security.protocol=SASL_SSL, so that all clients must log in',
   );
 }
 
