@@ -119,3 +119,16 @@ test('a client with ALTER on the cluster can remove a private config', async () 
   expect(await change(1, 'broker', 'cluster.init.users', configOperationCodes.delete)).toBe('NONE');
   expect(await stored('broker')).not.toMatchObject({ 'cluster.init.users': 'hash' });
 });
+
+test('on an open cluster, only brokers can record the super users', { timeout: 60_000 }, async () => {
+  await using open = await BrokersInProcess.start(2, {});
+
+  for (const [index, broker] of open.brokers.entries()) {
+    const body = JSON.stringify({ 'cluster.super.users': 'User:eve' });
+    const response = await fetch(open.url(index, '/v1/cluster/config'), { method: 'PATCH', body });
+    expect(await response.json()).toMatchObject({ status: 403, code: denied });
+
+    await alterSettings(broker.cluster, { kind: 'broker', name: '' }, { 'cluster.super.users': `User:admin-${index}` });
+    expect(broker.cluster.metadata.configs.of('broker', '').get('cluster.super.users')).toBe(`User:admin-${index}`);
+  }
+});

@@ -59,10 +59,11 @@ export type ConfigEffect = 'acts' | 'inert';
 export type ConfigScope = 'broker' | 'listener' | 'mechanism';
 
 /**
- * Who may set a config that holds private state of the cluster. `controller`: no request can set it. `admin`: brokers, and tools whose user
- * has ALTER on the cluster. Removing either kind needs ALTER on the cluster too, and AlterConfigs keeps both if the request omits them.
+ * Who may set a config that holds private state of the cluster. `controller`: no request can set it. `broker`: only brokers, also on an
+ * open cluster. `admin`: brokers, and tools whose user has ALTER on the cluster. Removing any kind needs ALTER on the cluster too, and
+ * AlterConfigs keeps them if the request omits them.
  */
-export type PrivateConfigWriter = 'controller' | 'admin';
+export type PrivateConfigWriter = 'controller' | 'broker' | 'admin';
 
 export const perListener = { scope: 'listener' } as const;
 export const perMechanism = { scope: 'mechanism' } as const;

@@ -11,8 +11,8 @@ export const initConfigs = [
     'cluster.super.users',
     'string',
     '',
-    'The super.users of the broker that started last. A new or restored broker confirms its admin with this list. Brokers set this config.',
-    { dynamic: true, privateTo: 'admin' },
+    'The super.users of the broker that started last. A new or restored broker confirms its admin with this list. Only brokers can set this config.',
+    { dynamic: true, privateTo: 'broker' },
   ),
 ];
 

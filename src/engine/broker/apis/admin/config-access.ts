@@ -1,4 +1,4 @@
-import { type ConfigResource, isPrivateConfig, toConfigResource } from '#metadata';
+import { type ConfigResource, findConfigDefinition, isPrivateConfig, toConfigResource } from '#metadata';
 import { KafkaError, type Resource } from '#protocol';
 import { configOperationCodes } from '#protocol/apis/incremental-alter-configs.ts';
 import type { Caller } from '../../requests/caller.ts';
@@ -29,10 +29,14 @@ export function configAccessResource({
 export function authorizePrivateConfigs<
   Change extends { readonly name: string; readonly value: string | null; readonly configOperation?: number },
 >(resource: ConfigResource, changes: Change[], caller: Caller, current?: ReadonlyMap<string, string>): Change[] {
-  if (caller.mayAsFilter('alter', 'cluster')) return changes;
-  return changes.filter(({ name, value, configOperation = configOperationCodes.set }) => {
+  const isForBrokers = ({ name, configOperation }: Change) =>
+    findConfigDefinition(resource, name)?.privateTo === 'broker' && configOperation !== configOperationCodes.delete;
+  if (caller.brokerId !== undefined || (caller.mayAsFilter('alter', 'cluster') && !changes.some(isForBrokers))) return changes;
+  return changes.filter((change) => {
+    const { name, value, configOperation = configOperationCodes.set } = change;
     if (!isPrivateConfig(resource, name)) return true;
     if (configOperation === configOperationCodes.set && value === current?.get(name)) return false;
+    if (isForBrokers(change)) throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `only brokers can set ${name}`);
     // Ask again without a filter, so that the audit log has the denial.
     if (caller.may('alter', 'cluster')) return true;
     throw new KafkaError(
