@@ -164,3 +164,14 @@ test('a secure cluster creates its admin user even if broker 2 restarts before b
   expect(await list.ended, list.errors).toBe(0);
   expect(list.output).toContain('alice');
 });
+
+test('a broker with logins refuses the ACLs of an init file if it has no authorizer', { timeout: 120_000 }, async () => {
+  const [port] = await freePorts(1);
+  writeFileSync(join(cwd, 'kafka.yaml'), example!);
+  const args = ['broker', '--id=1', `--port=${port}`, '--secure', '--config=authorizer.class.name=', '--init=kafka.yaml'];
+
+  const broker = run(args, { ALICE_PASSWORD: 'secret' });
+
+  expect(await broker.ended).toBe(2);
+  expect(broker.errors).toContain('acls: without an authorizer, every user has full access. Set authorizer.class.name=');
+});

@@ -1,6 +1,6 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { describeSettings, removeAcls, removeCredential, toAclFilters } from '#admin';
+import { describeSettings, removeAcls, removeCredentials, scramMechanisms, toAclFilters } from '#admin';
 import { Broker } from '#broker';
 import {
   alterSettings,
@@ -160,8 +160,8 @@ test('a user can have a password for each mechanism, and a second start does not
 
 test('a removed user or mechanism stays removed, and a user who is declared later is added', async () => {
   await apply({ users: { gone: 'leaked', half: 'h' } });
-  for (const code of [1, 2]) await removeCredential(cluster, 'gone', code);
-  await removeCredential(cluster, 'half', 1);
+  for (const mechanism of scramMechanisms) await removeCredentials(cluster, [{ name: 'gone', mechanism }]);
+  await removeCredentials(cluster, [{ name: 'half', mechanism: 'SCRAM-SHA-256' }]);
 
   const warnings = await apply({ users: { gone: 'leaked', half: 'h', later: 'l' } });
 
@@ -231,6 +231,15 @@ test('a client that logs in before the initial users exist is told to retry, and
   expect(await logIn()).toBe(503);
   broker.admitClients();
   expect(await logIn()).toBe(401);
+});
+
+test('an init file cannot lock out the last admin', async () => {
+  const user = 'User:last';
+  await apply({ acls: [{ user, cluster: true, allow: 'alter' }] });
+
+  await expect(apply({ acls: [{ user: '*', cluster: true, deny: 'all' }] })).rejects.toThrow(
+    'acls: this change would leave no known admin',
+  );
 });
 
 test('no declared topic is created if the cluster rejects any of the declared topics', async () => {

@@ -28,6 +28,7 @@ export {
 export { keptPartition } from './kept-partition.ts';
 export { ascending, chunksOf, formatBrokerIds, isSameList, rotate, splitList } from './lists.ts';
 export { namesPipe } from './names-pipe.ts';
+export { parsePassword } from './password.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';
 export { parseProperties, parsePropertyValue, readSettingsFile } from './properties.ts';
 export {

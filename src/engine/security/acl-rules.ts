@@ -1,5 +1,4 @@
 import type { AccessControlEntry } from '#metadata';
-import { isIpAddress, parseIpNetwork } from '#platform';
 import {
   type AclOperation,
   type AclPatternType,
@@ -35,17 +34,9 @@ const clientRoles = {
   { requires: readonly AclResourceType[]; operations: Partial<Record<AclResourceType, readonly AclOperation[]>> }
 >;
 
-/** The error message for a host that {@link parseAclHost} rejects. */
-export const aclHostRule = 'an ACL can only contain IP addresses, and networks such as 10.0.0.0/8';
-
-/**
- * Parses the host of an ACL. Returns undefined for a host name, because a host name matches no client. A DENY ACL with a host name would
- * deny nothing.
- */
-export function parseAclHost(text: string): string | undefined {
-  // Remove the prefix `::ffff:` of an IPv4-mapped address, because the broker also removes it from the addresses of its clients.
-  const host = text.replace(/^::ffff:(?=\d+\.)/i, '');
-  return host === '*' || isIpAddress(host) || parseIpNetwork(host) !== undefined ? host : undefined;
+/** Removes the prefix `::ffff:` of an IPv4-mapped address, because the broker also removes it from the addresses of its clients. */
+export function normalizeAclHost(text: string): string {
+  return text.replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
 export type ClientRole = keyof typeof clientRoles;

@@ -3,13 +3,12 @@ export {
   type Acl,
   type AclResource,
   type AclRule,
-  aclHostRule,
   aclKey,
   aclOperations,
   aclOperationsByType,
   findAclOperation,
   findMissingResource,
-  parseAclHost,
+  normalizeAclHost,
   parseAclPattern,
   parseAclResources,
   rulesOfRole,
@@ -51,3 +50,4 @@ export { formatLastingSuperUsers, recordedSuperUsers, SuperUsers, unconfirmedAdm
 export { keyStoreVersions, readClientTls, type SettingReader } from './tls/key-stores.ts';
 export { parsePrincipalMapping } from './tls/principal-mapping.ts';
 export { explainTlsFault, readServerTls } from './tls/server-tls.ts';
+export { explainUnusableUserName, explainUselessAcl, type Mistake } from './usable-access.ts';

@@ -1,6 +1,8 @@
 /** The admin operations that the command line and the HTTP API share. They access a cluster only through client/. */
 
-export { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from './access/acls.ts';
+export { type AclFilter, type AclSelection, findAcls, toAclFilters } from './access/acls.ts';
+export { type AuthorizerSettings, authorizerOf, findAuthorizerSettings, readAuthorizerSettings } from './access/authorizer-settings.ts';
+export { addAcls, removeAcls, removeCredentials, setPassword } from './access/change-access.ts';
 export {
   addDeclaredAcls,
   addDeclaredUsers,
@@ -10,6 +12,7 @@ export {
   findDeclaredUserState,
   hasHadUsers,
 } from './access/declared-access.ts';
+export { type Actor, keepLastAdmin } from './access/last-admin.ts';
 export {
   alterQuotas,
   findQuotas,
@@ -19,7 +22,7 @@ export {
   quotaEntityToJson,
   quotasToJson,
 } from './access/quotas.ts';
-export { findUsers, removeCredential, scramMechanisms, setPassword, type User } from './access/users.ts';
+export { findUsers, scramMechanisms, type User } from './access/users.ts';
 export { type BackupStatus, readBackupStatus } from './backup.ts';
 export { describeBrokers } from './brokers.ts';
 export { type ClusterStatus, type NodeStatus, type RunningMove, readClusterStatus } from './cluster-status.ts';

@@ -1,6 +1,6 @@
 import { type Disk, DiskError, type Environment, type Platform } from '#platform';
 import { type Authority, type Credentials, SecurityFiles } from '#security';
-import { decodeText, parseProperties } from '#text';
+import { decodeText, parsePassword, parseProperties } from '#text';
 import { InvalidInputError, UserError } from '#util';
 import { credentialsIn } from './client-settings.ts';
 
@@ -138,7 +138,7 @@ export function readAdmin(environment: Environment, disk: Disk): Credentials | u
   const path = environment['KAFKA_LITE_ADMIN_FILE'];
   const text = environment['KAFKA_LITE_ADMIN'] ?? (path === undefined ? undefined : readFile(disk, path, 'KAFKA_LITE_ADMIN_FILE'));
   if (text === undefined) return undefined;
-  const [, user, password] = /^([\w.@-]+):(\S.*\S)\s*$/.exec(text) ?? [];
+  const [, user, password] = /^([\w.@-]+):(\S.*\S)\s*$/.exec(parsePassword(text).password) ?? [];
   // Do not print the value, because it contains a password.
   if (user === undefined || password === undefined)
     throw new InvalidInputError('KAFKA_LITE_ADMIN must have the form user:password, with a password of at least two characters.');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addAcls, alterQuotas, removeCredential, scramMechanisms, setPassword } from '#admin';
+import { addAcls, alterQuotas, removeCredentials, scramMechanisms, setPassword } from '#admin';
 import { TestCluster } from '#broker/restore/testing.ts';
 import { formatJaasConfig, SecurityFiles } from '#security';
 import type { NewAdmin } from './create-security-files.ts';
@@ -48,7 +48,8 @@ function addUser({ client, hosts }: TestCluster, user: string, password: string,
 
 async function createAndRemove(cluster: TestCluster, codes: readonly number[]): Promise<void> {
   await startWithNewDisk(cluster);
-  for (const code of codes) await removeCredential(cluster.client, 'admin', code);
+  const credentials = codes.map((code) => ({ name: 'admin', mechanism: scramMechanisms[code - 1]! }));
+  await removeCredentials(cluster.client, credentials);
 }
 
 const mechanismsOf = ({ image }: TestCluster) => image.scramCredentials.of('admin')?.size ?? 0;

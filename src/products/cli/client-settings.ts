@@ -2,7 +2,7 @@ import { type Disk, DiskError, nodePlatform } from '#platform';
 import { KafkaError } from '#protocol';
 import type { ClientCredentials } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
-import { readSettingsFile } from '#text';
+import { parsePassword, readSettingsFile } from '#text';
 import { CliError } from './cli-error.ts';
 import { listDefaultDirectories } from './data-directories.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -70,7 +70,7 @@ export function readClientSettings(
   if (commandConfig !== null && environment['KAFKA_SECURITY_PROTOCOL']) {
     for (const [variable, name] of Object.entries(settingsByVariable)) {
       const value = environment[variable];
-      if (value) settings.set(name, value);
+      if (value) settings.set(name, name.endsWith('password') ? parsePassword(value).password : value);
     }
   }
   return { settings, source: 'KAFKA_* variables' };

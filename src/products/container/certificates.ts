@@ -1,3 +1,4 @@
+import { parsePassword } from '#text';
 import type { SetUp } from './set-up.ts';
 
 const secretsDirectory = '/etc/kafka/secrets';
@@ -18,7 +19,8 @@ export function fillCertificates(setUp: SetUp): void {
     const variable = `KAFKA_SSL_${secret.toUpperCase()}_CREDENTIALS`;
     const file = setUp.variable(variable);
     if (file === undefined || setUp.own.has(`ssl.${secret}.password`)) continue;
-    setUp.fill(`ssl.${secret}.password`, setUp.readRequired(`${secretsDirectory}/${file}`, variable)?.replace(/[\r\n]+$/, ''), variable);
+    const text = setUp.readRequired(`${secretsDirectory}/${file}`, variable);
+    setUp.fill(`ssl.${secret}.password`, text && parsePassword(text).password, variable);
   }
   fillBitnamiCertificates(setUp);
   refuseRevocationChecks(setUp);

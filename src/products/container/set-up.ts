@@ -1,6 +1,6 @@
 import type { CheckedName, ConfigTexts } from '#metadata';
 import { type Disk, DiskError, type Environment } from '#platform';
-import { decodeText, splitList } from '#text';
+import { decodeText, parsePassword, splitList } from '#text';
 import { InvalidInputError, type UserError } from '#util';
 
 /** The user's own settings, from variables, files and flags. */
@@ -65,7 +65,8 @@ export class SetUp {
    */
   secret(name: string): string | undefined {
     const path = this.variable(`${name}_FILE`);
-    return path === undefined ? this.variable(name) : this.readRequired(path, `${name}_FILE`)?.replace(/[\r\n]+$/, '');
+    const text = path === undefined ? this.variable(name) : this.readRequired(path, `${name}_FILE`);
+    return text && parsePassword(text).password;
   }
 
   /** The value of a setting; undefined if it is missing or empty. */

@@ -151,7 +151,9 @@ async function addUsers(cluster: Cluster, users: readonly DescribedUser[], optio
 }
 
 async function addAcls(cluster: Cluster, acls: readonly Acl[], options: ApplyOptions): Promise<void> {
-  const removed = await addDeclaredAcls(cluster, acls, options);
+  const removed = await addDeclaredAcls(cluster, acls, options).catch((error: unknown) => {
+    throw error instanceof KafkaError && error.errorName === 'POLICY_VIOLATION' ? new InitError([`acls: ${error.message}.`]) : error;
+  });
   if (removed.length === 0) return;
   const { permission, principal, operation, resourceType, resourceName, patternType } = removed[0]!;
   const example = `${permission} ${principal} to ${operation} ${resourceType} ${resourceName}${patternType === 'prefixed' ? '*' : ''}`;

@@ -2,11 +2,11 @@ import {
   type Acl,
   type AclResource,
   type AclRule,
-  aclHostRule,
   aclOperationsByType,
+  explainUselessAcl,
   findAclOperation,
   findMissingResource,
-  parseAclHost,
+  normalizeAclHost,
   parseAclResources,
   rulesOfRole,
   toUserPrincipal,
@@ -32,7 +32,6 @@ export interface KnownUsers {
 export function readAcl(acl: AclOptions, place: Place, users: KnownUsers): Acl[] {
   const names = listOf(acl.user);
   if (names.length === 0) place.at('user').report(undefined, 'is missing', "Use '*' for everyone");
-  for (const name of names) checkUser(name, place.at('user'), users);
   const resources = readResources(acl);
   if (resources.length === 0) place.report(acl, 'has no resource', 'Add topic, group, transactionalId or cluster: true');
   const allowed: (AclResource & AclRule)[] = [];
@@ -45,14 +44,14 @@ export function readAcl(acl: AclOptions, place: Place, users: KnownUsers): Acl[]
   if (roles.length + listOf(acl.allow).length + listOf(acl.deny).length === 0)
     place.report(acl, 'does not say what the user may do', 'Add producer: true, consumer: true, allow or deny');
   const rules = [...readRules(acl, 'allow', place), ...readRules(acl, 'deny', place)];
-  for (const resource of resources)
-    for (const rule of rules) {
-      checkOperation(rule, resource, place);
-      allowed.push({ ...resource, ...rule });
-    }
-  const host = parseAclHost(acl.host ?? '*') ?? place.at('host').report(acl.host, aclHostRule, 'Use the address of the client');
-  if (host === undefined) return [];
-  return names.flatMap((name) => allowed.map((rule) => ({ ...rule, principal: toUserPrincipal(name), host })));
+  for (const resource of resources) for (const rule of rules) allowed.push({ ...resource, ...rule });
+  const host = normalizeAclHost(acl.host ?? '*');
+  const acls = names.flatMap((name) => allowed.map((rule) => ({ ...rule, principal: toUserPrincipal(name), host })));
+  const mistakes = acls.flatMap((each) => explainUselessAcl(each, 'Put the list in brackets, as in [a, b]') ?? []);
+  for (const { part, value, problem, fix } of new Map(mistakes.map((each) => [each.part + each.value, each])).values())
+    place.at(part).report(value, problem, fix);
+  if (mistakes.every(({ part }) => part !== 'user')) for (const name of names) checkUser(name, place.at('user'), users);
+  return acls;
 }
 
 /** Reports misspelled user names. A name with a prefix, such as `User:carol`, is not checked. */
@@ -75,12 +74,6 @@ function readRules(acl: AclOptions, permission: 'allow' | 'deny', place: Place):
     place.at(permission).report(name, 'no such operation', suggestName(name, ['all', ...aclOperationsByType.topic!]));
     return [];
   });
-}
-
-function checkOperation({ operation, permission }: AclRule, { resourceType }: AclResource, place: Place): void {
-  const supported = aclOperationsByType[resourceType]!;
-  if (operation === 'all' || supported.includes(operation)) return;
-  place.at(permission).report(operation, `not an operation of a ${resourceType}`, `Use all, ${supported.join(', ')}`);
 }
 
 function listOf<T>(values: T | readonly T[] | undefined): readonly T[] {

@@ -10,7 +10,8 @@ import {
 } from '#metadata';
 import type { Disk } from '#platform';
 import { KafkaError } from '#protocol';
-import { findSimilarNames, parseSetting, pluralize } from '#text';
+import { explainUnusableUserName } from '#security';
+import { findSimilarNames, parsePassword, parseSetting, pluralize } from '#text';
 import type { DescribedTopic, DescribedUser, Description, InitOptions, TopicOptions, Topics } from './description.ts';
 import { readAcl } from './read-acls.ts';
 import { readRecords } from './read-records.ts';
@@ -156,20 +157,31 @@ function readUser(
   context: ReadContext,
 ): DescribedUser | undefined {
   if (given === undefined) return undefined;
-  if (name === '') return place.report(undefined, 'a user name must not be empty', undefined, 'key');
+  const mistake = explainUnusableUserName(name);
+  if (mistake !== undefined) return place.report(undefined, mistake.problem, mistake.fix, 'key');
   if (typeof given === 'string') return readUser(name, { password: given }, place, context);
   if (Object.keys(given).length !== 1 && !Object.values<unknown>(given).includes(undefined))
     return place.report(undefined, 'needs either password or passwordEnv', 'Example: { passwordEnv: ALICE_PASSWORD }');
-  const { passwordEnv } = given;
+  const { passwordEnv, password: written } = given;
+  if (passwordEnv !== undefined) {
+    const text = context.environment[passwordEnv];
+    if (!text)
+      return place.at('passwordEnv').report(undefined, `the environment variable ${passwordEnv} is not set`, 'Set it to the password');
+    const { password, problem } = parsePassword(text);
+    return problem === undefined ? { name, password, place } : place.at('passwordEnv').report(undefined, problem, `Correct ${passwordEnv}`);
+  }
+  if (!written) return undefined;
+  if (place.source.file === undefined) return { name, password: written, place };
   // Reject a password that looks like a reference to an environment variable, because variables are not expanded. The literal text would
   // become the password, and anyone who can read the file would know it. Later starts would not change the password.
-  const variable = /^\$\{(\w+).*\}$/.exec(given.password ?? '')?.[1];
-  if (variable !== undefined && place.source.file !== undefined)
-    return place.report(undefined, 'variables are not replaced', `Write { passwordEnv: ${variable} }`);
-  const password = passwordEnv === undefined ? given.password : context.environment[passwordEnv];
-  if (password) return { name, password, place };
-  if (passwordEnv === undefined) return undefined;
-  return place.at('passwordEnv').report(undefined, `the environment variable ${passwordEnv} is not set`, 'Set it to the password');
+  const { password } = parsePassword(written);
+  if (/^\$[a-z_]\w*$|^\$\(.+\)$|\$\{.+\}/i.test(password.trim())) {
+    // Repeat only a name in capitals, because other text may be a password after all.
+    const [, variable = 'NAME'] = /\$[{(]?([A-Z][A-Z\d_]*)\b/.exec(password) ?? [];
+    const fix = `Write { passwordEnv: ${variable} }. That also works for a password that only looks like a variable`;
+    return place.report(undefined, 'variables are not replaced', fix);
+  }
+  return password === '' ? place.report(undefined, 'the password is empty') : { name, password, place };
 }
 
 /**

@@ -13,7 +13,7 @@ async function read(content: string | Buffer, others: Record<string, string> = {
     file.write([Buffer.from(text)], 0);
     file.close();
   }
-  return readInitFile('/app/k.yaml', { disk, environment: { BOB: 'from variable' }, brokers: 3 });
+  return readInitFile('/app/k.yaml', { disk, environment: { BOB: 'from variable', SAVED: '$ecret\r\n', TWO: 'a\nb' }, brokers: 3 });
 }
 
 const yaml = 'topics:\n  orders: 3\n';
@@ -45,6 +45,12 @@ test('records are read from a file next to the init file, and passwords from env
 
   expect(topics[0]!.records.map(({ value }) => String(value))).toEqual(['one', 'two']);
   expect(users).toMatchObject([{ name: 'bob', password: 'from variable' }]);
+});
+
+test('a password may start with a dollar sign, and never ends with a line break', async () => {
+  const { users } = await read('users:\n  a: { passwordEnv: SAVED }\n  b: $2b$10$x\n  c: |\n    pa$$word\n');
+
+  expect(users.map(({ password }) => password)).toEqual(['$ecret', '$2b$10$x', 'pa$$word']);
 });
 
 test('all mistakes are reported at once, with line, column, value and fix', async () => {
@@ -149,6 +155,12 @@ test.each([
   ['topics: [__consumer_offsets]', '1:10: topics[0]: the brokers create this internal topic themselves'],
   ['topics: { __transaction_state: 70 }', '1:11: topics.__transaction_state: the brokers create'],
   [`users: { alice: "$\{ALICE:-x}" }`, 'users.alice: variables are not replaced. Write { passwordEnv: ALICE }.'],
+  ['users: { alice: $ALICE_PASSWORD }', 'users.alice: variables are not replaced. Write { passwordEnv: ALICE_PASSWORD }.'],
+  ['users: { alice: { password: $ecret } }', 'Write { passwordEnv: NAME }. That also works for a password that only looks like'],
+  ['users: { alice: { passwordEnv: TWO } }', 'users.alice.passwordEnv: the password has several lines. Correct TWO.'],
+  ['users: { "svc:app": secret }', 'users.svc:app: a user name with a colon cannot log in over HTTP'],
+  ['acls: [{ user: a, topic: "b, c", deny: all }]', 'acls[0].topic="b, c": this is a list, not the name of one topic. Put the list in'],
+  ['acls: [{ user: "a, b", topic: c, deny: all }]', 'acls[0].user="a, b": this is a list, not the name of one user'],
   ['acls: [{ user: a, topic: t, deny: read, host: db.example.org }]', 'acls[0].host="db.example.org": an ACL can only contain IP'],
   ['topics: { a: { records: [{ value: .inf }] } }', '1:35: YAML would change this number'],
   ['topics: { a: { records: [{ value: { zip: 01234 } }] } }', '1:42: YAML would change this number'],

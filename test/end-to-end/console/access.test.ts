@@ -160,6 +160,30 @@ test.skipIf(!hasChromium)('an administrator adds a user, an ACL and a quota, and
   expect(browser.errors).toEqual([]);
 });
 
+test.skipIf(!hasChromium)('the console explains why it cannot add a user or an ACL, or delete the only admin', async () => {
+  const page = await open('/access/users');
+  await logIn(page, 'admin', 'root secret');
+  const dialog = page.getByRole('dialog');
+  const expectRefusal = async (action: string, reason: string) => {
+    await dialog.getByRole('button', { name: action }).click();
+    await dialog.getByText(reason).waitFor();
+    await dialog.getByRole('button', { name: 'Cancel' }).click();
+  };
+
+  await page.getByRole('button', { name: 'Add user' }).click();
+  await dialog.getByLabel('User').fill('bob ');
+  await dialog.getByLabel('Password').fill('secret');
+  await expectRefusal('Add user', 'starts or ends with a space');
+  await page.getByRole('button', { name: 'Delete admin' }).click();
+  await expectRefusal('Delete user', 'no known admin');
+  await page.getByRole('link', { name: 'ACLs of bob' }).click();
+  await page.getByRole('button', { name: 'Create ACL' }).click();
+  await dialog.getByLabel('Topic').fill('orders, payments');
+  await expectRefusal('Create', 'Create one ACL for each name');
+
+  expect(browser.errors.splice(0).filter((error) => !String(error).includes('400'))).toEqual([]);
+});
+
 test.skipIf(!hasChromium)('a user who may only read a topic sees its schema, but no buttons that change it', async () => {
   const page = await open('/schemas/orders-value');
   await logIn(page, 'admin', 'root secret');

@@ -1,4 +1,4 @@
-import { type Cluster, createRequestError, sendToController } from '#client';
+import { type Cluster, createRequestError } from '#client';
 import { decodeAcl } from '#metadata';
 import {
   aclOperationCodes,
@@ -8,10 +8,8 @@ import {
   type ErrorName,
   type RequestInput,
 } from '#protocol';
-import { createAcls } from '#protocol/apis/create-acls.ts';
-import { deleteAcls } from '#protocol/apis/delete-acls.ts';
 import { describeAcls } from '#protocol/apis/describe-acls.ts';
-import { type Acl, type AclResource, type AclRule, toAclCreation, toUserPrincipal } from '#security';
+import { type Acl, type AclResource, type AclRule, toUserPrincipal } from '#security';
 
 /**
  * Codes in ACL filters. ANY matches every resource type, pattern type, operation or permission. MATCH selects all patterns that apply to a
@@ -35,7 +33,11 @@ export interface AclSelection {
  * @param options.withPatterns whether the topic `orders` also selects patterns that apply to this topic, such as `orders*`
  */
 export function toAclFilters(selection: AclSelection, { withPatterns }: { withPatterns: boolean }): AclFilter[] {
-  const resources = (selection.resources ?? []).map(({ resourceType, resourceName, patternType }) => ({
+  // Let the prefix `orders*` also select a topic with the literal name `orders*`. Other tools can create that ACL, and both look the same.
+  const lookalikes = (selection.resources ?? [])
+    .filter(({ resourceType, patternType }) => resourceType === 'topic' && patternType === 'prefixed')
+    .map((resource) => ({ ...resource, resourceName: `${resource.resourceName}*`, patternType: 'literal' as const }));
+  const resources = [...(selection.resources ?? []), ...lookalikes].map(({ resourceType, resourceName, patternType }) => ({
     resourceTypeFilter: aclResourceTypeCodes[resourceType],
     resourceNameFilter: resourceName,
     patternTypeFilter: withPatterns && patternType === 'literal' ? matchingPatterns : aclPatternTypeCodes[patternType],
@@ -60,13 +62,6 @@ function orElse<T>(values: readonly T[], otherwise: NoInfer<{ [Key in keyof T]: 
   return values.length === 0 ? [otherwise as T] : [...values];
 }
 
-/** Creates ACLs. Existing ACLs do not cause an error. */
-export async function addAcls(cluster: Cluster, acls: readonly Acl[]): Promise<void> {
-  const creations = acls.map(toAclCreation);
-  const { results } = (await sendToController(cluster, createAcls, { creations }, ({ results: [first] }) => first)).response;
-  for (const { errorCode, errorMessage } of results) throwIfFailed(errorCode, errorMessage);
-}
-
 /** Returns all ACLs that match one of the filters, without duplicates. */
 export async function findAcls(cluster: Cluster, filters: readonly AclFilter[]): Promise<Acl[]> {
   const found: Acl[] = [];
@@ -78,25 +73,10 @@ export async function findAcls(cluster: Cluster, filters: readonly AclFilter[]):
   return withoutDuplicates(found);
 }
 
-/** Deletes all ACLs that match one of the filters, and returns them. */
-export async function removeAcls(cluster: Cluster, filters: readonly AclFilter[]): Promise<Acl[]> {
-  const request = { filters: [...filters] };
-  const { filterResults } = (await sendToController(cluster, deleteAcls, request, ({ filterResults: [first] }) => first)).response;
-  return withoutDuplicates(
-    filterResults.flatMap(({ errorCode, errorMessage, matchingAcls }) => {
-      throwIfFailed(errorCode, errorMessage);
-      return matchingAcls.flatMap((acl) => {
-        throwIfFailed(acl.errorCode, acl.errorMessage);
-        return decodeAcl(acl) ?? [];
-      });
-    }),
-  );
-}
-
-function withoutDuplicates(acls: readonly Acl[]): Acl[] {
+export function withoutDuplicates(acls: readonly Acl[]): Acl[] {
   return [...new Map(acls.map((acl) => [JSON.stringify(acl), acl])).values()];
 }
 
-function throwIfFailed(errorCode: ErrorName, errorMessage: string | null): void {
+export function throwIfFailed(errorCode: ErrorName, errorMessage: string | null): void {
   if (errorCode !== 'NONE') throw createRequestError('ACLs', errorCode, errorMessage);
 }

@@ -9,8 +9,8 @@ import { type InitConfigName, type MetadataImage, minScramIterations, readConfig
 import type { Random } from '#platform';
 import { configOperationCodes, incrementalAlterConfigs } from '#protocol/apis/incremental-alter-configs.ts';
 import { type Acl, aclKey, hasOtherPassword } from '#security';
-import { addAcls } from './acls.ts';
-import { scramMechanisms, setPassword } from './users.ts';
+import { addAcls, setPassword } from './change-access.ts';
+import { scramMechanisms } from './users.ts';
 
 /** A config value has at most 32 KiB, which is about 3,600 hashes of this length. */
 const hashLength = 8;
@@ -101,7 +101,7 @@ export async function addDeclaredAcls(cluster: Cluster, acls: readonly Acl[], op
   const isRecorded = isRecordedIn(image, 'cluster.init.acls', options);
   const missing = [...new Map(acls.map((acl) => [aclKey(acl), acl]))].filter(([key]) => !existing.has(key));
   const added = missing.flatMap(([key, acl]) => (isRecorded(key) ? [] : acl));
-  if (added.length > 0) await addAcls(cluster, added);
+  if (added.length > 0) await addAcls(cluster, added, options.undoesRemovals ? 'test library' : {});
   await record(cluster, 'cluster.init.acls', acls.map(aclKey), options);
   return missing.flatMap(([key, acl]) => (isRecorded(key) ? acl : []));
 }

@@ -123,6 +123,11 @@ test.each([
   { flags: ['add', '--user=bob', '--consumer', '--topic=orders'], says: '--consumer needs --group' },
   { flags: ['add', '--user=bob', '--allow=write', '--group=readers'], says: 'a group has no such operation' },
   { flags: ['add', '--user=bob', '--allow=raed', '--topic=orders'], says: '--allow=raed: no such operation' },
+  {
+    flags: ['add', '--user=bob', '--deny=read', '--topic=a,b'],
+    says: '--topic=a,b: this is a list, not the name of one topic. Repeat the flag',
+  },
+  { flags: ['add', '--user=bob,carol', '--deny=read', '--topic=a'], says: '--user=bob,carol: this is a list' },
   { flags: ['remove'], says: 'Choose the ACLs to remove' },
   { flags: ['check', 'bob', 'read'], says: 'Choose one resource' },
 ])('acl $flags fails with "$says"', async ({ flags, says }) => {

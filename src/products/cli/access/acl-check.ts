@@ -1,7 +1,7 @@
-import { findAcls, toAclFilters } from '#admin';
+import { type AuthorizerSettings, authorizerOf, findAcls, readAuthorizerSettings, toAclFilters } from '#admin';
 import { type Address, type Network, nodePlatform } from '#platform';
 import type { AclOperation, Resource } from '#protocol';
-import { type Acl, type DecidingRule, parseAclResources, StandardAuthorizer, toUserPrincipal } from '#security';
+import { type Acl, type DecidingRule, parseAclResources, toUserPrincipal } from '#security';
 import { CliError, UsageError } from '../cli-error.ts';
 import { bootstrapServersOf } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';
@@ -9,7 +9,6 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { type AclResourceFlags, parseOperation, parseSelection } from './acl-flags.ts';
 import { formatAclGroup, formatResource, groupAcls } from './acl-format.ts';
-import { type AuthorizerSettings, readAuthorizerSettings } from './authorizer-settings.ts';
 
 export interface AclCheckFlags extends AclResourceFlags {
   host?: string;
@@ -50,12 +49,7 @@ function decide(
   { superUsers, allowsWithoutAcls }: AuthorizerSettings,
   { user, host, operation, resource }: Question,
 ): { allowed: boolean; reason: string; rule?: Acl } {
-  const entries = acls.map((acl, index) => ({ ...acl, id: String(index) }));
-  const authorizer = new StandardAuthorizer({
-    acls: () => ({ matching: () => entries, ofType: () => entries }),
-    superUsers: () => superUsers ?? new Set(),
-    allowsWithoutAcls,
-  });
+  const authorizer = authorizerOf(acls, { superUsers, allowsWithoutAcls });
   const principal = { type: 'User', name: toUserPrincipal(user).slice('User:'.length) };
   const { isAllowed: allowed, rule } = authorizer.explain(principal, host, operation, resource);
   const unless = superUsers === undefined && !allowed ? `, unless ${user} is in super.users, which the cluster does not show` : '';

@@ -8,13 +8,14 @@ import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print } from '../print.ts';
 import { type AclFilterFlags, type AclFlags, parseNewAcls, parseSelection } from './acl-flags.ts';
 import { formatAclGroup, groupAcls } from './acl-format.ts';
+import { readOwnLogin } from './own-login.ts';
 import { noteUnknownUsers } from './unknown-users.ts';
 
 /** `acl add`: creates ACLs. ACLs that exist already are not an error. */
 export async function aclAdd(flags: AclFlags): Promise<ExitCode> {
   const acls = parseNewAcls(flags);
   await withCluster(flags, async (cluster) => {
-    await addAcls(cluster, acls);
+    await addAcls(cluster, acls, readOwnLogin(flags));
     await noteUnknownUsers(cluster, flags.user ?? []);
   });
   if (flags.json) print(`${JSON.stringify({ added: acls })}\n`);
@@ -49,7 +50,7 @@ export async function aclRemove(flags: AclFilterFlags & ConfirmFlags): Promise<E
   const removed = await withCluster(flags, async (cluster) => {
     if (flags.dryRun) return findAcls(cluster, filters);
     await confirmLoss(flags, 'Remove these ACLs?', async () => groupAcls(await findAcls(cluster, filters)).map(formatAclGroup));
-    return removeAcls(cluster, filters);
+    return removeAcls(cluster, filters, readOwnLogin(flags));
   });
   if (flags.json) print(`${JSON.stringify({ removed, dryRun: flags.dryRun === true })}\n`);
   else if (removed.length > 0) printAcls(flags.dryRun ? 'Would remove' : 'Removed', removed);

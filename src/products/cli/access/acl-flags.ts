@@ -4,12 +4,11 @@ import {
   type Acl,
   type AclResource,
   type AclRule,
-  aclHostRule,
   aclOperations,
-  aclOperationsByType,
+  explainUselessAcl,
   findAclOperation,
   findMissingResource,
-  parseAclHost,
+  normalizeAclHost,
   parseAclResources,
   rulesOfRole,
   toUserPrincipal,
@@ -52,7 +51,7 @@ export const resourceTypeNames: Readonly<Record<AclResourceType, string>> = {
 /** Returns the ACLs that `acl add` creates. @throws CliError, UsageError */
 export function parseNewAcls(flags: AclFlags): Acl[] {
   const { user: users = [] } = flags;
-  const hosts = (flags.host ?? ['*']).map(parseHost);
+  const hosts = (flags.host ?? ['*']).map(normalizeAclHost);
   if (users.length === 0)
     throw new CliError("--user is missing. Use for example --user=alice, or --user='*' for everyone.", exitCodes.usage);
   const resources = parseAclResources(flags);
@@ -67,24 +66,15 @@ export function parseNewAcls(flags: AclFlags): Acl[] {
     if (missing !== undefined) throw new CliError(`--${role} needs --${missing}.`, exitCodes.usage);
     allowed.push(...rulesOfRole(role, resources));
   }
-  for (const resource of resources) for (const rule of rules) allowed.push({ ...resource, ...checkRule(resource.resourceType, rule) });
+  for (const resource of resources) for (const rule of rules) allowed.push({ ...resource, ...rule });
   // Remove duplicates, because a producer and a consumer both need DESCRIBE.
   const distinct = [...new Map(allowed.map((rule) => [JSON.stringify(Object.values(rule)), rule])).values()];
-  return users.flatMap((user) => hosts.flatMap((host) => distinct.map((rule) => ({ ...rule, principal: toUserPrincipal(user), host }))));
-}
-
-/** @throws UsageError */
-function parseHost(text: string): string {
-  const host = parseAclHost(text);
-  if (host === undefined) throw new UsageError('--host', text, aclHostRule, 'Repeat --host for several addresses');
-  return host;
-}
-
-function checkRule(type: AclResourceType, rule: AclRule): AclRule {
-  const supported = aclOperationsByType[type]!;
-  if (rule.operation === 'all' || supported.includes(rule.operation)) return rule;
-  const name = resourceTypeNames[type];
-  throw new UsageError(`--${rule.permission}`, rule.operation, `a ${name} has no such operation`, `Use all, ${supported.join(', ')}`);
+  const acls = users.flatMap((user) =>
+    hosts.flatMap((host) => distinct.map((rule) => ({ ...rule, principal: toUserPrincipal(user), host }))),
+  );
+  const [mistake] = acls.flatMap((acl) => explainUselessAcl(acl, 'Repeat the flag for each name') ?? []);
+  if (mistake === undefined) return acls;
+  throw new UsageError(`--${mistake.part.replace('Id', '-id')}`, mistake.value, mistake.problem, mistake.fix);
 }
 
 /** Parses --allow and --deny. @throws UsageError */

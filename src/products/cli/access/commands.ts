@@ -23,7 +23,7 @@ function addUserCommands(program: Command): void {
     .runs(async () => (await import('./user-command.ts')).userList);
   addClusterOptions(user.command('remove <name...>').description('remove users, so that they can no longer log in'))
     .option('--with-access', 'also remove their ACLs and quotas')
-    .option('--force', 'also remove super users, and the user of this command')
+    .option('--force', 'also remove super users, and the user of this command, if another admin remains')
     .option(...yesOption)
     .addHelpText(
       'after',

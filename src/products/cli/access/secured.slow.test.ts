@@ -62,6 +62,22 @@ test('a new user may do only what an ACL allows', async () => {
   expect((await runInProcess(['topic', 'list', alice])).output).toMatch(/^NAME .*\npayments +\d+ +\d+ +\d+ +\?\n$/);
 });
 
+test('blank lines in a password file are not part of the password', async () => {
+  await writeFile(`${directory}/password`, '\r\nsecret\r\n\r\n');
+  await runInProcess(['user', 'add', 'erin', `--password-file=${directory}/password`, await settingsFlag('admin', adminSettings)]);
+
+  expect(await runInProcess(['topic', 'list', await settingsFlag('erin', loginAs('erin', 'secret'))])).toMatchObject({ code: 0 });
+});
+
+test('the only admin cannot be removed, even with --force', async () => {
+  const admin = await settingsFlag('admin', adminSettings);
+
+  const result = await runInProcess(['user', 'remove', 'admin', '--force', admin]);
+
+  expect(result).toMatchObject({ code: 2, errors: expect.stringContaining('no known admin') });
+  expect((await runInProcess(['user', 'list', admin])).output).toMatch(/admin +SCRAM-SHA-256, SCRAM-SHA-512/);
+});
+
 test('a consumer stops reading when its user is removed', async () => {
   const admin = await settingsFlag('admin', adminSettings);
   await writeFile(`${directory}/password`, 'secret');

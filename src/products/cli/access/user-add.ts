@@ -1,7 +1,7 @@
 import { findUsers, scramMechanisms, setPassword } from '#admin';
 import { maxScramIterations, minScramIterations, type ScramMechanism } from '#metadata';
 import { DiskError, nodePlatform } from '#platform';
-import { decodeText } from '#text';
+import { decodeText, parsePassword } from '#text';
 import { CliError, UsageError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
 import { withCluster } from '../common/with-cluster.ts';
@@ -31,7 +31,11 @@ export async function userAdd(user: string, flags: UserAddFlags): Promise<ExitCo
       readOwnLogin(flags),
     );
     const { random } = nodePlatform();
-    await setPassword(cluster, { user, password, mechanisms: changes.map(({ mechanism }) => mechanism), iterations, random });
+    await setPassword(
+      cluster,
+      { user, password, mechanisms: changes.map(({ mechanism }) => mechanism), iterations, random },
+      readOwnLogin(flags),
+    );
     if (flags.json) print(`${JSON.stringify({ user, created: !existed, mechanisms })}\n`);
     else print(existed ? `Changed the password of ${user}.\n` : `Added ${user}.\n`);
     if (readOwnLogin(flags).user === user) printNotice('This command logs in as this user. Write the new password to its client settings.');
@@ -49,14 +53,17 @@ function parseMechanisms(text: string): ScramMechanism[] {
 
 /** Reads the new password from a file, a variable or the terminal, but never from an argument, which other users of the machine can see. */
 async function readNewPassword(user: string, file: string | undefined): Promise<string> {
-  const password = file === undefined ? process.env[passwordVariable] || (await promptTwice(user)) : readPasswordFile(file);
-  if (password === '') throw new CliError('The password is empty.', exitCodes.usage);
-  return password;
+  const text = file === undefined ? process.env[passwordVariable] || undefined : readPasswordFile(file);
+  if (text === undefined) return promptTwice(user);
+  const { password, problem } = parsePassword(text);
+  if (problem === undefined) return password;
+  const source = file === undefined ? passwordVariable : `--password-file=${file}`;
+  throw new CliError(`${source}: ${problem}. Correct it, or type the password at the prompt.`, exitCodes.usage);
 }
 
 function readPasswordFile(file: string): string {
   try {
-    return decodeText(nodePlatform().disk.readFile(file), file).replace(/\r?\n$/, '');
+    return decodeText(nodePlatform().disk.readFile(file), file);
   } catch (error) {
     if (error instanceof DiskError) throw new UsageError('--password-file', file, `cannot read the file (${error.code})`);
     throw error;
@@ -67,6 +74,7 @@ async function promptTwice(user: string): Promise<string> {
   if (!process.stdin.isTTY)
     throw new CliError(`The password is missing. Use --password-file=FILE, or set ${passwordVariable}.`, exitCodes.usage);
   const password = await promptPassword(`New password of ${user}: `);
+  if (password === '') throw new CliError('The password is empty.', exitCodes.usage);
   if ((await promptPassword('Repeat the password: ')) !== password) throw new CliError('The passwords do not match.', exitCodes.usage);
   return password;
 }

@@ -1,17 +1,19 @@
 import {
+  type AuthorizerSettings,
   alterQuotas,
   findAcls,
+  findAuthorizerSettings,
   findQuotas,
   findUsers,
   formatQuotaEntity,
+  keepLastAdmin,
   type Quotas,
   removeAcls,
-  removeCredential,
+  removeCredentials,
   toAclFilters,
   type User,
 } from '#admin';
 import type { Cluster } from '#client';
-import { KafkaError } from '#protocol';
 import type { Acl } from '#security';
 import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
@@ -22,7 +24,6 @@ import { type ConfirmFlags, confirmLoss } from '../confirm.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printExplanation } from '../print.ts';
 import { formatAclGroup, groupAcls } from './acl-format.ts';
-import { type AuthorizerSettings, readAuthorizerSettings } from './authorizer-settings.ts';
 import { type OwnLogin, ownLoginLast, readOwnLogin } from './own-login.ts';
 
 export interface UserRemoveFlags extends AdminFlags, ConfirmFlags {
@@ -41,9 +42,12 @@ export async function userRemove(names: readonly string[], flags: UserRemoveFlag
   await withCluster(flags, async (cluster) => {
     const own = readOwnLogin(flags);
     const users = await findUsers(cluster, names);
-    const settings = await readSettings(cluster);
+    const settings = await findAuthorizerSettings(cluster);
     const access = await findAccess(cluster, names, settings, flags);
     await checkNames(cluster, names, users, flags.withAccess ? access : undefined);
+    const credentials = users.flatMap(({ name, credentials }) => credentials.map(({ mechanism }) => ({ name, mechanism })));
+    // Check before the question too, so that nobody is told to add --force in vain.
+    await keepLastAdmin(cluster, { removedCredentials: credentials }, own);
     if (!flags.force) refuseLockout(users, settings, own);
     if (flags.withAccess && users.some(({ name }) => name === own.user))
       throw new CliError(
@@ -54,26 +58,13 @@ export async function userRemove(names: readonly string[], flags: UserRemoveFlag
       ...users.map(({ name }) => `user ${name}, who can then no longer log in`),
       ...(flags.withAccess ? formatAccess(access) : []),
     ]);
-    await removeCredentials(cluster, users, own);
-    if (flags.withAccess) await removeAccess(cluster, access);
+    await removeCredentials(cluster, ownLoginLast(credentials, own), own);
+    if (flags.withAccess) await removeAccess(cluster, access, own);
     const removed = users.map(({ name }) => name);
     if (flags.json) print(`${JSON.stringify({ removed, withAccess: flags.withAccess === true, ...access })}\n`);
     else printResult(names, removed, access, flags);
   });
   return exitCodes.ok;
-}
-
-/**
- * Reads the authorizer settings. Returns undefined if the caller may not read the settings and quotas of the cluster. Such a caller may
- * still be allowed to remove users.
- */
-async function readSettings(cluster: Cluster): Promise<AuthorizerSettings | undefined> {
-  try {
-    return await readAuthorizerSettings(cluster);
-  } catch (error) {
-    if (error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED') return undefined;
-    throw error;
-  }
 }
 
 async function findAccess(
@@ -123,14 +114,9 @@ function refuseLockout(users: readonly User[], settings: AuthorizerSettings | un
   }
 }
 
-async function removeCredentials(cluster: Cluster, users: readonly User[], own: OwnLogin): Promise<void> {
-  const credentials = users.flatMap(({ name, credentials }) => credentials.map(({ code, mechanism }) => ({ name, code, mechanism })));
-  for (const { name, code } of ownLoginLast(credentials, own)) await removeCredential(cluster, name, code);
-}
-
-async function removeAccess(cluster: Cluster, { acls, quotas }: Access): Promise<void> {
+async function removeAccess(cluster: Cluster, { acls, quotas }: Access, own: OwnLogin): Promise<void> {
   const user = [...new Set(acls.map(({ principal }) => principal))];
-  if (user.length > 0) await removeAcls(cluster, toAclFilters({ users: user }, { withPatterns: false }));
+  if (user.length > 0) await removeAcls(cluster, toAclFilters({ users: user }, { withPatterns: false }), own);
   for (const { entity, values } of quotas) {
     await alterQuotas(cluster, entity, Object.fromEntries(values.map(({ key }) => [key, null])));
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { addAcls, removeAcls, removeCredential, setPassword, toAclFilters } from '#admin';
+import { addAcls, removeAcls, removeCredentials, setPassword, toAclFilters } from '#admin';
 import { TestCluster } from '#broker/restore/testing.ts';
 import { RestorePoint } from '#bucket';
 import { createTopic } from '#client';
@@ -211,7 +211,7 @@ test('restore --at names the access that was revoked later, and the commands tha
     await addAcls(old.client, [acl]);
     await old.wait(2000);
     const time = new Date(old.client.clock.now());
-    await removeCredential(old.client, 'alice', 1);
+    await removeCredentials(old.client, [{ name: 'alice', mechanism: 'SCRAM-SHA-256' }]);
     await set('bob', 'second');
     await removeAcls(old.client, toAclFilters({}, { withPatterns: false }));
     await addAcls(old.client, [{ ...acl, permission: 'deny' }]);

@@ -9,6 +9,8 @@ import { toCliError } from './load-init.ts';
 import type { BrokerSettings } from './options.ts';
 import { hasSecureListener } from './security-choice.ts';
 
+const authorizerSetting = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
 export interface InitRun {
   readonly description: Description;
   readonly settings: BrokerSettings;
@@ -32,7 +34,13 @@ export async function applyInit(broker: Broker, { clock, random }: Platform, run
     if (!isStopping() && (!settings.isSupervised || settings.id === 1)) printNotice(`warning: ${message}`);
   };
   const checksAcls = hasAuthorizer(settings.properties);
-  const unused = explainUnusedAccess(description, { checksPasswords: hasSecureListener(settings), checksAcls }, 'Add --secure');
+  const checksPasswords = hasSecureListener(settings);
+  // Only an open cluster may ignore ACLs. With logins, the operator would believe that the ACLs protect the data.
+  if (checksPasswords && !checksAcls && description.acls.length > 0)
+    throw toCliError(
+      new InitError([`acls: without an authorizer, every user has full access. Set ${authorizerSetting}, or remove the ACLs.`]),
+    );
+  const unused = explainUnusedAccess(description, { checksPasswords, checksAcls }, 'Add --secure');
   for (const message of [...description.notes, ...unused]) warn(message);
   const image = () => cluster.metadata;
   const registry = () => broker.schemas.registryOfRecords();

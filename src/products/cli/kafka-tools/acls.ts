@@ -5,7 +5,7 @@ import { type Acl, type AclResource, findMissingResource, rulesOfRole } from '#s
 import { parseOperation } from '../access/acl-flags.ts';
 import { CliError } from '../cli-error.ts';
 import { print } from '../print.ts';
-import { clusterOptions, connect } from './connect.ts';
+import { clusterOptions, connect, ownLoginOf } from './connect.ts';
 import { type Tool, type ToolArguments, UnsupportedError } from './tool.ts';
 
 const resourceOptions = { topic: 'topic', group: 'group', transactionalId: 'transactional-id' } as const;
@@ -23,7 +23,7 @@ export const aclsTool: Tool = {
 async function add(cluster: Cluster, args: ToolArguments): Promise<void> {
   const acls = newAclsOf(args);
   if (acls.length === 0) throw new CliError('Name a resource, such as --topic, and --allow-principal or --deny-principal.');
-  await addAcls(cluster, acls);
+  await addAcls(cluster, acls, ownLoginOf(args));
   printByResource('Adding', acls);
 }
 

@@ -1,4 +1,4 @@
-import { alterQuotas, findQuotas, findUsers, listTopicNames, removeCredential, scramMechanisms, setPassword } from '#admin';
+import { type Actor, alterQuotas, findQuotas, findUsers, listTopicNames, removeCredentials, scramMechanisms, setPassword } from '#admin';
 import { alterSettings, type Cluster, settingsOwnerCodes } from '#client';
 import { isBeforeBrokerStart } from '#container';
 import { nodePlatform } from '#platform';
@@ -6,7 +6,7 @@ import { KafkaError } from '#protocol';
 import { describeConfigs } from '#protocol/apis/describe-configs.ts';
 import { CliError } from '../cli-error.ts';
 import { print } from '../print.ts';
-import { clusterOptions, connect } from './connect.ts';
+import { clusterOptions, connect, ownLoginOf } from './connect.ts';
 import { leaveUsersForBroker } from './server.ts';
 import { parseCount, parsePairs, splitList, type Tool, type ToolArguments, UnsupportedError } from './tool.ts';
 
@@ -86,7 +86,7 @@ function parseCredential(mechanism: string, text: string): { password: string; i
 async function alter(cluster: Cluster, { kind, name }: Entity, args: ToolArguments): Promise<void> {
   if (name === undefined) throw new CliError('--entity-name or --entity-default is missing.');
   const changes = changesOf(args);
-  if (kind === 'user') await alterUser(cluster, name, changes);
+  if (kind === 'user') await alterUser(cluster, name, changes, ownLoginOf(args));
   else await alterSettings(cluster, { kind, name }, changes);
   print(
     name === '' ? `Completed updating default config for ${kind}s in the cluster.\n` : `Completed updating config for ${kind} ${name}.\n`,
@@ -94,14 +94,20 @@ async function alter(cluster: Cluster, { kind, name }: Entity, args: ToolArgumen
 }
 
 /** Changes the SCRAM credentials and quotas of a user. */
-async function alterUser(cluster: Cluster, user: string, changes: Readonly<Record<string, string | null>>): Promise<void> {
+async function alterUser(cluster: Cluster, user: string, changes: Readonly<Record<string, string | null>>, own: Actor): Promise<void> {
+  const removed = scramMechanisms.filter((mechanism) => changes[mechanism] === null).map((mechanism) => ({ name: user, mechanism }));
+  await removeCredentials(cluster, removed, own);
   for (const [setting, value] of Object.entries(changes)) {
     const mechanism = scramMechanisms.find((each) => each === setting);
     if (mechanism === undefined) {
       if (Number.isNaN(Number(value))) throw new CliError(`${setting} is neither a SCRAM mechanism nor a quota with a number.`);
       await alterQuotas(cluster, [{ entityType: 'user', entityName: user || null }], { [setting]: value === null ? null : Number(value) });
-    } else if (value === null) await removeCredential(cluster, user, scramMechanisms.indexOf(mechanism) + 1);
-    else await setPassword(cluster, { user, ...parseCredential(mechanism, value), mechanisms: [mechanism], random: nodePlatform().random });
+    } else if (value !== null)
+      await setPassword(
+        cluster,
+        { user, ...parseCredential(mechanism, value), mechanisms: [mechanism], random: nodePlatform().random },
+        own,
+      );
   }
 }
 

@@ -2,6 +2,7 @@ import { type Cluster, readMetadata } from '#client';
 import { hasBrokerStarted, readBrokerAddress } from '#container';
 import { backoffs, nodePlatform, retry } from '#platform';
 import { pluralize } from '#text';
+import { type OwnLogin, readOwnLogin } from '../access/own-login.ts';
 import { CliError } from '../cli-error.ts';
 import { readClientSettings } from '../client-settings.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -54,6 +55,12 @@ export async function waitForCluster(flags: AdminFlags, { brokers = 1, timeoutMs
       if (size < brokers) throw new CliError(`Expected ${pluralize(brokers, 'broker')}, but found only ${size}.`, exitCodes.notReady);
     }),
   );
+}
+
+/** The user and mechanism with which a tool logs in. */
+export function ownLoginOf(args: ToolArguments): OwnLogin {
+  const commandConfig = args.get('command-config');
+  return readOwnLogin(commandConfig === undefined ? {} : { commandConfig });
 }
 
 function timeoutOf(flags: AdminFlags): number {

@@ -1,6 +1,6 @@
-import { removeAcls, removeCredential, toAclFilters } from '#admin';
+import { removeAcls, removeCredentials, toAclFilters } from '#admin';
 import type { Description } from '#init';
-import { quotaEntityParts, scramMechanismCodes } from '#metadata';
+import { quotaEntityParts } from '#metadata';
 import { KafkaError } from '#protocol';
 import { alterClientQuotas } from '#protocol/apis/alter-client-quotas.ts';
 import { type Acl, aclKey, hasOtherPassword } from '#security';
@@ -17,7 +17,8 @@ export async function removeOtherAccess(cluster: DirectCluster, { users, acls }:
   for (const name of scramCredentials.users()) {
     const password = users.find((user) => user.name === name)?.password;
     if (password !== undefined && !(await hasOtherPassword(scramCredentials, name, password))) continue;
-    for (const mechanism of scramCredentials.of(name)!.keys()) await removeCredential(cluster, name, scramMechanismCodes[mechanism]);
+    const credentials = [...scramCredentials.of(name)!.keys()].map((mechanism) => ({ name, mechanism }));
+    await removeCredentials(cluster, credentials, 'test library');
   }
   await removeOtherAcls(cluster, acls);
 }
@@ -33,7 +34,7 @@ export async function removeOtherAcls(cluster: DirectCluster, acls: readonly Acl
     })),
   );
   if (filters.length === 0) return;
-  await removeAcls(cluster, filters).catch((error: unknown) => {
+  await removeAcls(cluster, filters, 'test library').catch((error: unknown) => {
     // Ignore SECURITY_DISABLED. It occurs if a snapshot has brought ACLs into a cluster without an authorizer.
     if (!(error instanceof KafkaError && error.errorName === 'SECURITY_DISABLED')) throw error;
   });

@@ -173,7 +173,7 @@ test.each<[unknown, string]>([
   [{ users, acls: [{ user: 'alice', topic: 'a', allow: 'reed' }] }, 'security.acls[0].allow="reed": no such operation. Did you mean read?'],
   [
     { users, acls: [{ user: 'alice', group: 'a', allow: 'write' }] },
-    'security.acls[0].allow="write": not an operation of a group. Use all, read',
+    'security.acls[0].allow="write": a group has no such operation. Use all, read',
   ],
 ])('the security options %j are rejected', async (security, message) => {
   await expect(startCluster({ security: security as SecurityOptions })).rejects.toThrow(message);

@@ -1818,7 +1818,7 @@ export interface RouteMethods {
   /**
    * Remove a user.
    *
-   * The ACLs and quotas of the user remain, and apply again if a user with this name is added.
+   * The ACLs and quotas of the user remain, and apply again if a user with this name is added. The last admin cannot be removed.
    */
   deleteUser(input: {
     user: string;

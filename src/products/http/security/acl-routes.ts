@@ -1,6 +1,5 @@
 import Type, { type Static } from 'typebox';
 import { type AclFilter, type AclSelection, addAcls, findAcls, removeAcls, toAclFilters } from '#admin';
-import { isIpAddress, parseIpNetwork } from '#platform';
 import {
   type AclPatternType,
   type AclPermission,
@@ -10,10 +9,11 @@ import {
   aclResourceTypeCodes,
   clusterResourceName,
 } from '#protocol';
-import { type AclResource, aclOperations, aclOperationsByType, parseAclPattern, toUserPrincipal } from '#security';
+import { type AclResource, aclOperations, parseAclPattern, toUserPrincipal } from '#security';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { dryRun, maxListItems, oneOf, text } from '../route/schemas.ts';
+import { actorOf } from './actor.ts';
 
 const resourceType = oneOf(Object.keys(aclResourceTypeCodes) as AclResourceType[]);
 const operation = oneOf(['all', ...aclOperations] as const);
@@ -83,9 +83,9 @@ export const aclRoutes: readonly Route[] = [
     body: Type.Object({ acls: Type.Array(NewAcl, { minItems: 1, maxItems: maxListItems }) }),
     response: Type.Object({ acls: Type.Array(Acl) }),
     status: 201,
-    async handle({ body }, { cluster }) {
+    async handle({ body, headers }, { cluster, client }) {
       const acls = body.acls.map(toAcl);
-      await addAcls(cluster, acls);
+      await addAcls(cluster, acls, actorOf(client, headers));
       return { acls };
     },
   }),
@@ -98,11 +98,11 @@ export const aclRoutes: readonly Route[] = [
     description: 'Needs at least one parameter. Here, the name of a topic or group selects only ACLs with exactly this name.',
     query: Type.Object({ ...selection, user: Type.Optional(text('principal', { examples: ['alice'] })), dryRun }),
     response: Type.Object({ acls: Type.Array(Acl, { description: 'The deleted ACLs' }) }),
-    async handle({ query: { dryRun: isDryRun, ...query } }, { cluster }) {
+    async handle({ query: { dryRun: isDryRun, ...query }, headers }, { cluster, client }) {
       if (Object.keys(query).length === 0)
         throw new HttpProblem(400, 'INVALID_REQUEST', 'Choose the ACLs to delete, for example with user=alice or topic=orders.');
       const filters = toFilters(query, { withPatterns: false });
-      return { acls: await (isDryRun ? findAcls(cluster, filters) : removeAcls(cluster, filters)) };
+      return { acls: await (isDryRun ? findAcls(cluster, filters) : removeAcls(cluster, filters, actorOf(client, headers))) };
     },
   }),
 ];
@@ -137,20 +137,11 @@ function toSelection({ user, host, topic, group, transactionalId, cluster }: Sel
   return { resources, users: user === undefined ? [] : [user], hosts: host === undefined ? [] : [host] };
 }
 
-/** @throws HttpProblem 400 for an ACL that would never apply */
+/** @throws HttpProblem 400 if the name of the resource is missing */
 function toAcl(given: Static<typeof NewAcl>): Static<typeof Acl> {
   const { resourceType: type, patternType = 'literal', host = '*', permission = 'allow' } = given;
   const resourceName = type === 'cluster' ? clusterResourceName : given.resourceName;
   if (resourceName === undefined) throw new HttpProblem(400, 'INVALID_REQUEST', `"resourceName" is missing for a ${type}.`);
-  const supported = aclOperationsByType[type];
-  if (supported !== undefined && given.operation !== 'all' && !supported.includes(given.operation))
-    throw new HttpProblem(
-      400,
-      'INVALID_REQUEST',
-      `A ${type} has no operation "${given.operation}"; supported: all, ${supported.join(', ')}.`,
-    );
-  if (host !== '*' && !isIpAddress(host) && parseIpNetwork(host) === undefined)
-    throw new HttpProblem(400, 'INVALID_REQUEST', `"host" must be an IP address, a network such as 10.0.0.0/8, or "*".`);
   const principal = toUserPrincipal(given.principal);
   return { resourceType: type, resourceName, patternType, principal, host, operation: given.operation, permission };
 }

@@ -1,10 +1,11 @@
 import Type from 'typebox';
-import { findUsers, removeCredential, scramMechanisms, setPassword } from '#admin';
+import { findUsers, removeCredentials, scramMechanisms, setPassword } from '#admin';
 import { maxScramIterations, minScramIterations } from '#metadata';
 import { SystemRandom } from '#platform';
 import { HttpProblem } from '../errors/problem.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { oneOf, text } from '../route/schemas.ts';
+import { actorOf } from './actor.ts';
 
 const mechanism = oneOf(scramMechanisms);
 
@@ -52,11 +53,15 @@ export const userRoutes: readonly Route[] = [
       created: Type.Boolean({ description: 'Whether the user is new' }),
       mechanisms: Type.Array(mechanism),
     }),
-    async handle({ params, body }, { cluster }) {
+    async handle({ params, body, headers }, { cluster, client }) {
       const { password, mechanisms = scramMechanisms, iterations = minScramIterations } = body;
       const user = params['user']!;
       const existed = (await findUsers(cluster, [user])).length > 0;
-      await setPassword(cluster, { user, password, mechanisms: [...new Set(mechanisms)], iterations, random: new SystemRandom() });
+      await setPassword(
+        cluster,
+        { user, password, mechanisms: [...new Set(mechanisms)], iterations, random: new SystemRandom() },
+        actorOf(client, headers),
+      );
       return { user, created: !existed, mechanisms: [...new Set(mechanisms)] };
     },
   }),
@@ -66,12 +71,14 @@ export const userRoutes: readonly Route[] = [
     path: '/v1/users/{user}',
     tag: 'Security',
     summary: 'Remove a user',
-    description: 'The ACLs and quotas of the user remain, and apply again if a user with this name is added.',
-    async handle({ params }, { cluster }) {
+    description:
+      'The ACLs and quotas of the user remain, and apply again if a user with this name is added. The last admin cannot be removed.',
+    async handle({ params, headers }, { cluster, client }) {
       const name = params['user']!;
       const [user] = await findUsers(cluster, [name]);
       if (user === undefined) throw new HttpProblem(404, 'RESOURCE_NOT_FOUND', `User ${JSON.stringify(name)} does not exist.`);
-      for (const { code } of user.credentials) await removeCredential(cluster, name, code);
+      const credentials = user.credentials.map(({ mechanism }) => ({ name, mechanism }));
+      await removeCredentials(cluster, credentials, actorOf(client, headers));
       return undefined;
     },
   }),
