@@ -2,6 +2,9 @@ import { type BrokerImage, type ConfigTexts, type EndpointImage, hasAuthorizer }
 import { type Address, formatAddress, isLoopback, loopbackHosts, wildcardAddresses } from '#platform';
 import { brokerDistinguishedName, type SecurityFiles } from '#security';
 
+/** The file in a data directory with the settings of Apache Kafka. `graduate` writes it, and `adopt` reads it. */
+export const kafkaFile = 'server.properties';
+
 /** The security protocols of Kafka, in the order of their codes. */
 export const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 const controllerListener = 'CONTROLLER';

@@ -4,12 +4,9 @@ import { type Disk, ifExists } from '#platform';
 import { formatProperties } from '#security';
 import { ownFiles } from '#storage/format/own-files.ts';
 import { readSettingsFile } from '#text';
-import { clientEndpoints, securitySettings } from './kafka-properties.ts';
+import { clientEndpoints, kafkaFile, securitySettings } from './kafka-properties.ts';
 import { changedSettings, hiddenValue, isSecuritySetting, securityForKafka } from './security-settings.ts';
 import type { StoppedBroker } from './stopped-cluster.ts';
-
-/** The settings for Apache Kafka that `graduate` writes. */
-export const kafkaFile = 'server.properties';
 
 /**
  * Matches the settings that are not copied as they are. `graduate` and `adopt` choose the settings for the machine, the network and the

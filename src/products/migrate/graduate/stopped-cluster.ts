@@ -4,8 +4,7 @@ import type { Disk, Network, Platform } from '#platform';
 import { StoppedQuorum } from '#raft';
 import { SecurityFiles } from '#security';
 import { commandLine, InvalidInputError, UserError } from '#util';
-import { clientEndpoints, isSecured } from './kafka-properties.ts';
-import { kafkaFile } from './saved-settings.ts';
+import { clientEndpoints, isSecured, kafkaFile } from './kafka-properties.ts';
 import { copyInstead, readStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 /** A stopped broker with its data directory. */
