@@ -16,7 +16,7 @@ test.each<[Partial<Acl>, string, string]>([
   [{ resourceName: 'a,b' }, 'topic', 'this is a list'],
   [{ resourceName: 'a, b', patternType: 'prefixed' }, 'topic', 'this is a list'],
   [{ resourceName: '*-events' }, 'topic', 'no topic can have this name'],
-  [{ resourceName: 'orders-*' }, 'topic', 'no topic can have this name'],
+  [{ resourceName: 'orders-*' }, 'topic', 'a literal name is no pattern'],
   [{ resourceName: 'orders ' }, 'topic', 'no topic can have this name'],
   [{ resourceName: '..' }, 'topic', 'no topic can have this name'],
   [{ resourceName: 'a'.repeat(250), patternType: 'prefixed' }, 'topic', 'more than 249'],

@@ -74,5 +74,7 @@ function explainImpossibleResource({ resourceType, resourceName: name, patternTy
   const reason = explainInvalidTopicName(name.replaceAll('/', '_'));
   if (reason === undefined) return undefined;
   if (/[,;]/.test(name)) return { problem: 'this is a list, not the name of one topic', fix: listFix };
-  return { problem: `no topic can have this name: ${reason}`, fix: 'Use the name of a topic, or a prefix such as orders-*' };
+  if (patternType === 'literal' && /^[^*]+\*$/.test(name))
+    return { problem: 'a literal name is no pattern', fix: 'Remove the *, and choose the pattern type prefixed' };
+  return { problem: `no topic can have this name: ${reason}`, fix: 'Use the name of a topic, or a prefix of its name' };
 }

@@ -74,14 +74,21 @@ describe("Kafka's tools with a running broker", { timeout: 60_000 }, () => {
 
   test('kafka-acls adds the ACLs of a role, and treats a name that ends with * as a literal, not as a prefix', async () => {
     await outputOf('kafka-acls --add --allow-principal User:a --producer --topic x --resource-pattern-type prefixed');
-    await outputOf('kafka-acls --add --deny-principal User:b --deny-host 10.0.0.1 --operation DescribeConfigs --topic y*');
+    await outputOf('kafka-acls --add --deny-principal User:b --deny-host 10.0.0.1 --operation DescribeConfigs --group y*');
 
     expect((await outputOf('kafka-acls --list --topic x --resource-pattern-type prefixed')).match(/operation=\w+/g)?.sort()).toEqual(
       ['CREATE', 'DESCRIBE', 'WRITE'].map((name) => `operation=${name}`),
     );
-    expect(await outputOf('kafka-acls --list --topic y*')).toBe(
-      'Current ACLs for resource `ResourcePattern(resourceType=TOPIC, name=y*, patternType=LITERAL)`:\n\t(principal=User:b, host=10.0.0.1, operation=DESCRIBE_CONFIGS, permissionType=DENY)\n\n',
+    expect(await outputOf('kafka-acls --list --group y*')).toBe(
+      'Current ACLs for resource `ResourcePattern(resourceType=GROUP, name=y*, patternType=LITERAL)`:\n\t(principal=User:b, host=10.0.0.1, operation=DESCRIBE_CONFIGS, permissionType=DENY)\n\n',
     );
+  });
+
+  test("unlike Kafka's tool, kafka-acls refuses an ACL that can match no topic", async () => {
+    expect(await tool('kafka-acls --add --deny-principal User:b --topic y*')).toMatchObject({
+      code: 1,
+      errors: expect.stringContaining('Remove the *, and choose the pattern type prefixed'),
+    });
   });
 
   test('the console producer creates its topic, and the console consumer starts at the end unless --from-beginning is given', async () => {
