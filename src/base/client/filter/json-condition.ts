@@ -3,7 +3,7 @@ import { compareNumbers, parseExactNumber } from '#schemas/json-text/numbers.ts'
 import { allElements, hasTooManyValues, type JsonStep, parseJsonPath, parseTimestamp } from '#text';
 import { shortText } from '#util';
 import { exactJson } from '../exact-json.ts';
-import { TextPattern } from './text-pattern.ts';
+import { createTextSearch } from './text-pattern.ts';
 
 const operators = ['!=', '<=', '>=', '=', '<', '>', '~'] as const;
 type Operator = (typeof operators)[number];
@@ -20,7 +20,8 @@ export interface JsonCondition {
 /** @throws KafkaError INVALID_REQUEST */
 export function parseJsonCondition(text: string): JsonCondition {
   const { path, rest: afterPath = '' } = parseJsonPath(text) ?? {};
-  const rest = afterPath.trimStart();
+  // Accept the comparisons of JSONPath and JavaScript. Otherwise, `==5` would search for the text `=5`.
+  const rest = afterPath.trimStart().replace(/^([=!]?)==(?=.)/, (_, first) => (first === '!' ? '!=' : '='));
   const operator = operators.find((each) => rest.startsWith(each));
   if (path === undefined || operator === undefined)
     throw new KafkaError(
@@ -111,8 +112,8 @@ function createCheck(
     case '!=':
       return (json) => !someValueAt(json, path, isEqual);
     case '~': {
-      const pattern = new TextPattern(operand);
-      const containsText = (value: unknown) => pattern.isIn(Buffer.from(toText(value)));
+      const isIn = createTextSearch(operand);
+      const containsText = (value: unknown) => isIn(Buffer.from(toText(value)));
       return (json) => someValueAt(json, path, containsText);
     }
     default:

@@ -1,7 +1,8 @@
 import { KafkaError, type LogRecord } from '#protocol/records/index.ts';
 import { type DecodedRecord, jsonOfPart, parseHeader, type TextHeader } from '#text';
+import { binaryFormsOf } from './binary-forms.ts';
 import { createJsonFilter, findTextOfOperand, findTextOfPath, parseJsonCondition } from './json-condition.ts';
-import { maxPatternBytes, TextPattern } from './text-pattern.ts';
+import { createTextSearch, maxPatternBytes, otherCasedLetters, TextPattern } from './text-pattern.ts';
 
 /** Conditions that a record must meet. */
 export interface FilterQuery {
@@ -20,10 +21,10 @@ export interface FilterQuery {
 export interface RequiredText {
   readonly pattern: TextPattern;
   /**
-   * A record may contain the required text with JSON escape sequences, such as `\u00f6`. This is the common prefix of those sequences.
-   * Undefined if the bytes must match exactly.
+   * A record that contains one of these may match without the text. They are the common prefix of its JSON escape sequences, such as
+   * `\u00f6`, and its binary forms.
    */
-  readonly escapeStart: string | undefined;
+  readonly otherForms: readonly (string | Buffer)[];
 }
 
 export interface RecordFilter {
@@ -71,7 +72,7 @@ export function createRecordFilter(query: FilterQuery): RecordFilter | undefined
   const texts = [
     ...(key === undefined ? [] : [key]),
     ...headers.flatMap(({ key, value }) => [key, value]),
-    ...contains.flatMap((text) => text.split(spaceAfterName)),
+    ...contains.flatMap((text) => text.split(spaceAfterName)).flatMap((text) => text.split(otherCasedLetters)),
   ];
   const operands = jsonConditions.flatMap((condition) => findTextOfOperand(condition) ?? []);
   const paths = jsonConditions.flatMap((condition) => findTextOfPath(condition) ?? []);
@@ -101,26 +102,30 @@ function withJson(record: LogRecord, decoded: DecodedRecord): LogRecord {
   };
 }
 
-function requireBytes(bytes: Buffer | undefined, escapeStart?: string): RequiredText | undefined {
-  return bytes?.length ? { pattern: new TextPattern(bytes.subarray(0, maxPatternBytes)), escapeStart } : undefined;
+function requireBytes(bytes: Buffer | undefined, otherForms: RequiredText['otherForms'] = []): RequiredText | undefined {
+  return bytes?.length ? { pattern: new TextPattern(bytes.subarray(0, maxPatternBytes)), otherForms } : undefined;
 }
 
 /** Returns the longest text, because it is usually in the fewest records. */
 function longestOf(texts: readonly string[]): RequiredText | undefined {
   const [longest = ''] = texts.toSorted((a, b) => b.length - a.length);
   const escapeStart = /["\\/\p{Cc}]/u.test(longest) ? '\\' : /^[ -~]*$/.test(longest) ? '\\u00' : '\\u';
-  return requireBytes(Buffer.from(longest), escapeStart);
+  return requireBytes(Buffer.from(longest), [escapeStart, ...binaryFormsOf(longest)]);
 }
 
 /**
  * Creates a condition that compares the record key with `text`. If the key decodes to a JSON string, `text` may include or omit the quotes.
  */
 function hasKey(text: string): Condition {
-  const expected = Buffer.from(text);
+  const forms = [Buffer.from(text), ...binaryFormsOf(text)];
   return ({ key }, decoded) => {
     const json = jsonOfPart(decoded?.key);
-    return key?.equals(expected) === true || (json?.startsWith('"') === true && JSON.parse(json) === text);
+    return isOneOf(key, forms) || (json?.startsWith('"') === true && JSON.parse(json) === text);
   };
+}
+
+function isOneOf(bytes: Buffer | null, forms: readonly Buffer[]): boolean {
+  return bytes !== null && forms.some((form) => form.equals(bytes));
 }
 
 function readHeader(given: string | TextHeader): TextHeader {
@@ -130,15 +135,16 @@ function readHeader(given: string | TextHeader): TextHeader {
 }
 
 function hasHeader({ key: name, value }: TextHeader): Condition {
-  const bytes = Buffer.from(value);
-  return ({ headers }) => headers.some((each) => each.key === name && each.value?.equals(bytes) === true);
+  const forms = [Buffer.from(value), ...binaryFormsOf(value)];
+  return ({ headers }) => headers.some((each) => each.key === name && isOneOf(each.value, forms));
 }
 
 function containsText(text: string): Condition {
-  const patterns = Array.from(new Set([text, text.replaceAll(spaceAfterName, '')]), (each) => new TextPattern(each));
-  const hasPattern = (bytes: Buffer) => patterns.some((pattern) => pattern.isIn(bytes));
+  const patterns = Array.from(new Set([text, text.replaceAll(spaceAfterName, '')]), createTextSearch);
+  const forms = binaryFormsOf(text);
+  const hasPattern = (bytes: Buffer) => patterns.some((isFoundIn) => isFoundIn(bytes));
   const isIn = (bytes: Buffer | null) =>
-    bytes !== null && (hasPattern(bytes) || (bytes.includes(backslash) && hasPattern(unescapeJson(bytes))));
+    bytes !== null && (hasPattern(bytes) || isOneOf(bytes, forms) || (bytes.includes(backslash) && hasPattern(unescapeJson(bytes))));
   return ({ key, value, headers }) =>
     isIn(value) || isIn(key) || headers.some((header) => isIn(header.value) || isIn(Buffer.from(header.key)));
 }

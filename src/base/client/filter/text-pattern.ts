@@ -13,6 +13,19 @@ const bytesAfterMatch = 1024;
 const chunk = Buffer.from(new ArrayBuffer(chunkBytes));
 const words = new Int32Array(chunk.buffer);
 
+/** Letters outside ASCII that have an upper and a lower case. */
+export const otherCasedLetters = /(?![a-zA-Z])\p{Changes_When_Casemapped}/u;
+
+/** Creates a function that finds a text in bytes, ignoring the case of all letters. @throws KafkaError if the text is too long */
+export function createTextSearch(text: string): (bytes: Buffer) => boolean {
+  const pattern = new TextPattern(text);
+  if (!otherCasedLetters.test(text)) return (bytes) => pattern.isIn(bytes);
+  // Replace the final sigma, because its lower case depends on the next letter.
+  const fold = (each: string) => each.toLowerCase().replaceAll('ς', 'σ');
+  const folded = fold(text);
+  return (bytes) => fold(bytes.toString()).includes(folded);
+}
+
 /** Text to find in bytes, ignoring the case of ASCII letters. */
 export class TextPattern {
   readonly #bytes: Buffer;

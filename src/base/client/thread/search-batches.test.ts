@@ -19,6 +19,10 @@ test.each([
   ['$.customer.country=NZ', true],
   ['$.customer.country = "NZ"', true],
   ['$.customer.country=nz', false],
+  ['$.customer.country==NZ', true],
+  ['$.items[0].price === 5', true],
+  ['$.items[0].price!==5', false],
+  ['$.customer~ZOË', true],
   ['$.customer.country!=NZ', false],
   ['$.customer.missing!=NZ', true],
   ['$.customer.missing=undefined', false],
@@ -93,13 +97,13 @@ test.each([
 test.each([
   ['green TEA', true],
   ['zoë', true],
-  ['zoË', false],
+  ['zoË', true],
   ['ALICE', true],
   ['Paid', true],
   ['trace', true],
   ['coffee', false],
   ['', true],
-])('contains=%s gives %s, ignoring the case of ASCII letters in the key, the value and the headers', (text, expected) => {
+])('contains=%s gives %s, ignoring case in the key, the value and the headers', (text, expected) => {
   expect(matches({ contains: [text] })).toBe(expected);
 });
 
@@ -114,7 +118,7 @@ test('text is found at each position of a large value', () => {
 
 test('a search ignores the case of ASCII letters, but does not match other bytes that differ only in the case bit', () => {
   // Between upper and lower case, a letter differs in one bit. The characters around the letters differ in the same bit.
-  for (const [text, other] of ['@`', '[{', '^~', 'à\xc0', '09'].map((pair) => [...pair] as [string, string]))
+  for (const [text, other] of ['@`', '[{', '^~', '÷×', '09'].map((pair) => [...pair] as [string, string]))
     expect([text, other].map((value) => matches({ contains: [text] }, { value, key: '' }))).toEqual([true, false]);
 });
 
@@ -149,12 +153,30 @@ test.each([
   ['"country": "NZ"', '{"country":"NZ"}'],
   ['"country": "NZ"', '{"country": "NZ"}'],
   ['"name": "Jörg"', String.raw`{"name":"J\u00F6rg"}`],
+  ['ørjan', 'Ørjan'],
+  ['ØRJAN', String.raw`"\u00f8rjan"`],
+  ['москва', 'МОСКВА'],
+  ['ΟΔΟΣ', 'οδοσήμανση'],
 ])('a search for %s finds it in %s', (text, value) => {
   const batches = buildRecordBatch({ records: ['other', value].map((each) => ({ value: Buffer.from(each), timestamp: 1n })) });
 
   const { matches } = searchBatches({ batches, aborted: [], filter: { contains: [text] }, offset: 0n, end: 2n, limit: 9, maxBytes: 9_999 });
 
   expect(matches).toEqual([{ firstOffset: 1n, lastOffset: 1n }]);
+});
+
+test.each([
+  ['5', '0000000000000005'],
+  ['-5', 'fffffffb'],
+  ['9223372036854775807', '7fffffffffffffff'],
+  ['1.5', '3ff8000000000000'],
+  ['123e4567-e89b-12d3-a456-426614174000', '123e4567e89b12d3a456426614174000'],
+])('a search for %s finds the binary key %s, which is shown as that text', (text, hex) => {
+  const records = ['0000000000000006', hex].map((key) => ({ key: Buffer.from(key, 'hex'), value: null, timestamp: 1n }));
+  const search = { batches: buildRecordBatch({ records }), aborted: [], offset: 0n, end: 2n, limit: 9, maxBytes: 9_999 };
+
+  for (const filter of [{ key: text }, { contains: [text] }])
+    expect(searchBatches({ ...search, filter }).matches).toEqual([{ firstOffset: 1n, lastOffset: 1n }]);
 });
 
 test('keyBase64 finds a binary key', () => {

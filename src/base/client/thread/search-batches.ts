@@ -109,7 +109,6 @@ const everyPosition = (position: number) => position;
 
 /** Returns a function that finds the next byte position at which the filter may match. Records before that position can be skipped. */
 function createFinder({ requiredText }: RecordFilter, bytes: Buffer): (from: number) => number {
-  if (requiredText === undefined || (requiredText.escapeStart !== undefined && bytes.includes(requiredText.escapeStart)))
-    return everyPosition;
+  if (requiredText === undefined || requiredText.otherForms.some((form) => bytes.includes(form))) return everyPosition;
   return (from) => requiredText.pattern.indexIn(bytes, from);
 }

@@ -146,7 +146,8 @@ const query = {
   contains: Type.Optional(
     Type.Array(text('text'), {
       maxItems: 20,
-      description: 'Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters.',
+      description:
+        'Returns only records with this text in the key, the value or a header. Ignores case. A number or UUID also finds its binary form.',
     }),
   ),
   where: Type.Optional(

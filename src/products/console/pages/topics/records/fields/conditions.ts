@@ -41,7 +41,7 @@ function sourceOfText(text: string): string {
 
 function sourceOfCondition(condition: string): string | undefined {
   const { path = [], rest = '' } = parseJsonPath(condition) ?? {};
-  const [, operator, quoted, plain] = /^\s*([=~])\s*(?:"(.*)"|(.*?))\s*$/s.exec(rest) ?? [];
+  const [, operator, quoted, plain] = /^\s*(={1,3}|~)\s*(?:"(.*)"|(.*?))\s*$/s.exec(rest) ?? [];
   const operand = quoted ?? plain ?? '';
   if (operand === '') return undefined;
   if (operator === '~') return sourceOfText(operand);
