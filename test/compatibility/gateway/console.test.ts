@@ -56,7 +56,7 @@ describe('the web console in front of Apache Kafka', { timeout: 120_000 }, () =>
     await page.getByLabel('Text').fill('"order": 17');
     await page.getByRole('button', { name: 'Search' }).click();
 
-    await page.getByText('1 match in 30 of 30 records.').waitFor();
+    await page.getByText('1 match in 30 of 30 offsets.').waitFor();
     await expectNoProblems(page);
   });
 

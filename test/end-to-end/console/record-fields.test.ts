@@ -63,7 +63,7 @@ test.skipIf(!hasChromium).each([
   if (topic === 'avro') expect(await findAccessibilityProblems(page)).toEqual([]);
   await button(page, 'Filter by this value').click();
 
-  await page.getByText('1 match in 3 of 3 records.').waitFor();
+  await page.getByText('1 match in 3 of 3 offsets.').waitFor();
   await expect.poll(async () => (await page.locator('tbody mark').allInnerTexts()).join('')).toBe('"name":"Zoé"');
   expect([...new URL(page.url()).searchParams]).toEqual([
     ['column', '$.id'],

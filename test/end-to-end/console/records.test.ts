@@ -114,11 +114,11 @@ test.skipIf(!hasChromium)(
 
     await page.getByLabel('Text').fill('"nz"');
     await page.keyboard.press('Enter');
-    await page.getByText('1 match in 500 of 500 records.').waitFor();
+    await page.getByText('1 match in 500 of 500 offsets.').waitFor();
     expect(await shownValues(page)).toEqual(['{"number":77,"country":"NZ"}']);
 
     await page.goto(`${cluster.url(1, '/console/topics/searched/records')}?from=oldest&where=${encodeURIComponent('$.number>=490')}`);
-    await page.getByText('10 matches in 500 of 500 records.').waitFor();
+    await page.getByText('10 matches in 500 of 500 offsets.').waitFor();
     expect(await page.getByLabel('JSON path').inputValue()).toBe('$.number>=490');
     expect(await findAccessibilityProblems(page)).toEqual([]);
   },

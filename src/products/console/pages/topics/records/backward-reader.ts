@@ -1,7 +1,7 @@
 import type { KafkaHttp, KafkaRecord } from '#http/client/index.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { hasFilter, type RecordQuery, toApiFilter } from './record-query.ts';
-import type { RecordSource } from './record-source.ts';
+import type { RecordSink, RecordSource } from './record-source.ts';
 import { inSlices } from './time-slices.ts';
 
 const pageRecords = 100;
@@ -19,6 +19,7 @@ export class BackwardReader implements RecordSource {
   readonly #api: KafkaHttp;
   readonly #topic: string;
   readonly #query: RecordQuery;
+  readonly #sink: RecordSink | undefined;
   readonly #buffer = new RecordBuffer();
   /** Records of the window that is being read, in the order of the log. */
   #window = new RecordBuffer();
@@ -35,10 +36,11 @@ export class BackwardReader implements RecordSource {
   #scanned = 0;
   progress = { scanned: 0, total: 0 };
 
-  constructor(api: KafkaHttp, topic: string, query: RecordQuery) {
+  constructor(api: KafkaHttp, topic: string, query: RecordQuery, sink?: RecordSink) {
     this.#api = api;
     this.#topic = topic;
     this.#query = query;
+    this.#sink = sink;
   }
 
   get records(): readonly KafkaRecord[] {
@@ -64,7 +66,7 @@ export class BackwardReader implements RecordSource {
         this.#shrinkWindow(this.#startedAt);
         continue;
       }
-      this.#finishWindow();
+      await this.#finishWindow();
       if (isLast) return true;
       this.#startedAt = startAt;
       found += count;
@@ -93,7 +95,7 @@ export class BackwardReader implements RecordSource {
   async #readNewest(signal: AbortSignal, onChange: () => void): Promise<boolean> {
     const count = await this.#readWindow({ from: `newest:${pageRecords}` }, signal, onChange);
     const times = this.#window.records.map(({ timestamp }) => Number(timestamp));
-    this.#finishWindow();
+    await this.#finishWindow();
     if (count < pageRecords) return true;
     this.#startedAt = Math.min(...times);
     this.#windowMs = Math.max(1_000, Math.max(...times) - this.#startedAt);
@@ -102,8 +104,7 @@ export class BackwardReader implements RecordSource {
 
   /** Reads the records from `range.from` up to the start of the previous window. @returns the number of matching records */
   async #readWindow(range: { from: string; limit?: number }, signal: AbortSignal, onChange: () => void): Promise<number> {
-    const window = new RecordBuffer();
-    this.#window = window;
+    this.#startWindow();
     this.#windowStart = undefined;
     const scannedBefore = this.#scanned;
     const options = {
@@ -117,19 +118,35 @@ export class BackwardReader implements RecordSource {
       },
     };
     const input = { topic: this.#topic, ...toApiFilter(this.#query), ...range, until: this.#until };
+    let count = 0;
     for await (const { cursor: _, ...record } of inSlices(this.#api.readRecords(input, options))) {
       signal.throwIfAborted();
-      window.add(record);
+      // Only the window of a sink gets full, because it may drop nothing. If it cannot shrink, its parts are sorted separately.
+      if (this.#window.isFull && range.limit !== undefined) return range.limit;
+      if (this.#window.isFull) await this.#emptyWindow();
+      this.#window.add(record);
+      count++;
       onChange();
     }
-    return window.records.length + window.removed;
+    return count;
+  }
+
+  #startWindow(): void {
+    this.#window = new RecordBuffer();
+    this.#window.isHeld = this.#sink !== undefined;
+  }
+
+  async #emptyWindow(): Promise<void> {
+    for (const record of newestFirst(this.#window.records))
+      if (this.#sink === undefined) this.#buffer.add(record);
+      else await this.#sink(record);
+    this.#buffer.removed += this.#window.removed;
+    this.#startWindow();
   }
 
   /** Adds the records of the current time window to the list. The next window ends where this window starts. */
-  #finishWindow(): void {
-    for (const record of newestFirst(this.#window.records)) this.#buffer.add(record);
-    this.#buffer.removed += this.#window.removed;
-    this.#window = new RecordBuffer();
+  async #finishWindow(): Promise<void> {
+    await this.#emptyWindow();
     this.#until = this.#windowStart!;
     this.#scanned = this.progress.scanned;
   }
@@ -143,7 +160,7 @@ export class BackwardReader implements RecordSource {
   }
 }
 
-/** Sorts records by timestamp, newest first. Records with the same timestamp are in reverse log order. */
+/** Sorts records by timestamp, newest first. Records with the same timestamp are in reverse log order, by partition. */
 function newestFirst(records: readonly KafkaRecord[]): KafkaRecord[] {
-  return records.toReversed().sort((a, b) => Number(b.timestamp) - Number(a.timestamp));
+  return records.toReversed().sort((a, b) => Number(b.timestamp) - Number(a.timestamp) || a.partition - b.partition);
 }

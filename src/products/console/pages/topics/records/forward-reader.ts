@@ -1,7 +1,7 @@
 import type { KafkaHttp, KafkaRecord } from '#http/client/index.ts';
 import { RecordBuffer } from './record-buffer.ts';
 import { type RecordQuery, toApiFilter, toApiStart } from './record-query.ts';
-import type { RecordSource } from './record-source.ts';
+import type { RecordSink, RecordSource } from './record-source.ts';
 import { inSlices } from './time-slices.ts';
 
 const pageRecords = 100;
@@ -11,15 +11,17 @@ export class ForwardReader implements RecordSource {
   readonly #api: KafkaHttp;
   readonly #topic: string;
   readonly #query: RecordQuery;
+  readonly #sink: RecordSink | undefined;
   readonly #buffer = new RecordBuffer();
   /** Where the next search continues. */
   #cursor: string | undefined;
   progress = { scanned: 0, total: 0 };
 
-  constructor(api: KafkaHttp, topic: string, query: RecordQuery) {
+  constructor(api: KafkaHttp, topic: string, query: RecordQuery, sink?: RecordSink) {
     this.#api = api;
     this.#topic = topic;
     this.#query = query;
+    this.#sink = sink;
   }
 
   get records(): readonly KafkaRecord[] {
@@ -32,7 +34,9 @@ export class ForwardReader implements RecordSource {
 
   async readMore(signal: AbortSignal, onChange: () => void): Promise<boolean> {
     const start = this.#cursor === undefined ? toApiStart(this.#query) : { from: this.#cursor };
-    const input = { topic: this.#topic, ...toApiFilter(this.#query), ...start, until: 'latest', limit: pageRecords };
+    // A sink gets all records in one request, which also ends on a topic that keeps growing.
+    const page = this.#sink === undefined && { limit: pageRecords };
+    const input = { topic: this.#topic, ...toApiFilter(this.#query), ...start, until: 'latest', ...page };
     const scannedBefore = this.progress.scanned;
     const options = {
       signal,
@@ -48,10 +52,11 @@ export class ForwardReader implements RecordSource {
     for await (const { cursor, ...record } of inSlices(this.#api.readRecords(input, options))) {
       signal.throwIfAborted();
       this.#cursor = cursor;
-      this.#buffer.add(record);
+      if (this.#sink === undefined) this.#buffer.add(record);
+      else await this.#sink(record);
       count++;
       onChange();
     }
-    return count < pageRecords;
+    return !page || count < pageRecords;
   }
 }

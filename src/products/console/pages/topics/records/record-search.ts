@@ -1,7 +1,5 @@
 import { api } from '../../../api.ts';
-import { BackwardReader } from './backward-reader.ts';
-import { ForwardReader } from './forward-reader.ts';
-import { LatestReader } from './keys/latest-reader.ts';
+import { createSource } from './create-source.ts';
 import type { RecordQuery } from './record-query.ts';
 import type { RecordSource } from './record-source.ts';
 
@@ -16,8 +14,7 @@ export class RecordSearch {
   #controller = new AbortController();
 
   constructor(topic: string, query: RecordQuery, onChange: () => void) {
-    const Reader = query.from === 'newest' ? BackwardReader : query.from === 'keys' ? LatestReader : ForwardReader;
-    this.source = new Reader(api, topic, query);
+    this.source = createSource(api, topic, query);
     this.#onChange = onChange;
   }
 

@@ -1,6 +1,12 @@
 import type { KafkaRecord } from '#http/client/index.ts';
 
-/** Finds the records of a query, page by page. */
+/** Takes the records of a source in the order of the list. The source waits for the result. */
+export type RecordSink = (record: KafkaRecord) => Promise<void>;
+
+/**
+ * Finds the records of a query, page by page. A source that was created with a {@link RecordSink} passes on all records instead of keeping
+ * them, and cannot continue after an error.
+ */
 export interface RecordSource {
   /** The records that were found, in the order in which they are shown. */
   readonly records: readonly KafkaRecord[];

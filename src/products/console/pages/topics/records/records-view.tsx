@@ -12,7 +12,7 @@ import { LiveRecords } from './live-records.tsx';
 import { openQuery, QueryBar } from './query-bar.tsx';
 import { parseRecordAddress } from './record-address.ts';
 import { RecordPanel } from './record-panel.tsx';
-import { readQuery, showsUncommitted, toApiFilter, toApiStart, writeQuery } from './record-query.ts';
+import { readQuery, showsUncommitted, writeQuery } from './record-query.ts';
 import { nameOfRecord, type RecordSelection } from './record-table.tsx';
 import { SearchResults } from './search-results.tsx';
 import { toShownRecord } from './shown-record.ts';
@@ -86,7 +86,7 @@ export function RecordsView({ topic }: TopicViewProps): JSX.Element {
           <Icon name="live" />
           Live tail
         </button>
-        <ExportRecords query={{ topic, ...toApiFilter({ ...query, uncommitted: '' }), ...toApiStart(query) }} />
+        <ExportRecords topic={topic} query={query} />
         <SendRecord topic={topic} onSent={refresh} />
       </span>
     ),

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { ErrorNotice } from '../../../components/error-notice.tsx';
+import { LoadResult } from '../../../components/load-result.tsx';
 import { formatCount, formatCountOf, formatShortCount } from '../../../format.ts';
 import { EmptyTopic } from './empty-topic.tsx';
 import { hasFilter, type RecordQuery } from './record-query.ts';
@@ -54,7 +54,7 @@ export function SearchResults({ topic, query, version, actions, ...table }: Sear
         )}
         {actions}
       </div>
-      <ErrorNotice error={error} />
+      <LoadResult data={records} error={error} what="records" needs={`READ on topic ${topic}`} retry={() => search.continue()} />
       {isEmpty ? <NoRecords topic={topic} query={query} /> : <RecordTable records={records} onScroll={loadAtEnd} {...table} />}
     </>
   );
@@ -84,5 +84,5 @@ function describe({ status, source }: RecordSearch, isFiltered: boolean): string
   if (!isFiltered) return `${formatCountOf(found, 'record')}${status === 'complete' ? '' : ' loaded'}.${kept}`;
   const { scanned, total } = progress;
   const matches = found === 1 ? '1 match' : `${formatCount(found)} matches`;
-  return `${matches} in ${formatShortCount(scanned)} of ${formatShortCount(total)} records.${kept}`;
+  return `${matches} in ${formatShortCount(scanned)} of ${formatShortCount(total)} offsets.${kept}`;
 }

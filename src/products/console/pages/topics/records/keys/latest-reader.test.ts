@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KafkaHttp } from '#http/client/index.ts';
 import { emptyQuery, type RecordQuery } from '../record-query.ts';
+import type { RecordSink } from '../record-source.ts';
 import { LatestReader } from './latest-reader.ts';
 
 type Log = readonly (readonly [key: string | null, value: string | null])[];
@@ -13,15 +14,13 @@ interface Input {
   readonly contains?: string;
 }
 
-function createReader(logs: readonly Log[], query: Partial<RecordQuery> = {}, maxBytes?: number) {
-  const server = { sent: 0, failsAt: -1, partitions: new Set<number>() };
+function createReader(logs: readonly Log[], query: Partial<RecordQuery> = {}, maxBytes?: number, sink?: RecordSink) {
+  const server = { sent: 0, failsAt: -1 };
   const api = {
     listPartitions: async () => ({
       partitions: logs.map((log, partition) => ({ partition, earliestOffset: 0, lastStableOffset: log.length })),
     }),
     async *readRecords({ partition, offset: from, until, key: wanted, contains }: Input): AsyncGenerator<object, void, void> {
-      if (until === 'latest') return yield { partition: logs.findIndex((log) => log.some(([key]) => key === wanted)) };
-      server.partitions.add(partition);
       for (let offset = Number(from); offset < Number(until); offset++) {
         const [key, value] = logs[partition]![offset]!;
         if ((wanted !== undefined && key !== wanted) || (contains !== undefined && !value?.includes(contains))) continue;
@@ -30,7 +29,7 @@ function createReader(logs: readonly Log[], query: Partial<RecordQuery> = {}, ma
       }
     },
   };
-  const reader = new LatestReader(api as unknown as KafkaHttp, 'prices', { ...emptyQuery, ...query }, maxBytes);
+  const reader = new LatestReader(api as unknown as KafkaHttp, 'prices', { ...emptyQuery, ...query }, sink, maxBytes);
   const readAll = async () => {
     while (!(await reader.readMore(new AbortController().signal, () => {})));
     return reader.records.map(({ key, value }) => `${key}=${value}`);
@@ -58,11 +57,19 @@ test('a filter does not find a value that a later record has replaced', async ()
   expect(await createReader([log], { text: 'open' }).readAll()).toEqual(['b=open']);
 });
 
-test('a search for a key reads one partition, and stops at its latest record', async () => {
-  const { server, readAll } = createReader([versions(5, 5), versions(10_000, 100)], { key: 'k7' });
+test('a search for a key finds its latest record in each partition, and stops there', async () => {
+  const { server, readAll } = createReader([[['k7', null]], versions(5, 5), versions(10_000, 100)], { key: 'k7' });
 
-  expect(await readAll()).toEqual(['k7=v9907']);
-  expect(server).toMatchObject({ sent: 1, partitions: new Set([1]) });
+  expect(await readAll()).toEqual(['k7=v9907', 'k7=null']);
+  expect(server.sent).toBe(2);
+});
+
+test('an export gets every key, although the list would be full', async () => {
+  const exported: unknown[] = [];
+
+  await createReader([versions(100, 50)], {}, 700, async ({ value }) => void exported.push(value)).readAll();
+
+  expect(exported).toEqual(Array.from({ length: 50 }, (_, index) => `v${99 - index}`));
 });
 
 test('at the memory limit, the list keeps the most recently changed keys', async () => {

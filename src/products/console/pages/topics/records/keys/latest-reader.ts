@@ -1,7 +1,7 @@
 import type { KafkaHttp, KafkaRecord } from '#http/client/index.ts';
 import { maxShownBytes, sizeOf } from '../record-buffer.ts';
-import { emptyQuery, hasFilter, type RecordQuery, toApiFilter } from '../record-query.ts';
-import type { RecordSource } from '../record-source.ts';
+import { hasFilter, type RecordQuery, toApiFilter } from '../record-query.ts';
+import type { RecordSink, RecordSource } from '../record-source.ts';
 import { inSlices } from '../time-slices.ts';
 
 const pageKeys = 100;
@@ -30,15 +30,17 @@ export class LatestReader implements RecordSource {
   readonly #api: KafkaHttp;
   readonly #topic: string;
   readonly #query: RecordQuery;
+  readonly #sink: RecordSink | undefined;
   #ranges: UnreadRange[] | undefined;
   /** The keys that were found so far. Compaction works within a partition, so the same key in two partitions counts twice. */
   readonly #seen = new Set<string>();
   #freeBytes: number;
 
-  constructor(api: KafkaHttp, topic: string, query: RecordQuery, maxBytes = maxShownBytes) {
+  constructor(api: KafkaHttp, topic: string, query: RecordQuery, sink?: RecordSink, maxBytes = maxShownBytes) {
     this.#api = api;
     this.#topic = topic;
     this.#query = query;
+    this.#sink = sink;
     this.#freeBytes = maxBytes;
   }
 
@@ -47,6 +49,7 @@ export class LatestReader implements RecordSource {
     const wanted = this.records.length + pageKeys;
     while (ranges.length > 0 && !this.isFull && this.records.length < wanted) {
       const found: KafkaRecord[][] = [];
+      const freeBytes = this.#freeBytes;
       try {
         for (const range of ranges.slice(0, roundWindows)) {
           found.push(await this.#readWindow(range, signal));
@@ -55,7 +58,12 @@ export class LatestReader implements RecordSource {
           if (this.isFull) break;
         }
       } finally {
-        this.records = this.records.concat(found.flat().sort((a, b) => Number(b.timestamp) - Number(a.timestamp)));
+        const records = found.flat().sort((a, b) => Number(b.timestamp) - Number(a.timestamp));
+        if (this.#sink === undefined) this.records = this.records.concat(records);
+        else {
+          for (const record of records) await this.#sink(record);
+          [this.#freeBytes, this.isFull] = [freeBytes, false];
+        }
         onChange();
       }
     }
@@ -64,7 +72,8 @@ export class LatestReader implements RecordSource {
 
   async #findRanges(signal: AbortSignal): Promise<UnreadRange[]> {
     const { partitions } = await this.#api.listPartitions({ topic: this.#topic }, { signal });
-    const selected = await this.#selectPartitions(signal);
+    // Search all partitions for a key, because clients with different partitioners write it to different ones.
+    const selected = this.#query.partition === '' ? undefined : this.#query.partition.split(',').map(Number);
     const ranges = partitions.flatMap(({ partition, earliestOffset, lastStableOffset }) => {
       if (selected?.includes(partition) === false) return [];
       if (earliestOffset === null || lastStableOffset === null)
@@ -74,19 +83,6 @@ export class LatestReader implements RecordSource {
     });
     this.progress = { scanned: 0, total: ranges.reduce((sum, { start, end }) => sum + Number(end - start), 0) };
     return ranges;
-  }
-
-  /**
-   * Returns the partitions to read, or undefined for all partitions. For a key search, asks the broker which partition has the key. The
-   * broker first looks in the partition that the default partitioner would choose.
-   */
-  async #selectPartitions(signal: AbortSignal): Promise<number[] | undefined> {
-    const { partition, key, keyBase64 } = this.#query;
-    if (partition !== '') return partition.split(',').map(Number);
-    if (key === '' && keyBase64 === '') return undefined;
-    const input = { topic: this.#topic, ...toApiFilter({ ...emptyQuery, key, keyBase64 }), from: 'earliest', until: 'latest', limit: 1 };
-    for await (const record of this.#api.readRecords(input, { signal })) return [record.partition];
-    return [];
   }
 
   /**
@@ -121,9 +117,14 @@ export class LatestReader implements RecordSource {
         if (latest.get(idOf(record))?.record.offset === record.offset) keep(idOf(record), record, true);
     signal.throwIfAborted();
 
+    this.isFull = isFull;
+    // A sink must get every key. It frees the memory after this round, and the window is read again in smaller parts.
+    if (isFull && this.#sink !== undefined) {
+      range.windowSize = (range.end - from + 1n) / 2n;
+      return [];
+    }
     for (const id of latest.keys()) this.#seen.add(id);
     this.#freeBytes = freeBytes;
-    this.isFull = isFull;
     // When searching for a single key, stop reading this partition once the key is found.
     const end = latest.size > 0 && (this.#query.key !== '' || this.#query.keyBase64 !== '') ? range.start : from;
     this.progress = { ...this.progress, scanned: this.progress.scanned + Number(range.end - end) };

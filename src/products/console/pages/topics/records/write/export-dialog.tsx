@@ -1,58 +1,54 @@
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { formatBytes } from '#text';
+import { useRef, useState } from 'preact/hooks';
+import { api } from '../../../../api.ts';
 import { Dialog } from '../../../../components/dialog.tsx';
 import { SelectField } from '../../../../components/field.tsx';
 import { notify } from '../../../../components/toasts.tsx';
 import { useDecoder } from '../../../../decode/use-decoder.ts';
 import { formatCountOf } from '../../../../format.ts';
-import { decodePart, type ShownRecord } from '../shown-record.ts';
+import { showsUncommitted } from '../record-query.ts';
+import type { ShownRecord } from '../shown-record.ts';
 import { csvHeader, recordToCsv } from './csv.ts';
-import { type ExportProgress, type ExportQuery, exportQuery } from './export-query.ts';
+import { type ExportedList, exportList } from './export-file.ts';
 import { openFile } from './file-writer.ts';
 import { recordToJson } from './record-json.ts';
 
 const formats = { ndjson: 'NDJSON', csv: 'CSV' };
 const hints = {
   ndjson: 'One record per line, with all of its data. To import the file, use "Send record".',
-  csv: 'For spreadsheets. Keys and values are decoded as on this page. Text that would run as a formula starts with an apostrophe.',
+  csv: 'For spreadsheets. Keys and values have the format that you chose on this page. Otherwise, binary data is hex. Text that looks like a formula, a number or a date starts with an apostrophe.',
 };
 
-/** Saves the records of a query to a file. */
-export default function ExportDialog({ query, onClose }: { query: ExportQuery; onClose(): void }): JSX.Element {
+/** Saves the records of a list to a file. */
+export default function ExportDialog({ list }: { list: ExportedList }): JSX.Element {
+  const { topic, query } = list;
   const [format, setFormat] = useState<keyof typeof formats>('ndjson');
-  const [progress, setProgress] = useState<ExportProgress>();
-  const decoders = { key: useDecoder(query.topic, 'key'), value: useDecoder(query.topic, 'value') };
-  const running = useRef<AbortController>(undefined);
-  useEffect(() => () => running.current?.abort(), []);
-  const toCsv = async (record: ShownRecord) => {
-    const [key, value] = await Promise.all([decodePart(record, decoders.key), decodePart(record, decoders.value)]);
-    return recordToCsv(record, (_, part) => (part === 'key' ? key : value)!.text);
-  };
-  const run = async () => {
-    const file = await openFile(`${query.topic}.${format}`);
-    running.current = new AbortController();
-    const { signal } = running.current;
+  const [progress, setProgress] = useState<{ records: number; part: number }>();
+  const decoders = { key: useDecoder(topic, 'key'), value: useDecoder(topic, 'value') };
+  const stopping = useRef<AbortController>(undefined);
+  const run = async (closing: AbortSignal) => {
+    const file = await openFile(`${topic}.${format}`);
+    stopping.current = new AbortController();
     try {
-      const records = await exportQuery({
-        query,
-        file,
-        signal,
-        header: format === 'csv' ? csvHeader : '',
-        format: format === 'csv' ? toCsv : (record) => `${recordToJson(record)}\n`,
+      setProgress({ records: 0, part: 0 });
+      if (format === 'csv') await file.write(csvHeader(showsUncommitted(query)));
+      const { records, isComplete } = await exportList(api, list, {
+        signal: AbortSignal.any([closing, stopping.current.signal]),
+        format: (record: ShownRecord) => (format === 'csv' ? recordToCsv(record, decoders) : `${recordToJson(record)}\n`),
+        write: (text) => file.write(text),
         onProgress: setProgress,
       });
-      notify(
-        signal.aborted
-          ? `Stopped. The file contains the first ${formatCountOf(records, 'record')}.`
-          : `Exported ${formatCountOf(records, 'record')}.`,
-      );
+      await file.close();
+      notify(`${isComplete ? 'Exported' : 'Stopped. The file contains the first'} ${formatCountOf(records, 'record')}.`);
+    } catch (error) {
+      await file.abort();
+      throw error;
     } finally {
       setProgress(undefined);
     }
   };
   return (
-    <Dialog title={`Export records of ${query.topic}`} action="Export" submit={run} onClose={onClose}>
+    <Dialog title={`Export records of ${topic}`} action="Export" submit={run}>
       <SelectField
         label="Format"
         value={format}
@@ -61,12 +57,13 @@ export default function ExportDialog({ query, onClose }: { query: ExportQuery; o
         onChange={(value) => setFormat(value as keyof typeof formats)}
       />
       {progress === undefined ? (
-        <p class="muted">Exports all existing records that match the current filter.</p>
+        <p class="muted">
+          Exports the list with its order and filters{list.liveRecords === undefined && ', also the records that are not loaded yet'}.
+        </p>
       ) : (
         <p role="status">
-          <progress aria-label="Part of the topic that was read" value={progress.part} /> {formatCountOf(progress.records, 'record')},{' '}
-          {formatBytes(progress.characters)}{' '}
-          <button type="button" onClick={() => running.current?.abort()}>
+          <progress aria-label="Part of the topic that was read" value={progress.part} /> {formatCountOf(progress.records, 'record')}{' '}
+          <button type="button" onClick={() => stopping.current?.abort()}>
             Stop
           </button>
         </p>

@@ -1,21 +1,22 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext } from 'preact/hooks';
 import { Icon } from '../../../../components/icon.tsx';
 import { lazy } from '../../../../components/lazy.tsx';
-import type { ExportQuery } from './export-query.ts';
+import { openDialog } from '../../../../components/open-dialog.tsx';
+import { RecordList } from '../fields/use-fields.ts';
+import type { ExportedList } from './export-file.ts';
 
 const ExportDialog = lazy(() => import('./export-dialog.tsx').then((module) => module.default));
 
-/** A button that saves the records of a query to a file. */
-export function ExportRecords({ query }: { query: ExportQuery }): JSX.Element {
-  const [isOpen, setOpen] = useState(false);
+/** A button that saves the records of the list to a file. */
+export function ExportRecords({ topic, query }: ExportedList): JSX.Element {
+  const shown = useContext(RecordList);
+  const open = () =>
+    openDialog(<ExportDialog list={{ topic, query, liveRecords: query.from === 'live' ? [...shown.records] : undefined }} />);
   return (
-    <>
-      <button type="button" title="Export" onClick={() => setOpen(true)}>
-        <Icon name="download" />
-        Export
-      </button>
-      {isOpen && <ExportDialog query={query} onClose={() => setOpen(false)} />}
-    </>
+    <button type="button" title="Export" onClick={open}>
+      <Icon name="download" />
+      Export
+    </button>
   );
 }

@@ -25,10 +25,12 @@ function losslessFormatOf(value: Uint8Array | null): ValueFormat {
 }
 
 /** Formats a record as a line that {@link parseRecord}, the HTTP API and `kafka-lite-cluster produce --input=ndjson` read without loss. */
-export function recordToJson({ topic, partition, offset, timestamp, key, value, headers }: ShownRecord): string {
+export function recordToJson({ topic, partition, offset, timestamp, key, value, headers, transaction }: ShownRecord): string {
   const pairs = headers.map(([name, content]) => ({ key: name, value: content }));
   const record = { offset: BigInt(offset), timestamp: BigInt(timestamp), key, value, headers: pairs };
-  return recordJson.recordAsJson(JSON.stringify(topic), partition, record, losslessFormatOf(value));
+  const json = recordJson.recordAsJson(JSON.stringify(topic), partition, record, losslessFormatOf(value));
+  // An import refuses this field, so it never writes an aborted record or a marker as an ordinary record.
+  return !transaction || transaction.state === 'committed' ? json : `${json.slice(0, -1)},"transaction":${JSON.stringify(transaction)}}`;
 }
 
 /** Parses a line of NDJSON. @throws Error that says what is wrong */
