@@ -17,6 +17,7 @@ import { consumeRoute } from './original/consume.ts';
 import { createTopicRoute } from './original/create-topic.ts';
 import { metadataRoutes } from './original/metadata.ts';
 import { produceRoute } from './original/produce.ts';
+import { copyRoute } from './records/copy-route.ts';
 import { readRecordRoutes } from './records/read-routes.ts';
 import { resendRoute } from './records/resend-route.ts';
 import { writeRecordRoutes } from './records/write-routes.ts';
@@ -51,6 +52,7 @@ export const routes: readonly Route[] = [
   ...writeRecordRoutes,
   ...readRecordRoutes,
   resendRoute,
+  copyRoute,
   decodeRoute,
   exampleRoute,
   ...registryRoutes,

@@ -155,7 +155,8 @@ describe.skipIf(!hasChromium)('topics in the web console', { timeout: 120_000 },
     await page.getByLabel('Copy the 11 records').check();
     await page.getByRole('button', { name: 'Create topic' }).click();
     await page.getByRole('heading', { name: longName, exact: true }).waitFor();
-    expect(await api.getTopic({ topic: longName, totals: true })).toMatchObject({ partitions: 3, records: 11 });
+    expect(await api.getTopic({ topic: longName })).toMatchObject({ partitions: 3 });
+    expect((await api.readRecordsPage({ topic: longName })).records).toHaveLength(11);
     expect(await settingOf(longName, 'compression.type')).toMatchObject({ value: 'zstd' });
     await expectNoProblems(page);
   });

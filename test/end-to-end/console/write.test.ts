@@ -155,7 +155,7 @@ test.skipIf(!hasChromium)('the page of a share group resends all of its dead let
   await page.getByText('Resent 1,001 dead letters.').waitFor();
 
   await page.getByText('All dead letters in dlq.jobs were resent.').waitFor();
-  expect((await client.getTopic({ topic: 'jobs', totals: true })).records).toBe(1_002);
+  expect(await Array.fromAsync(client.readRecords({ topic: 'jobs', from: 'earliest', until: 'latest' }))).toHaveLength(1_002);
   const { records } = await client.readRecordsPage({ topic: 'jobs', partition: [2] });
   expect(records.slice(0, 2)).toMatchObject(Array(2).fill({ key: 'a', value: 'job', headers: [['trace', 't1']] }));
 });

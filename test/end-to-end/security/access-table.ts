@@ -176,8 +176,12 @@ export const accessByRoute: Readonly<Record<string, RequiredAccess>> = {
   'GET /v1/records': { needs: ['read topic'], note: groupOffsetsNeedDescribe },
   'DELETE /v1/topics/{topic}/records': { needs: ['delete topic'] },
   'POST /v1/topics/{topic}/records/resend': {
-    needs: ['read topic', 'read group', 'write topic'],
-    note: 'The group is `resend-of-TOPIC`. WRITE is for the original topics. For dead letters without a value, also READ on these.',
+    needs: ['read topic', 'read group', 'write topic', 'write transactionalId'],
+    note: 'The group is `resend-of-TOPIC`, and the transactional ids start with that name. WRITE is for the original topics. For dead letters without a value, also READ on these.',
+  },
+  'POST /v1/topics/{topic}/records/copy': {
+    needs: ['read topic', 'write topic', 'read group', 'write transactionalId'],
+    note: 'READ on both topics, WRITE on the target. The group and the transactional id are `copy-to-TARGET`.',
   },
   'POST /v1/topics/{topic}/decode': { needs: ['describe topic'] },
   'GET /v1/subjects/{subject}/versions/{version}/example': { needs: ['describe topic'], note: 'On the topic of the subject.' },

@@ -64,7 +64,12 @@ async function grantOnly(grants: readonly Grant[]): Promise<void> {
   });
   const creations = grants.flatMap((grant) => {
     const [operation, type] = grant.split(' ') as [AclOperation, AclResourceType];
-    const names = type === 'cluster' ? [clusterResourceName] : type === 'group' ? ['orders', 'resend-of-orders'] : ['orders'];
+    const names =
+      type === 'cluster'
+        ? [clusterResourceName]
+        : type === 'topic'
+          ? ['orders', 'copied']
+          : ['orders', 'resend-of-orders', 'copy-to-copied'];
     return names.map((resourceName) => ({
       resourceType: aclResourceTypeCodes[type],
       resourceName,
@@ -132,6 +137,7 @@ describe('access to HTTP routes', () => {
     'PATCH /v1/topics/{topic}/config': { 'retention.ms': null },
     'POST /v1/topics/{topic}/records': { value: 'v' },
     'POST /v1/topics/{topic}/records/resend': {},
+    'POST /v1/topics/{topic}/records/copy': { to: 'copied' },
     'POST /v1/tickets': { topics: ['orders'] },
     'PUT /v1/groups/{group}/offsets': { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] },
     'PATCH /v1/groups/{group}/config': { 'consumer.session.timeout.ms': 50_000 },

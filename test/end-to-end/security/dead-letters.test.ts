@@ -2,8 +2,12 @@
  * A broker writes dead letters with its own rights, and an admin resends them with theirs. Neither the configs of a group nor the headers of
  * a dead letter may lend these rights to a user.
  */
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type KafkaCluster, startCluster } from '../../../src/index.ts';
+import { runCommand } from '../cluster.ts';
 
 const acls = [
   { user: 'worker', topic: 'salaries', group: '*', consumer: true },
@@ -11,6 +15,7 @@ const acls = [
   { user: 'mallory', topic: 'dlq.mallory*', allow: ['read', 'write'] },
   { user: 'admin', topic: '*', allow: 'all' },
   { user: 'admin', group: '*', allow: 'all' },
+  { user: 'admin', transactionalId: 'resend-of-*', allow: ['write'] },
   { user: 'mallory', topic: 'dlq.jobs', allow: ['write'] },
 ] as const;
 const config = { 'errors.deadletterqueue.group.enable': 'true' };
@@ -103,4 +108,29 @@ test("resending dead letters writes to the share group's source topic, but not t
   });
   expect(await cluster.records('payments')).toEqual([]);
   expect(await resend({ allowedTopics: ['payments'] })).toMatchObject({ resent: [{ topic: 'payments', records: 3 }] });
+});
+
+test.each([
+  { action: 'resend', topic: 'dlq.mallory', body: {}, advice: "--allow=write --transactional-id='resend-of-dlq.mallory*'" },
+  { action: 'copy', topic: 'dlq.mallory', body: { to: 'dlq.mallory-copy' }, advice: '--transactional-id=copy-to-dlq.mallory-copy' },
+])('without its transactional id, a $action names a command that allows it', async ({ action, topic, body, advice }) => {
+  await cluster.setAcls([
+    ...acls,
+    { user: 'mallory', group: 'resend-of-*', allow: ['read'] },
+    { user: 'admin', cluster: true, allow: 'all' },
+  ]);
+  await send('admin', 'POST', '/v1/topics', { name: 'dlq.mallory-copy', partitions: 9 });
+  const request = () => send('mallory', 'POST', `/v1/topics/${topic}/records/${action}`, body);
+
+  const refusal = await request();
+  const [, command] = /"kafka-lite-cluster (.*)"/.exec(JSON.parse(refusal.text).detail) ?? [];
+  expect([refusal.status, command]).toEqual([403, expect.stringContaining(advice)]);
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'dead-letters-'));
+  const login = join(directory.path, 'admin.properties');
+  await writeFile(login, 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.username=admin\nsasl.password=secret\n');
+  const words = command!.replace('NAME', 'mallory').replaceAll("'", '').split(' ');
+  const program = runCommand([...words, '-b', cluster.bootstrap, `--command-config=${login}`]);
+  expect(await program.ended, program.errors).toBe(0);
+
+  expect(await request()).toEqual({ status: 200, text: expect.not.stringContaining('"error"') });
 });

@@ -9,6 +9,8 @@ import { estimateRecordSize } from './record-size.ts';
 const defaultBatchBytes = 512 * 1024;
 /** Maximum size of all unsent records (buffer.memory). */
 const maxBufferedBytes = 32 * 1024 * 1024;
+/** Maximum number of connections to one broker. A copy also runs inside a broker, which must not run out of sockets. */
+const maxChannels = 16;
 
 export interface ProducerOptions {
   readonly cluster: Cluster;
@@ -39,7 +41,7 @@ export class Producer {
     this.topic = topic;
     const canReplaceProducerId = identity !== undefined && transactionalId === undefined;
     this.#senders = topic.partitions.map(({ partition }) => {
-      const settings = { transactionalId, channel: `produce-${partition}`, compression, identity };
+      const settings = { transactionalId, channel: `produce-${partition % maxChannels}`, compression, identity };
       const writer = createWriter(cluster, topic, partition, canReplaceProducerId ? settings : { ...settings, newIdentity: 'never' });
       return new PartitionSender({
         clock: cluster.clock,

@@ -15,6 +15,11 @@ const transactionTimeoutMs = 60_000;
 /** Highest request versions that work without transaction.version 2. Older clusters get lower versions. */
 const maxVersions = { addPartitions: 3, offsetCommit: 4, end: 4, init: 4 };
 
+/** Whether a transaction failed because another producer has its transactional id, or because the coordinator has aborted it. */
+export function isFenced(error: unknown): boolean {
+  return error instanceof KafkaError && (error.errorName === 'PRODUCER_FENCED' || error.errorName === 'INVALID_PRODUCER_EPOCH');
+}
+
 /**
  * Runs the transactions of one transactional id, one after another. If another client calls {@link start} with the same transactional id,
  * this client is fenced.

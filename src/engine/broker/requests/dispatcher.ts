@@ -153,8 +153,8 @@ export class Dispatcher {
    * Handles a request of this process, for example of the HTTP API. Neither the request nor the response is encoded.
    * @throws NetworkError if the request may have taken effect; KafkaError BROKER_NOT_AVAILABLE
    */
-  async dispatchLocal<A extends Api>(api: A, body: RequestOf<A>, caller: Caller): Promise<ResponseInput<A>> {
-    const context = { apiVersion: this.versionOf(api), caller };
+  async dispatchLocal<A extends Api>(api: A, body: RequestOf<A>, caller: Caller, maxVersion?: number): Promise<ResponseInput<A>> {
+    const context = { apiVersion: this.versionOf(api, maxVersion), caller };
     const { handler, serve } = this.#routes.get(api.key)!;
     const response = await serve({
       origin: 'local',
@@ -170,11 +170,11 @@ export class Dispatcher {
     return response as ResponseInput<A>;
   }
 
-  /** Highest supported version of an API. @throws KafkaError UNSUPPORTED_VERSION */
-  versionOf({ key, name }: Api): number {
+  /** Highest supported version of an API, up to `maxVersion`. @throws KafkaError UNSUPPORTED_VERSION */
+  versionOf({ key, name }: Api, maxVersion = Number.POSITIVE_INFINITY): number {
     const handler = this.#routes.get(key)?.handler;
     if (handler === undefined) throw new KafkaError('UNSUPPORTED_VERSION', `this broker does not support ${name}`);
-    return handler.versions.max;
+    return Math.min(handler.versions.max, maxVersion);
   }
 
   #dispatch(frame: Buffer, connection: ClientConnection, hold: RequestHold | undefined): ResponseOrPromise {

@@ -84,30 +84,36 @@ export class LocalCluster implements Cluster {
 
   #send<A extends Api>(to: Recipient, api: A, request: RequestInput<A>, options: SendOptions): Promise<ResponseOf<A>> {
     const { client, dispatcher, isController } = this.#options;
-    if (to === 'anyone' || to === this.nodeId || (to === 'controller' && isController())) return this.#here(api, request);
+    const { timeoutMs, channel = api.name, maxVersion } = options;
+    if (to === 'anyone' || to === this.nodeId || (to === 'controller' && isController())) return this.#here(api, request, maxVersion);
     if (to === 'controller')
-      return sendToControllerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, this.#options.channel, options);
+      return sendToControllerForCaller(
+        this.#caller,
+        { api, version: dispatcher.versionOf(api, maxVersion) },
+        request,
+        this.#options.channel,
+        options,
+      );
     const address = this.addressOf(to);
     if (address === undefined)
       throw new KafkaError('BROKER_NOT_AVAILABLE', `cannot send ${api.name} to broker ${to}: the broker is not registered`);
     const peer = { id: to, address };
-    const { timeoutMs, channel = api.name } = options;
     // Use an Envelope only if the other broker needs the client's principal, for its authorizer or for its audit log.
     const needsPrincipal = dispatcher.authorizer !== openAuthorizer || !isAnonymous(this.#caller.principal) || isAudited(api);
     if (this.#caller.brokerId === undefined && needsPrincipal)
-      return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api) }, request, {
+      return sendToBrokerForCaller(this.#caller, { api, version: dispatcher.versionOf(api, maxVersion) }, request, {
         client,
         peer,
         channel,
         timeoutMs,
       });
-    return client.send(peer, api, request, { channel: `http-${channel}`, timeoutMs });
+    return client.send(peer, api, request, { channel: `http-${channel}`, timeoutMs, ...(maxVersion !== undefined && { maxVersion }) });
   }
 
-  async #here<A extends Api>(api: A, request: RequestInput<A>): Promise<ResponseOf<A>> {
+  async #here<A extends Api>(api: A, request: RequestInput<A>, maxVersion?: number): Promise<ResponseOf<A>> {
     const { dispatcher } = this.#options;
     try {
-      const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller);
+      const response = await dispatcher.dispatchLocal(api, withDefaults(api.request, request) as never, this.#caller, maxVersion);
       const { scheduler } = dispatcher.clock;
       const complete = withDefaults(api.response, response) as ResponseOf<A>;
       // Yield to the event loop before returning, because the caller will probably need a long time to process a long response.

@@ -5,18 +5,26 @@ import {
   earliestTimestamp,
   estimateRecordSize,
   findOffsetsOrThrow,
+  ifAvailable,
+  isFenced,
   type KnownTopic,
   latestTimestamp,
   type PartitionWriter,
+  type Turn,
+  takeTurn,
+  UnknownOutcomeError,
 } from '#client';
 import { type ErrorName, KafkaError } from '#protocol';
 import { resendGroupOf } from '#text';
-import { BoundedMap } from '#util';
-import { commitAsNonMember } from '../groups/reset.ts';
+import { commandLine } from '#util';
 import { OffsetSet, type Span } from './offset-set.ts';
 import { type Original, Originals, type Refusal, readSpan } from './originals.ts';
 
 const maxBatchBytes = 256 * 1024;
+/** Dead letters per transaction. The number is small, because read_uncommitted consumers also get the records of an aborted one. */
+const maxTransactionLetters = 100;
+/** After a crash, the open transaction blocks read_committed consumers of the original topics for this long. */
+const transactionTimeoutMs = 30_000;
 /**
  * Maximum length of the metadata of a committed offset. It is slightly below the default of offset.metadata.max.bytes, to leave room for
  * one more offset range.
@@ -45,6 +53,8 @@ export interface ResendOptions {
   /** Further topics to which records may be resent. The topics read by the share groups of this dead-letter topic are always allowed. */
   readonly allowedTopics?: readonly string[] | undefined;
   readonly isDryRun?: boolean | undefined;
+  /** Called before each transaction, with the number of dead letters that were read. If it returns false, the rest remains. */
+  readonly shouldContinue?: (read: number) => boolean;
 }
 
 /** The result of a resend, or the prediction of a dry run. */
@@ -58,7 +68,7 @@ export interface ResendResult {
   readonly skipped: (Refusal & { records: number; readonly partition: number; readonly offset: bigint })[];
   /** Number of selected offsets that were left out, because they were resent before. */
   resentBefore: number;
-  /** The ranges that were not read because of the limit. */
+  /** The ranges that were not read because of the limit, or because the resend was stopped. */
   readonly remaining: LetterRange[];
 }
 
@@ -72,24 +82,42 @@ interface Pending extends Original {
 
 /**
  * Sends dead letters back to the topic and partition in their headers. A share group must read that topic, or the user must allow it. The
- * dead letters are not deleted. Instead, the progress is committed after each write, as offsets of the group {@link resendGroupOf}.
- * Records can be written twice if a resend is killed before a commit, or if two resends run at once. Transactions would not help, because
- * share groups read aborted records by default.
- * @throws KafkaError, NetworkError, UnknownOutcomeError
+ * dead letters are not deleted. Instead, each transaction commits records together with the progress, as offsets of the group {@link
+ * resendGroupOf}. The transactional id has the same name, so a resend stops the one before it, wherever that runs.
+ * @throws KafkaError PRODUCER_FENCED if another resend has started; other KafkaError, NetworkError, UnknownOutcomeError
  */
 export async function resendDeadLetters(cluster: Cluster, topic: KnownTopic, options: ResendOptions = {}): Promise<ResendResult> {
+  try {
+    return await resendSelected(cluster, topic, options);
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    if (isFenced(error))
+      throw new KafkaError(
+        'PRODUCER_FENCED',
+        `this resend has stopped, because another resend of ${topic.name} has started or its transaction has ended. Resend again for the dead letters that remain`,
+      );
+    if (error.errorName !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') throw error;
+    const command = commandLine`acl add --user=NAME --allow=write --transactional-id=${`${resendGroupOf(topic.name)}*`}`;
+    throw new KafkaError(error.errorName, `a resend needs WRITE on its transactional ids. An administrator can allow it with "${command}"`);
+  }
+}
+
+async function resendSelected(cluster: Cluster, topic: KnownTopic, options: ResendOptions): Promise<ResendResult> {
   const partitions = topic.partitions.map(({ partition }) => ({ topic: topic.name, partition }));
   const unknown = options.ranges?.find(({ partition }) => partition >= partitions.length);
   if (unknown !== undefined)
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${unknown.partition}`);
+  const name = resendGroupOf(topic.name);
+  // Fence an earlier resend before reading its progress.
+  const turn = options.isDryRun || options.limit === 0 ? undefined : await takeTurn(cluster, name, transactionTimeoutMs);
   const [starts, ends, committed] = await Promise.all([
     findOffsetsOrThrow(cluster, partitions, earliestTimestamp),
     // Read the end offsets once, at the start. Otherwise, a record that fails again at once would be resent forever.
     findOffsetsOrThrow(cluster, partitions, latestTimestamp, 'read_committed'),
-    committedOffsets(cluster, resendGroupOf(topic.name)),
+    committedOffsets(cluster, name, { requireStable: turn !== undefined }),
   ]);
   const commits = new Map(committed.filter((each) => each.topic === topic.name).map((each) => [each.partition, each]));
-  const resend = new Resend(cluster, topic, options);
+  const resend = new Resend(cluster, topic, turn, options);
   for (const { partition } of partitions) {
     const [start, end] = [starts[partition]!.offset, ends[partition]!.offset];
     const done = OffsetSet.fromCommit(commits.get(partition) ?? { offset: 0n, metadata: '' });
@@ -114,42 +142,60 @@ class Resend {
   readonly result: ResendResult = { resent: [], skipped: [], resentBefore: 0, remaining: [] };
   readonly #cluster: Cluster;
   readonly #topic: KnownTopic;
-  readonly #isDryRun: boolean;
+  /** Undefined in a dry run. */
+  readonly #turn: Turn | undefined;
+  readonly #options: ResendOptions;
   readonly #originals: Originals;
-  readonly #writers = new BoundedMap<string, PartitionWriter>(1_000);
-  /** Number of dead letters that this resend may still read before it reaches its limit. */
-  #allowance: number;
+  /** The writers know the sequence numbers of their partitions, so none may be evicted. */
+  readonly #writers = new Map<string, PartitionWriter>();
+  /** Number of dead letters that were read. */
+  #read = 0;
 
-  constructor(
-    cluster: Cluster,
-    topic: KnownTopic,
-    { limit = Number.POSITIVE_INFINITY, isDryRun = false, allowedTopics = [] }: ResendOptions,
-  ) {
+  constructor(cluster: Cluster, topic: KnownTopic, turn: Turn | undefined, options: ResendOptions) {
     this.#cluster = cluster;
     this.#topic = topic;
-    this.#isDryRun = isDryRun;
-    this.#originals = new Originals(cluster, topic.name, allowedTopics);
-    this.#allowance = limit;
+    this.#turn = turn;
+    this.#options = options;
+    this.#originals = new Originals(cluster, topic.name, options.allowedTopics ?? []);
   }
 
   /** Resends the dead letters of one partition, in order, and adds them to `done`. */
   async run(partition: number, spans: readonly Span[], done: OffsetSet): Promise<void> {
-    // Fail before the first write if the progress cannot be stored.
-    if (this.#allowance > 0) await this.#commit(partition, done);
+    const { limit = Number.POSITIVE_INFINITY, shouldContinue } = this.#options;
     for (const { from, until } of spans) {
       let next = from;
-      while (next < until && this.#allowance > 0)
-        try {
-          next = await this.#resendSome(partition, { from: next, until }, done);
-        } finally {
-          await this.#commit(partition, done);
-        }
+      while (next < until && this.#read < limit && shouldContinue?.(this.#read) !== false) {
+        const count = Math.min(limit - this.#read, this.#turn === undefined ? limit : maxTransactionLetters);
+        next = await this.#inTransaction(partition, done, () => this.#resendSome(partition, { from: next, until }, done, count));
+      }
       if (next < until) this.result.remaining.push({ partition, from: next, until });
     }
   }
 
-  /** Fetches dead letters once, and resends them. @returns the offset at which to continue */
-  async #resendSome(partition: number, span: Span, done: OffsetSet): Promise<bigint> {
+  /** Commits the records that `write` has written together with `done`, also if `write` fails. Aborts only if a write may be missing in `done`. */
+  async #inTransaction(partition: number, done: OffsetSet, write: () => Promise<bigint>): Promise<bigint> {
+    if (this.#turn === undefined) return write();
+    const { transactions, check } = this.#turn;
+    const { name } = this.#topic;
+    const addProgress = () => transactions.commitOffsets(resendGroupOf(name), [{ topic: name, partition, ...done.toCommit() }]);
+    const commit = () => addProgress().then(() => transactions.end('commit'));
+    try {
+      // Open the transaction with the progress so far, to fail before the first write if progress cannot be stored.
+      await addProgress();
+      await check();
+      const next = await write().catch(async (error: unknown) => {
+        if (!(error instanceof UnknownOutcomeError)) await commit();
+        throw error;
+      });
+      await commit();
+      return next;
+    } finally {
+      await ifAvailable(() => transactions.end('abort'));
+    }
+  }
+
+  /** Fetches dead letters once, and resends up to `count` of them. @returns the offset at which to continue */
+  async #resendSome(partition: number, span: Span, done: OffsetSet, count: number): Promise<bigint> {
     let next = span.from;
     let pending: Pending[] = [];
     let bytes = 0;
@@ -158,9 +204,9 @@ class Resend {
       [pending, bytes] = [[], 0];
     };
     const batches = await readSpan(this.#cluster, this.#topic, partition, span);
-    for (const letter of batches.flatMap(({ records }) => records)) {
-      if (this.#allowance === 0) return flush().then(() => next);
-      this.#allowance--;
+    for (const [index, letter] of batches.flatMap(({ records }) => records).entries()) {
+      if (index === count) return flush().then(() => next);
+      this.#read++;
       const original = await this.#originals.of(letter);
       const isSameTarget = 'topic' in original && original.topic === pending[0]?.topic && original.partition === pending[0].partition;
       if (!isSameTarget || bytes >= maxBatchBytes) await flush();
@@ -186,9 +232,10 @@ class Resend {
   async #write(partition: number, records: readonly Pending[], done: OffsetSet): Promise<void> {
     const first = records[0]!;
     try {
-      if (!this.#isDryRun) {
+      if (this.#turn !== undefined) {
         this.#checkRoom(partition, done);
-        await this.#writerOf(first).write(records.map(({ record }) => record));
+        await this.#turn.transactions.addPartition(first.topic.name, first.partition);
+        await this.#writerOf(first, this.#turn).write(records.map(({ record }) => record));
       }
     } catch (error) {
       if (!(error instanceof KafkaError && recordErrors.has(error.errorName))) throw error;
@@ -209,9 +256,10 @@ class Resend {
     else counted.records++;
   }
 
-  #writerOf({ topic, partition }: Original): PartitionWriter {
+  #writerOf({ topic, partition }: Original, { transactions: { transactionalId, identity } }: Turn): PartitionWriter {
     const name = `${topic.id}:${topic.name}:${partition}`;
-    const writer = this.#writers.get(name) ?? createWriter(this.#cluster, topic, partition);
+    const writer =
+      this.#writers.get(name) ?? createWriter(this.#cluster, topic, partition, { transactionalId, identity, newIdentity: 'never' });
     this.#writers.set(name, writer);
     return writer;
   }
@@ -227,10 +275,5 @@ class Resend {
         `too many dead letters of ${this.#topic.name}-${partition} were left out to remember them all. ` +
           `Delete the old dead letters, or move group ${resendGroupOf(this.#topic.name)} past them with "group reset"`,
       );
-  }
-
-  async #commit(partition: number, done: OffsetSet): Promise<void> {
-    const { name } = this.#topic;
-    if (!this.#isDryRun) await commitAsNonMember(this.#cluster, resendGroupOf(name), [{ topic: name, partition, ...done.toCommit() }]);
   }
 }

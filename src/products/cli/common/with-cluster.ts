@@ -1,4 +1,4 @@
-import { type Cluster, CopyRejected, listAllGroups, outcomeUnknownAdvice, RemoteCluster, readMetadata } from '#client';
+import { type Cluster, CopyRejected, isFenced, listAllGroups, outcomeUnknownAdvice, RemoteCluster, readMetadata } from '#client';
 import { runsInImage } from '#container/status.ts';
 import { type Address, type Disk, ignoreError, NetworkError, nodePlatform, securityErrorOf, silentLogger } from '#platform';
 import { KafkaError } from '#protocol';
@@ -87,9 +87,9 @@ async function findNotReadyReason(brokers: readonly Address[], credentials: Clie
 /** Converts an error of the Kafka client to a CliError with advice for the user. Returns other errors unchanged. */
 export function asCliError(error: unknown): unknown {
   if (error instanceof CopyRejected) return new CliError(error.message, exitCodes.failed, { cause: error });
-  // This error means that a second process uses the same --name or --resume. Only `topic copy` and `produce --resume` use transactions, and
-  // they use that name as their transactional id.
-  if (error instanceof KafkaError && (error.errorName === 'PRODUCER_FENCED' || error.errorName === 'INVALID_PRODUCER_EPOCH'))
+  // This error means that a second process uses the same --name or --resume, which `topic copy` and `produce --resume` use as their
+  // transactional id.
+  if (isFenced(error))
     return new CliError(
       `Another process has started with the same name (--name or --resume), so this process stopped. No record is lost or duplicated.`,
       exitCodes.failed,

@@ -72,7 +72,7 @@ async function copyWithProgress(started: StartedCopy, { follow, json }: CopyFlag
   const [from, to] = [source.topic, target.topic];
   const stopRequest = new StopRequest(source.cluster.clock);
   const progress = await progressBar(`${from.name} -> ${to.name}`, total);
-  const copiedOffsets = await copyRecords(started, stopRequest.requested, progress.at).finally(() => {
+  const copiedOffsets = await copyRecords(started, stopRequest.requested, (offsets) => progress.at(offsets)).finally(() => {
     progress.end();
     stopRequest.removeHandlers();
   });

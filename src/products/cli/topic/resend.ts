@@ -1,12 +1,15 @@
 import { countOffsets, type LetterRange, type ResendResult, resendDeadLetters } from '#admin';
-import { exactJson } from '#client';
+import { exactJson, isFenced } from '#client';
+import { asSentence } from '#protocol';
 import { pluralize } from '#text';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
+import { progressBar } from '../common/progress.ts';
 import { requireTopic } from '../common/require-topic.ts';
 import { withCluster } from '../common/with-cluster.ts';
 import { type ExitCode, exitCodes } from '../exit-codes.ts';
 import { print, printNotice } from '../print.ts';
+import { StopRequest } from '../records/stop-request.ts';
 
 export interface ResendFlags extends AdminFlags {
   execute?: boolean;
@@ -30,15 +33,30 @@ export function runResend(name: string, selection: readonly string[], flags: Res
     isDryRun: !execute,
   };
   return withCluster(flags, async (cluster) => {
-    const result = await resendDeadLetters(cluster, await requireTopic(cluster, name), options);
-    print(flags.json ? `${exactJson({ topic: name, executed: execute, ...result })}\n` : formatResult(name, result, execute));
+    const topic = await requireTopic(cluster, name);
+    const { remaining } = await resendDeadLetters(cluster, topic, { ...options, limit: 0 });
+    const progress = await progressBar(name, Math.min(countOffsets(remaining), options.limit ?? Number.POSITIVE_INFINITY));
+    // Finish the open transaction after Ctrl-C. It would block the consumers of the original topics.
+    const stopRequest = new StopRequest(cluster.clock);
+    const shouldContinue = (read: number) => {
+      progress.at(read);
+      return stopRequest.code === undefined;
+    };
+    const result = await resendDeadLetters(cluster, topic, { ...options, shouldContinue })
+      .catch((error: Error) => Promise.reject(isFenced(error) ? new CliError(asSentence(error.message)) : error))
+      .finally(() => {
+        progress.end();
+        stopRequest.removeHandlers();
+      });
+    const cause = stopRequest.code === undefined ? '--count' : 'the interruption';
+    print(flags.json ? `${exactJson({ topic: name, executed: execute, ...result })}\n` : formatResult(name, result, execute, cause));
     if (result.resent.length > 0)
       printNotice(
         `warning: All groups that read ${result.resent.map(({ topic }) => topic).join(', ')} get these records again, not only the one that failed.`,
       );
     if (!execute && result.resent.length > 0) printNotice('Dry run, nothing changed. Add --execute to apply.');
     if (execute && result.skipped.length > 0) throw new CliError('Some dead letters were not resent. They stay in their topic.');
-    return exitCodes.ok;
+    return stopRequest.exitCode;
   });
 }
 
@@ -54,7 +72,12 @@ function parseRange(text: string): LetterRange {
   return range;
 }
 
-function formatResult(name: string, { resent, skipped, resentBefore, remaining }: ResendResult, isExecuted: boolean): string {
+function formatResult(
+  name: string,
+  { resent, skipped, resentBefore, remaining }: ResendResult,
+  isExecuted: boolean,
+  cause: string,
+): string {
   const letters = (count: number) => pluralize(count, 'dead letter');
   const lines = [
     ...resent.map(({ topic, records }) => `${isExecuted ? 'Resent' : 'Would resend'} ${letters(records)} to ${topic}.`),
@@ -64,8 +87,8 @@ function formatResult(name: string, { resent, skipped, resentBefore, remaining }
   ];
   const unconfirmed = skipped.flatMap(({ unconfirmedTopic }) => unconfirmedTopic ?? []);
   if (unconfirmed.length > 0) lines.push(`If you trust everybody who may write to ${name}, add --allow-topics=${unconfirmed.join()}.`);
-  if (lines.length === 0) lines.push(`No dead letters to resend in ${name}.`);
+  if (lines.length + remaining.length === 0) lines.push(`No dead letters to resend in ${name}.`);
   if (resentBefore > 0) lines.push(`Already resent: ${letters(resentBefore)}. Add --again to include them.`);
-  if (remaining.length > 0) lines.push(`Left out because of --count: ${letters(countOffsets(remaining))}.`);
+  if (remaining.length > 0) lines.push(`Left out because of ${cause}: ${letters(countOffsets(remaining))}.`);
   return lines.map((line) => `${line}\n`).join('');
 }

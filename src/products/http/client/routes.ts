@@ -684,6 +684,20 @@ export type WriteResult = {
   offset: Int64;
 };
 
+export type CopyProgress = {
+  /** The group with the progress. You can delete it when the copy is complete */
+  group: string;
+  /** Number of records that this request has written */
+  copied: number;
+  /** From 0 to 1: the part of its offsets that this request has read */
+  part: number;
+  /** The latest warning, for example about a partition without a leader */
+  note?: string;
+  /** True in the last line, if the target has all records */
+  complete?: boolean;
+  error?: Problem;
+};
+
 export type DeadLetterRange = {
   partition: number;
   /** The first offset */
@@ -710,7 +724,7 @@ export type ResendResult = {
   }[];
   /** Number of dead letters that were left out, because they were resent before */
   resentBefore: number;
-  /** Not read because of `limit`. Use it as `ranges` of the next request */
+  /** Not read because of `limit`, or because the server stops. Use it as `ranges` of the next request */
   remaining: DeadLetterRange[];
 };
 
@@ -1306,7 +1320,7 @@ export interface RouteMethods {
     keyBase64?: string;
     /** Returns only records with this header, such as `type:paid`. */
     header?: string | string[];
-    /** Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters. */
+    /** Returns only records with this text in the key, the value or a header. Ignores case. A number or UUID also finds its binary form. */
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
@@ -1346,7 +1360,7 @@ export interface RouteMethods {
     keyBase64?: string;
     /** Returns only records with this header, such as `type:paid`. */
     header?: string | string[];
-    /** Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters. */
+    /** Returns only records with this text in the key, the value or a header. Ignores case. A number or UUID also finds its binary form. */
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
@@ -1388,7 +1402,7 @@ export interface RouteMethods {
     keyBase64?: string;
     /** Returns only records with this header, such as `type:paid`. */
     header?: string | string[];
-    /** Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters. */
+    /** Returns only records with this text in the key, the value or a header. Ignores case. A number or UUID also finds its binary form. */
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
@@ -1428,7 +1442,7 @@ export interface RouteMethods {
     keyBase64?: string;
     /** Returns only records with this header, such as `type:paid`. */
     header?: string | string[];
-    /** Returns only records with this text in the key, the value or a header. Ignores the case of ASCII letters. */
+    /** Returns only records with this text in the key, the value or a header. Ignores case. A number or UUID also finds its binary form. */
     contains?: string | string[];
     /** Returns only records whose JSON value meets this condition, such as `$.customer.country=NZ`, `$.items[0].price>=5` or `$.items[*].name~tea`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, and `~` (contains the text). */
     where?: string | string[];
@@ -1446,7 +1460,7 @@ export interface RouteMethods {
   /**
    * Send dead letters back to their original topics.
    *
-   * Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out.
+   * Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out. A request stops after its current transaction if the client disconnects, or with status 409 if another resend of the topic starts.
    */
   resendDeadLetters(input: {
     topic: string;
@@ -1461,6 +1475,16 @@ export interface RouteMethods {
     /** Include dead letters that were resent before */
     again?: boolean;
   }, options?: RequestOptions): Promise<ResendResult>;
+  /**
+   * Copy the records of a topic to a new topic.
+   *
+   * Works like `topic copy`, and sends its progress as lines of JSON. The copy has succeeded only if the last line has `complete`. It stops when the client disconnects. The same request then continues it, because the group `copy-to-TARGET` has its progress.
+   */
+  copyRecords(input: {
+    topic: string;
+    /** An empty topic with at least as many partitions */
+    to: string;
+  }, options?: RequestOptions): Promise<Response>;
   /**
    * Decode keys or values that were read as bytes.
    *
@@ -1980,6 +2004,7 @@ export const routes: Readonly<Record<string, RouteCall>> = {
   readRecordsOfTopics: {"method":"GET","path":"/v1/records","result":"records"},
   readRecordsOfTopicsPage: {"method":"GET","path":"/v1/records","result":"json"},
   resendDeadLetters: {"method":"POST","path":"/v1/topics/{topic}/records/resend","body":"*","query":["dryRun"],"result":"json"},
+  copyRecords: {"method":"POST","path":"/v1/topics/{topic}/records/copy","body":"*","query":[],"result":"response"},
   decodeData: {"method":"POST","path":"/v1/topics/{topic}/decode","body":"*","query":[],"result":"json"},
   getSchemaExample: {"method":"GET","path":"/v1/subjects/{subject}/versions/{version}/example","result":"json"},
   getRegistry: {"method":"GET","path":"/v1/registry","result":"json"},

@@ -76,7 +76,7 @@ function describeRoute(route: Route, schemas: NamedSchemas): Operation {
   const { id, tag, summary, description, params, query, headers } = route;
   const content = (byType: Readonly<Record<string, TSchema>>): Content =>
     Object.fromEntries(Object.entries(byType).map(([type, schema]) => [type, { schema: schemas.refer(schema) }]));
-  const requests = route.kind === 'raw' ? route.requests : route.body && { 'application/json': route.body };
+  const requests = (route.kind === 'raw' ? route.requests : undefined) ?? (route.body && { 'application/json': route.body });
   const responses = route.kind === 'raw' ? route.responses : route.response === undefined ? {} : { 'application/json': route.response };
   const hasResponse = Object.keys(responses).length > 0;
   const status = route.kind === 'json' && route.status !== undefined ? route.status : hasResponse ? 200 : 204;

@@ -60,6 +60,10 @@ const httpErrors: Readonly<Record<string, ErrorDescription>> = {
     meaning: 'After the retirement, too few brokers stay for the replication factor of the topics in fewerReplicas.',
     hint: 'Add a broker first, or send "allowFewerReplicas":true to keep fewer copies.',
   },
+  COPY_FAILED: {
+    meaning: 'A copy of a topic has not started, or is incomplete.',
+    hint: 'The message says whether to send the request again, or to copy to a new topic.',
+  },
   INVALID_SCHEMA: {
     meaning: 'A schema has a mistake.',
     hint: 'Correct it at the line and column that the message names.',
@@ -123,6 +127,7 @@ const kafkaHints: Partial<Record<ErrorName, string>> = {
   GROUP_ID_NOT_FOUND: 'GET /v1/groups lists the groups.',
   TRANSACTIONAL_ID_NOT_FOUND: 'GET /v1/transactions lists the transactional ids.',
   INVALID_TXN_STATE: 'GET /v1/transactions lists the open transactions, and GET /v1/hanging-transactions those that hang.',
+  PRODUCER_FENCED: 'Wait until the other run has ended. Then send the request again.',
   NON_EMPTY_GROUP: 'Stop the members of the group first.',
   GROUP_SUBSCRIBED_TO_TOPIC: 'Stop the members that read the topic first.',
   THROTTLING_QUOTA_EXCEEDED: `${retryLater} An administrator can raise the quota.`,

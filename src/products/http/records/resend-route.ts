@@ -22,7 +22,8 @@ export const resendRoute: Route = jsonRoute({
   summary: 'Send dead letters back to their original topics',
   description:
     'Writes each dead letter to the topic and partition in its headers, with its original key, value and headers. All groups of that topic ' +
-    'get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out.',
+    'get the record again. The dead letters stay in their topic. The group `resend-of-TOPIC` remembers them, so a second request leaves them out. ' +
+    'A request stops after its current transaction if the client disconnects, or with status 409 if another resend of the topic starts.',
   query: Type.Object({ dryRun }),
   body: Type.Object(
     {
@@ -47,11 +48,13 @@ export const resendRoute: Route = jsonRoute({
         description: 'Dead letters that cannot be resent, with the first one for each reason',
       }),
       resentBefore: Type.Integer({ description: 'Number of dead letters that were left out, because they were resent before' }),
-      remaining: Type.Array(Range, { description: 'Not read because of `limit`. Use it as `ranges` of the next request' }),
+      remaining: Type.Array(Range, {
+        description: 'Not read because of `limit`, or because the server stops. Use it as `ranges` of the next request',
+      }),
     },
     { title: 'ResendResult' },
   ),
-  async handle({ params, query, body: { ranges, limit = maxLimit, again, allowedTopics } }, context) {
+  async handle({ params, query, body: { ranges, limit = maxLimit, again, allowedTopics } }, context, request) {
     authorize(context, 'read', { topic: params['topic']! });
     const result = await resendDeadLetters(context.cluster, await findExistingTopic(params['topic']!, context), {
       ranges: ranges?.map(({ partition, from, until }) => ({ partition, from: BigInt(from), until: BigInt(until) })),
@@ -59,6 +62,7 @@ export const resendRoute: Route = jsonRoute({
       again,
       allowedTopics,
       isDryRun: query.dryRun,
+      shouldContinue: () => !request.raw.socket.destroyed && !context.closing.aborted,
     });
     return {
       ...result,

@@ -1,8 +1,12 @@
 import {
   type Cluster,
   ExactCopy,
+  earliestTimestamp,
+  findOffsetsOrThrow,
+  ifAvailable,
   isRetriableFailure,
   type KnownTopic,
+  latestTimestamp,
   type ReadBatch,
   type ReadRange,
   readMetadata,
@@ -30,6 +34,8 @@ export interface CopyOptions extends CopiedGroupsOptions {
   readonly compression: Codec;
   /** Whether to keep copying new records after reaching the end of the topic. */
   readonly follows: boolean;
+  /** Whether the target must also keep the records of earlier runs. A copy that is repeated for weeks loses these to retention. */
+  readonly isClone?: boolean;
 }
 
 export interface StartedCopy extends CopyOptions {
@@ -37,6 +43,8 @@ export interface StartedCopy extends CopyOptions {
   readonly ranges: readonly ReadRange[];
   /** The number of offsets to copy. It is 0 for a continuous copy, which keeps copying new records. */
   readonly total: number;
+  /** The log end offset of each target partition before this run. */
+  readonly targetEnds: readonly bigint[];
 }
 
 /**
@@ -45,12 +53,43 @@ export interface StartedCopy extends CopyOptions {
  */
 export async function startCopy(options: CopyOptions): Promise<StartedCopy> {
   const { source, target, name, mayAppend, compression } = options;
+  if (target.topic.partitions.length < source.topic.partitions.length)
+    throw new UserError(`${target.topic.name} has fewer partitions than ${source.topic.name}. A copied record keeps its partition.`);
   const id = `${source.topic.name} with id ${source.topic.id}`;
   const copy = await ExactCopy.start({ cluster: target.cluster, name, target: target.topic, source: id, mayAppend, compression });
   const ranges = await remainingRanges(options, copy);
   const warning = await compareRetention(source, target);
   if (warning !== undefined) options.note(`warning: ${warning}`);
-  return { ...options, copy, ranges, total: ranges.reduce((sum, { from, until }) => sum + Number((until ?? from) - from), 0) };
+  const total = ranges.reduce((sum, { from, until }) => sum + Number((until ?? from) - from), 0);
+  return { ...options, copy, ranges, total, targetEnds: await offsetsOf(target, latestTimestamp) };
+}
+
+async function offsetsOf({ cluster, topic }: Side, timestamp: bigint): Promise<bigint[]> {
+  const partitions = topic.partitions.map(({ partition }) => ({ topic: topic.name, partition }));
+  return (await findOffsetsOrThrow(cluster, partitions, timestamp)).map(({ offset }) => offset);
+}
+
+/**
+ * Compares the target with what was to be copied. The run must have reached the end of each range, and the target must still have the
+ * offsets of all its records. Compaction keeps these offsets, but retention, a truncation or a new topic of the same name do not.
+ * @param counts the records that this run has read, by partition
+ * @throws UserError
+ */
+async function checkCopy(started: StartedCopy, counts: ReadonlyMap<number, number>): Promise<void> {
+  const { source, target, copy, ranges, targetEnds, isClone } = started;
+  const [starts, ends] = await Promise.all([offsetsOf(target, earliestTimestamp), offsetsOf(target, latestTimestamp)]);
+  for (const { partition, from, until = from } of ranges) {
+    if (from < until && (copy.positions.get(partition) ?? 0n) < until)
+      throw new UserError(
+        `${source.topic.name}-${partition} has lost records during the copy. Continue the copy to get those that remain.`,
+      );
+    const [count, first] = [BigInt(counts.get(partition) ?? 0), targetEnds[partition]!];
+    const isDeleted = isClone ? starts[partition]! > 0n : count > 0n && starts[partition]! > first;
+    if (isDeleted || ends[partition]! - first < count)
+      throw new UserError(
+        `The copy is incomplete: ${target.topic.name}-${partition} has lost copied records, for example through its retention. Copy to a new topic that keeps them.`,
+      );
+  }
 }
 
 /** Finds the target topic, or creates it with the settings of the source topic. @throws UserError if the numbers of partitions differ */
@@ -119,10 +158,17 @@ async function remainingRanges({ source: { cluster: source, topic }, follows, no
 }
 
 /**
- * Copies each record exactly once, until the end of the ranges or until `stopped` resolves. Then commits.
- * @returns the number of copied offsets. `onProgress` receives this number during the copy
+ * Copies each record exactly once, until the end of the ranges or until `stopped` resolves. Then commits. Unless it was stopped,
+ * it returns only after it has compared the target with the ranges.
+ * @param onProgress gets the copied offsets so far, and the size of the last batch. The copy waits for the result
+ * @returns the number of copied offsets
+ * @throws UserError if the copy is incomplete; KafkaError, NetworkError
  */
-export async function copyRecords(started: StartedCopy, stopped: Promise<unknown>, onProgress: (offsets: number) => void): Promise<number> {
+export async function copyRecords(
+  started: StartedCopy,
+  stopped: Promise<unknown>,
+  onProgress: (offsets: number, bytes: number) => unknown,
+): Promise<number> {
   const { copy, ranges, note } = started;
   const { cluster: source, topic: from } = started.source;
   const groups = new CopiedGroups(started);
@@ -132,8 +178,12 @@ export async function copyRecords(started: StartedCopy, stopped: Promise<unknown
   const commit = () => committing.join(() => copy.commit().then(() => groups.rememberProgress(copy.positions)));
   const groupCopies = new SingleFlight(() => groups.copy());
   const positions = new Map(ranges.map(({ partition, from: begin }) => [partition, begin]));
-  const deliver = async (partition: number, { records, nextOffset }: ReadBatch): Promise<void> => {
+  const counts = new Map<number, number>();
+  let isEnding = false;
+  const deliver = async (partition: number, { records, nextOffset, bytes, isTooLarge }: ReadBatch): Promise<void> => {
     while (committing.get() !== undefined) await committing.get();
+    if (isEnding) return;
+    if (isTooLarge) throw new UserError(`A batch of ${from.name}-${partition} is too large for HTTP. Use the command "topic copy".`);
     if (nextOffset <= positions.get(partition)!)
       throw new UserError(
         `${from.name}-${partition} was truncated below offset ${positions.get(partition)}, which was already copied. The source has lost records.`,
@@ -142,7 +192,8 @@ export async function copyRecords(started: StartedCopy, stopped: Promise<unknown
     copy.advance(partition, nextOffset);
     copiedOffsets += Number(nextOffset - positions.get(partition)!);
     positions.set(partition, nextOffset);
-    onProgress(copiedOffsets);
+    counts.set(partition, (counts.get(partition) ?? 0) + records.length);
+    await onProgress(copiedOffsets, bytes);
     await copy.producer.waitForSpace();
   };
   const reader = new TopicReader({ cluster: source, topic: from, ranges, isolation: 'read_committed', deliver, note });
@@ -155,16 +206,21 @@ export async function copyRecords(started: StartedCopy, stopped: Promise<unknown
     groupIntervalMs,
     () => void groupCopies.run().catch((error: unknown) => isRetriableFailure(error) || failed(error)),
   );
-  try {
-    await Promise.race([reader.run(), stopped, failure]);
-    reader.stop();
-    if (committing.get() !== undefined) await committing.get();
-    await commit();
-    await groupCopies.run();
-  } finally {
+  const finish = async () => {
+    isEnding = true;
     reader.stop();
     timer.cancel();
+    if (committing.get() !== undefined) await committing.get();
+    await commit();
+  };
+  try {
+    // Commit after a failed read too, because read_uncommitted consumers would get the records of an aborted transaction twice.
+    const isComplete = await Promise.race([reader.run().then(() => true), stopped.then(() => false), failure]).finally(finish);
+    if (isComplete) await checkCopy(started, counts);
+    await groupCopies.run();
+  } finally {
     groupTimer.cancel();
+    await ifAvailable(() => copy.abort());
   }
   return copiedOffsets;
 }

@@ -186,7 +186,9 @@ export const withoutRecords: readonly string[] = [
     deleteGroup getGroupOffsets commitGroupOffsets resetGroupOffsets deleteGroupOffsets listUsers setUser deleteUser listAcls createAcls
     deleteAcls listQuotas updateQuotas createTicket getGoals retireBroker cancelRetirement balanceCluster cancelBalance
     listTransactions getTransaction abortTransaction findHangingTransactions abortHangingTransaction
-    changeReplicationFactor cancelReplicationFactorChange getSchemaExample getRegistry resendDeadLetters takeOverRegistry`.split(/\s+/),
+    changeReplicationFactor cancelReplicationFactorChange getSchemaExample getRegistry resendDeadLetters copyRecords takeOverRegistry`.split(
+    /\s+/,
+  ),
   ...`ListOffsets Metadata OffsetCommit OffsetFetch FindCoordinator JoinGroup Heartbeat LeaveGroup SyncGroup DescribeGroups ListGroups
     SaslHandshake ApiVersions DeleteRecords InitProducerId OffsetForLeaderEpoch AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers
     TxnOffsetCommit DescribeAcls DescribeConfigs AlterReplicaLogDirs DescribeLogDirs SaslAuthenticate CreateDelegationToken

@@ -1,12 +1,12 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { ResendResult } from '#http/client/index.ts';
 import { api, useLoad } from '../../api.ts';
 import { Choice } from '../../components/choice.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/error-notice.tsx';
 import { notify } from '../../components/toasts.tsx';
-import { formatCountOf } from '../../format.ts';
+import { formatCount, formatCountOf } from '../../format.ts';
 import { countRemaining } from './remaining.ts';
 
 export interface SendBackDialogProps {
@@ -19,34 +19,50 @@ export interface SendBackDialogProps {
   onClose(): void;
 }
 
+/** Dead letters per request. The dialog shows its progress, and can stop, between two requests. */
+const requestLetters = 200;
+
 const letters = (count: number) => formatCountOf(count, 'dead letter');
 const sum = (counts: readonly { readonly records: number }[]) => counts.reduce((total, { records }) => total + records, 0);
 
 /** Sends dead letters back to their original topics, as `topic resend` does. Shows a dry run first. */
 export function SendBackDialog({ topic, records, children, onSent, onClose }: SendBackDialogProps): JSX.Element {
   const [again, setAgain] = useState(false);
-  const [progress, setProgress] = useState(0);
+  const [progress, setProgress] = useState<{ resent: number; left: number }>();
   const ranges = records?.map(({ partition, offset }) => ({ partition, from: Number(offset), until: Number(offset) + 1 }));
   const [allowedTopics, setAllowedTopics] = useState<string[]>([]);
   const request = { topic, again, allowedTopics, ...(ranges && { ranges }) };
-  const {
-    data: plan,
-    error,
-    reload,
-  } = useLoad((signal) => api.resendDeadLetters({ ...request, dryRun: true }, { signal }), [again, allowedTopics]);
+  const { data, error, reload } = useLoad(
+    async (signal) => {
+      // Select the dead letters first, so that the resend leaves out those that arrive after the plan.
+      const selected = await api.resendDeadLetters({ ...request, dryRun: true, limit: 0 }, { signal });
+      const planned = await api.resendDeadLetters({ ...request, dryRun: true, ranges: selected.remaining }, { signal });
+      return { selected, plan: { ...planned, resentBefore: selected.resentBefore + planned.resentBefore } };
+    },
+    [again, allowedTopics],
+  );
+  const plan = data?.plan;
   const unconfirmed = plan?.skipped.flatMap(({ unconfirmedTopic }) => unconfirmedTopic ?? []) ?? [];
-  const isClosed = useRef(false);
-  useEffect(() => () => void (isClosed.current = true), []);
-  const submit = async () => {
-    let result = await api.resendDeadLetters(request);
-    let [resent, skipped] = [sum(result.resent), sum(result.skipped)];
-    while (result.remaining.length > 0 && !isClosed.current) {
-      setProgress(resent);
-      result = await api.resendDeadLetters({ ...request, ranges: result.remaining });
-      resent += sum(result.resent);
-      skipped += sum(result.skipped);
+  const submit = async (signal: AbortSignal) => {
+    let [result, resent, skipped] = [data!.selected, 0, 0];
+    try {
+      // Let the current request finish after Cancel, because only its response says what was resent.
+      while (result.remaining.length > 0 && !signal.aborted) {
+        setProgress({ resent, left: countRemaining(result) });
+        result = await api.resendDeadLetters({ ...request, ranges: result.remaining, limit: requestLetters });
+        resent += sum(result.resent);
+        skipped += sum(result.skipped);
+      }
+    } catch (thrown) {
+      // Plan anew, so that a retry leaves out what this attempt has resent.
+      setAgain(false);
+      reload();
+      throw thrown;
+    } finally {
+      setProgress(undefined);
     }
-    notify(`Resent ${letters(resent)}.${skipped > 0 ? ` Could not resend ${letters(skipped)}.` : ''}`);
+    const stopped = result.remaining.length > 0 ? 'Stopped. ' : '';
+    notify(`${stopped}Resent ${letters(resent)}.${skipped > 0 ? ` Could not resend ${letters(skipped)}.` : ''}`);
     onSent?.();
   };
   return (
@@ -61,7 +77,12 @@ export function SendBackDialog({ topic, records, children, onSent, onClose }: Se
       <ErrorNotice error={error} retry={reload} />
       <div role="status">
         {plan === undefined ? error === undefined && <p>Reading the dead letters…</p> : <Plan plan={plan} topic={topic} />}
-        {progress > 0 && <p>Resent {letters(progress)} so far.</p>}
+        {progress !== undefined && (
+          <p>
+            <progress aria-label="Resent dead letters" value={progress.resent} max={progress.resent + progress.left} /> Resent{' '}
+            {formatCount(progress.resent)} so far. Cancel stops the resend.
+          </p>
+        )}
       </div>
       {[...new Set([...allowedTopics, ...unconfirmed])].sort().map((name) => (
         <Choice

@@ -1,18 +1,17 @@
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { KafkaHttpError } from '#http/client/index.ts';
+import { useEffect, useState } from 'preact/hooks';
+import { type CopyProgress, KafkaHttpError } from '#http/client/index.ts';
 import { parseSetting } from '#text';
 import { api, useLoad } from '../../../api.ts';
 import { Choice } from '../../../components/choice.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/error-notice.tsx';
 import { TextField } from '../../../components/field.tsx';
-import { formatCount, formatCountOf } from '../../../format.ts';
+import { formatCountOf } from '../../../format.ts';
 import { untilTypingPauses } from '../../../typing.ts';
-import type { RecordWriter } from '../records/write/record-writer.ts';
 import type { Topic } from '../types.ts';
-import { copyRecords } from './copy-records.ts';
 import { NewTopicSettings } from './new-topic-settings.tsx';
+import { requestCopy } from './request-copy.ts';
 
 export interface CreateTopicProps {
   /** An existing topic from which the new topic gets its partition count, replication factor and settings. */
@@ -62,29 +61,25 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
   const field = error instanceof KafkaHttpError ? fieldOfError[error.code] : undefined;
   const errorOf = (each: typeof field) => (each === field ? error?.message : undefined);
   const [copiesRecords, setCopiesRecords] = useState(false);
-  /** Number of copied records. Undefined until the topic exists. */
-  const [copied, setCopied] = useState<number>();
-  const copy = useRef<RecordWriter>(undefined);
-  const closing = useMemo(() => new AbortController(), []);
-  useEffect(() => () => closing.abort(), [closing]);
-  const submit = async () => {
-    if (copied === undefined) await api.createTopic(topic);
-    if (original !== undefined && copiesRecords) {
-      setCopied((previous) => previous ?? 0);
-      const keepsPartition = Number(partitions) >= original.partitions;
-      copy.current ??= copyRecords({ from: original.name, to: name, keepsPartition, signal: closing.signal });
-      // If the user retries after an error, this call copies only the records that are still missing.
-      await copy.current.run({ signal: closing.signal, onProgress: setCopied });
+  const hasTooFewPartitions = copiesRecords && Number(partitions || defaults?.partitions) < original!.partitions;
+  /** Undefined until the topic exists. */
+  const [progress, setProgress] = useState<Pick<CopyProgress, 'part' | 'copied' | 'note'>>();
+  const submit = async (signal: AbortSignal) => {
+    if (progress === undefined) await api.createTopic(topic);
+    if (copiesRecords) {
+      setProgress({ part: 0, copied: 0 });
+      await requestCopy(original!.name, name, signal, setProgress);
     }
     onCreated(name);
   };
-  if (copied !== undefined)
+  if (progress !== undefined)
     return (
       <Dialog title={`Copy records to ${name}`} action="Continue" submit={submit} onClose={onClose}>
         <p role="status">
-          {formatCount(copied)} of about {formatCount(original?.records)} records copied.
+          <progress aria-label="Part of the records that was read" value={progress.part} /> {formatCountOf(progress.copied, 'record')}{' '}
+          copied in this attempt. {progress.note}
         </p>
-        <p class="muted">The new topic exists. If you close this dialog, the copy stops, and the topic keeps the records copied so far.</p>
+        <p class="muted">The new topic exists. Cancel stops the copy, and the topic keeps the records copied so far.</p>
       </Dialog>
     );
   return (
@@ -92,7 +87,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
       title={original === undefined ? 'Create topic' : `Clone ${original.name}`}
       action="Create topic"
       isWide
-      isComplete={name !== '' && !isLoading && error === undefined && !cloned.isLoading}
+      isComplete={name !== '' && !isLoading && error === undefined && !cloned.isLoading && !hasTooFewPartitions}
       submit={submit}
       onClose={onClose}
     >
@@ -107,7 +102,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
           placeholder={String(defaults?.partitions ?? '')}
           hint="Each partition is read by one member of a group at a time."
           onChange={setPartitions}
-          error={errorOf('partitions')}
+          error={hasTooFewPartitions ? `Copied records keep their partition. Use at least ${original!.partitions}.` : errorOf('partitions')}
         />
         <TextField
           label="Replicas"
@@ -122,7 +117,7 @@ export function CreateTopic({ original, onCreated, onClose }: CreateTopicProps):
       </div>
       {original !== undefined && Number(original.records) > 0 && (
         <Choice
-          label={`Copy the ${formatCountOf(Number(original.records), 'record')} with keys, values, headers and timestamps. Offsets start at 0. Later records and the offsets of groups are not copied.`}
+          label={`Copy the ${formatCountOf(Number(original.records), 'record')} with keys, values${settings['message.timestamp.type'] === 'LogAppendTime' ? ' and headers' : ', headers and timestamps'}. They get new offsets. Later records and the offsets of groups are not copied.`}
           isChosen={copiesRecords}
           onChange={setCopiesRecords}
         />
