@@ -1,3 +1,4 @@
+import { shortText } from '#util/short-text.ts';
 import { hasTooManyEscapes, hasTooManyValues, isNestedDeeper, MemberSources, skipSpace, splitArray } from './json-source.ts';
 import { isInSeconds, parseDatetime } from './time.ts';
 
@@ -341,7 +342,7 @@ function parseSchemaName(name: string, json: unknown): SchemaName {
 }
 
 function unknownFieldError(name: string, record: Readonly<Record<string, unknown>>): RecordJsonError {
-  const field = `unknown field "${name.slice(0, 100)}"`;
+  const field = `unknown field "${shortText(name, 100)}"`;
   if (record['value'] !== undefined) return new RecordJsonError(`${field}. Use ${[...recordFields].slice(0, -1).join(', ')}`);
   const example = Array.isArray(record[name])
     ? 'Send several records as an array: [{"value":"a"},{"value":"b"}]'
@@ -352,7 +353,7 @@ function unknownFieldError(name: string, record: Readonly<Record<string, unknown
 /** Describes a wrong value. Does not print objects and arrays, because they may be nested so deeply that JSON.stringify fails. */
 function describeJson(value: unknown): string {
   if (Array.isArray(value)) return `an array of length ${value.length}`;
-  return typeof value === 'object' && value !== null ? 'an object' : JSON.stringify(value).slice(0, 100);
+  return typeof value === 'object' && value !== null ? 'an object' : shortText(JSON.stringify(value), 100);
 }
 
 /** Parses the `timestamp` of a record. An exported record keeps even a time in 1970. @throws RecordJsonError */

@@ -5,5 +5,5 @@
  */
 export function shortText(text: string, maxLength = 200): string {
   const end = (text.codePointAt(maxLength - 1) ?? 0) > 0xffff ? maxLength - 1 : maxLength;
-  return Buffer.from(text.length <= maxLength ? text : `${text.slice(0, end)}...`, 'utf16le').toString('utf16le');
+  return (text.length <= maxLength ? text : `${text.slice(0, end)}...`).split('').join('');
 }

@@ -49,7 +49,7 @@ export class Program {
     await this.#until(() => this.errors.includes(text), `"${text}" on stderr`, timeoutMs);
   }
 
-  type(text: string): void {
+  type(text: string | Buffer): void {
     this.process.stdin!.write(text);
   }
 

@@ -91,5 +91,6 @@ export async function readKey(path: string, source: string): Promise<Buffer> {
     if (!(error instanceof DiskError)) throw error;
     throw new UsageError(source, path, `cannot read the file (${error.code})`, error.code === 'ENOENT' ? fix : undefined);
   }
-  throw new UsageError(source, path, `the file must contain at least ${minKeyBytes} random bytes: raw, as hex or as base64`, fix);
+  const problem = `the file must contain at least ${minKeyBytes} random bytes: raw, as hex or as base64`;
+  throw new UsageError(source, path, problem, `Look for a missing digit, a stray character, or an encoding other than UTF-8. ${fix}`);
 }

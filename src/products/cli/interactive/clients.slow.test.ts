@@ -74,6 +74,15 @@ describe('interactive producer', () => {
     expect(producer.errors).toBe('');
   });
 
+  test('the producer stops at a line that is not UTF-8, after it has written the earlier lines', async () => {
+    const producer = startClient('producer');
+    producer.type(Buffer.from('\xef\xbb\xbftest\r\n1\r\nHello\r\nMüller\r\nWorld\r\n', 'latin1'));
+
+    expect(await producer.ended).toBe(2);
+    expect(producer.output.match(/offset: \d/g)).toEqual(['offset: 0']);
+    expect(producer.errors).toBe('error: stdin:4: the text is not valid UTF-8. Save it with the encoding UTF-8.\n');
+  });
+
   test('the producer prints all prompts and offsets on a terminal', async () => {
     const producer = startClient('producer', runMainInTerminal);
     await producer.until('Enter topic: ');
