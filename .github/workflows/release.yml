@@ -37,7 +37,7 @@ jobs:
         run: |
           npm install --prefix . "$GITHUB_WORKSPACE"/artifacts/*.tgz
           node_modules/.bin/kafka-lite-cluster up -- node_modules/.bin/kafka-lite-cluster topic create test
-          helm template kafka "$GITHUB_WORKSPACE"/artifacts/*-chart.tar.gz --set insecure=true | grep ' image: '
+          helm template kafka "$GITHUB_WORKSPACE"/artifacts/*-chart.tar.gz | grep ' image: '
       - run: pipx run twine check artifacts/wheel/*.whl
       - name: Start the wheel
         working-directory: ${{ runner.temp }}

@@ -2,6 +2,8 @@
 Generated once. Later runs of Helm read the Secrets from the cluster. The volumes outlive the release, so the passwords and the CA do too.
 */ -}}
 {{- $name := include "kafka-lite.name" . }}
+{{- /* Argo CD and `helm template` cannot read the cluster, so each run generates other values. Kubernetes must refuse those. */}}
+{{- $immutable := not (lookup "v1" "Secret" .Release.Namespace "") }}
 {{- if not (or .Values.insecure .Values.auth.existingSecret) }}
 {{- $stored := (lookup "v1" "Secret" .Release.Namespace (printf "%s-auth" $name)).data | default dict }}
 apiVersion: v1
@@ -10,6 +12,7 @@ metadata:
   {{- include "kafka-lite.metadata" (list . "security" "-auth") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
+immutable: {{ $immutable }}
 data:
   {{- range list "admin-password" "broker-password" "metrics-password" "ticket-secret" }}
   {{ . }}: {{ get $stored . | default (randAlphaNum 32 | b64enc) | quote }}
@@ -32,6 +35,7 @@ metadata:
   {{- include "kafka-lite.metadata" (list . "security" "-ca") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
+immutable: {{ $immutable }}
 type: kubernetes.io/tls
 data:
   tls.crt: {{ b64enc $ca.Cert }}
@@ -61,6 +65,7 @@ metadata:
   {{- include "kafka-lite.metadata" (list $ "security" $suffix) | nindent 2 }}
   annotations:
     checksum/hosts: {{ quote $checksum }}
+immutable: {{ $immutable }}
 type: kubernetes.io/tls
 data:
   ca.crt: {{ b64enc $ca.Cert }}

@@ -36,8 +36,3 @@
 {{- fail (printf "init.users.%s: the chart creates this user. Set its password in auth.existingSecret." $user) }}
 {{- end }}
 {{- end }}
-{{- /* With a cluster, `lookup` returns a list even if it has no items. Helm lists Secrets anyway, because it stores its releases in them. */}}
-{{- $generatesSecrets := not (or .Values.insecure (and .Values.auth.existingSecret .Values.tls.existingSecret)) }}
-{{- if and $generatesSecrets (not (lookup "v1" "Secret" .Release.Namespace "")) }}
-{{- fail "Argo CD and `helm template` cannot read the cluster, so each run would replace the passwords and the CA. Set auth.existingSecret and tls.existingSecret. For a preview, add --dry-run=server." }}
-{{- end }}

@@ -9,10 +9,9 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const chart = join(root, 'deploy', 'kubernetes');
 const env = { PATH: toolPath };
 const everything = 'gateway.enabled=true,serviceMonitor.enabled=true,external.enabled=true,external.type=NodePort,external.host=nodes';
-const ownSecrets = 'tls.existingSecret=own-tls,auth.existingSecret=own-auth';
 
 async function render(values: string, release = 'kafka') {
-  const text = await runSuccessfully('helm', ['template', release, chart, '--set', `${ownSecrets},${values}`], { env });
+  const text = await runSuccessfully('helm', ['template', release, chart, '--set', values], { env });
   const objects = parseAllDocuments(text).map((document) => document.toJS());
   return (kind: string) => objects.filter((object) => object?.kind === kind);
 }
@@ -41,17 +40,21 @@ test.each([
   { values: 'gateway.enabled=true,gateway.bootstrapServers=kafka:9092', error: 'Set gateway.clientSecret' },
   { values: 'bucket.url=s3://id:secret@name', error: 'Put credentials into' },
   { values: 'bucket.keySecret=key', error: 'Set bucket.url' },
-  { values: 'init.users.admin=secret', error: 'Set its password in auth.existingSecret' },
-  { values: 'replicas=3', error: 'each run would replace the passwords and the CA' },
-  { values: 'tls.existingSecret=own-tls', error: 'each run would replace the passwords and the CA' },
+  { values: 'init.users.admin=secret', error: 'auth.existingSecret' },
 ])('the value $values is rejected', async ({ values, error }) => {
   const result = await run('helm', ['template', 'kafka', chart, '--set', values], { env });
 
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(error) });
 });
 
+test('without access to a cluster, each generated Secret is immutable, so that a second run cannot replace it', async () => {
+  const secrets = (await render('gateway.enabled=true'))('Secret');
+
+  expect(secrets.map(({ immutable }) => immutable)).toEqual([true, true, true, true]);
+});
+
 test('with existing Secrets, the chart generates nothing, and each run gives the same objects', async () => {
-  const values = 'gateway.enabled=true';
+  const values = 'gateway.enabled=true,tls.existingSecret=own-tls,auth.existingSecret=own-auth';
 
   const [first, second] = await Promise.all([render(values), render(values)]);
 
