@@ -102,8 +102,6 @@ export async function moveAndReturn(run: Run, progress: (line: string) => void):
   const quorum = { KAFKA_CONTROLLER_QUORUM_VOTERS: voters, KAFKA_CONTROLLER_LISTENER_NAMES: controllerListener };
   const env = run.keepsSettings ? { ...process.env, KAFKA_LITE_CONTAINER: 'true', ...quorum } : process.env;
   const convert = (command: string) => runSuccessfully(process.execPath, [mainFile, command, ...directories, '--json'], { timeoutMs, env });
-  if (!run.keepsSettings)
-    for (const id of kafka.ids) copyFileSync(kafka.propertiesFileOf(id), join(kafka.dataDirectoryOf(id), 'server.properties'));
   let kills = 0;
   while (await killAdoptAfter(2 ** kills, directories, env)) kills++;
   assert(kills >= 3, `adopt was killed only ${kills} times`);

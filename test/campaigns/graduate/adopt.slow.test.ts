@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { mainFile } from '#cli/testing.ts';
 import { thirdParty } from '../../compatibility/clients/installed.ts';
@@ -37,8 +36,6 @@ test.runIf(thirdParty.kafkaTools !== undefined)(
     const adopt = (paths: readonly string[]) =>
       runSuccessfully(process.execPath, [mainFile, 'adopt', ...paths, '--json'], { timeoutMs: 120_000 });
     await expect(adopt(directories.slice(1))).rejects.toThrow('the data directory of broker 1 is missing');
-    await expect(adopt(directories)).rejects.toThrow('The settings of Apache Kafka are unknown');
-    for (const id of kafka.ids) copyFileSync(kafka.propertiesFileOf(id), `${kafka.dataDirectoryOf(id)}/server.properties`);
     const adopted = await adopt(directories);
     for (const command of (JSON.parse(adopted) as { commands: string[] }).commands) {
       const child = spawn(process.execPath, [mainFile, ...command.split(' ').slice(1)], { stdio: 'ignore' });

@@ -34,8 +34,8 @@ ${exitCodesHelp(notFound)}`,
       'after',
       `
 Takes the data of Apache Kafka 3.3 or later in KRaft mode. Pass the data directories of all brokers, or the directory that contains them
-(default: ./kafka-lite-data). Each broker must also be a controller, and have only one data directory. First copy the
-server.properties of each broker into its data directory. For the volumes of a Compose file, see docs/migration.md.
+(default: ./kafka-lite-data). Each broker must also be a controller, and have only one data directory. It takes the
+settings from a server.properties in each data directory. For the volumes of a Compose file, see docs/migration.md.
 
 Examples:
   kafka-lite-cluster adopt

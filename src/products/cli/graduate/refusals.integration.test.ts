@@ -73,12 +73,6 @@ const refusals: { what: string; change(directory: string): void; error: RegExp; 
   { what: 'an invalid directory id', change: (at) => appendFileSync(join(at, '1/meta.properties'), 'directory.id=zz\n'), error: /'zz'/ },
   { what: 'the data of Apache Kafka', change: signAsKafka, error: /`adopt` has not converted it/, commands: ['graduate'] },
   {
-    what: 'the data of Apache Kafka without its settings',
-    change: signAsKafka,
-    error: /to \S+\/1\/server\.properties,/,
-    commands: ['adopt'],
-  },
-  {
     what: 'a partition of Apache Kafka without its topic id',
     change(at) {
       signAsKafka(at);
@@ -127,6 +121,7 @@ test('adopt accepts a metadata log whose last batch is torn', async () => {
 });
 
 test.each([
+  { file: undefined, flags: ['--config=log.retention.ms=-1'] },
   { file: '', flags: [] },
   { file: 'log.retention.hours=-1', flags: ['--config=log.retention.hours=-1'] },
   { file: 'log.retention.ms=-1\nhttp.ticket.secret=hidden', flags: ['--config=log.retention.ms=-1'] },
@@ -134,7 +129,8 @@ test.each([
 ])("adopt prints a command with the retention of Kafka's server.properties: $flags", async ({ file, flags }) => {
   const directory = copyCluster();
   signAsKafka(directory);
-  writeFileSync(join(directory, '1/server.properties'), file);
+  rmSync(join(directory, '1/broker.properties'), { force: true });
+  if (file !== undefined) writeFileSync(join(directory, '1/server.properties'), file);
 
   const { output } = await runInProcess(['adopt', directory]);
 

@@ -14,10 +14,11 @@ import type { Address } from '#platform';
 import type { MetadataRecord } from '#protocol/stored/metadata-record.ts';
 import { unknownAddress } from '#raft';
 import type { SecurityFiles } from '#security';
+import { ownFiles } from '#storage/format/own-files.ts';
 import { parseProperties } from '#text';
 import { UserError } from '#util';
 import { cancelGoals } from './cancel-goals.ts';
-import { clientEndpoints, replicationSettings, withoutBrokers } from './kafka-properties.ts';
+import { clientEndpoints, kafkaFile, replicationSettings, withoutBrokers } from './kafka-properties.ts';
 import { deleteOutdatedOffsetsRetention } from './offsets-retention.ts';
 import { readListenHosts, readOwnSecuritySettings, settingsFromKafka } from './saved-settings.ts';
 import { findStoredSecuritySettings, securityAfterAdopt } from './security-settings.ts';
@@ -87,6 +88,13 @@ function adoptedBroker(broker: StoppedBroker, cluster: StoppedCluster): AdoptedB
   for (const other of others) note(`The command below does not start the listener ${other.name} of broker ${id}.`);
   const chosen = new Map(Object.entries(replicationSettings(brokers.length)));
   const settings = settingsFromKafka(disk, directory);
+  if ([kafkaFile, ownFiles.savedSettings].every((name) => disk.stat(`${directory}/${name}`) === undefined)) {
+    // Keep all records, because the data does not show for how long Apache Kafka has kept them.
+    settings.set('log.retention.ms', '-1');
+    note(
+      `The retention of broker ${id} is unknown, so the command below keeps all records. To use Kafka's settings, replace that --config with --properties=FILE.`,
+    );
+  }
   for (const [name, value] of settings) if (chosen.get(name) === value) settings.delete(name);
   const superUsers = withoutBrokers(settings.get('super.users') ?? '');
   if (superUsers === (parseProperties(security?.find('settings') ?? '').get('super.users') ?? '')) settings.delete('super.users');

@@ -4,7 +4,7 @@ import type { Disk, Network, Platform } from '#platform';
 import { StoppedQuorum } from '#raft';
 import { SecurityFiles } from '#security';
 import { commandLine, InvalidInputError, UserError } from '#util';
-import { clientEndpoints, isSecured, kafkaFile } from './kafka-properties.ts';
+import { clientEndpoints, isSecured } from './kafka-properties.ts';
 import { copyInstead, readStoredCluster, type StoredCluster } from './stored-cluster.ts';
 
 /** A stopped broker with its data directory. */
@@ -57,7 +57,6 @@ export async function convertStoppedCluster<Result>(options: StoppedClusterOptio
   const found = stoppedBrokers(stored, platform);
   const keepsSettings = options.keepsSettings && found.every(({ security }) => security === undefined);
   if (!keepsSettings) refuseUnknownSettings(found, stored.voterIds);
-  if (!keepsSettings && stored.isOfKafka) requireKafkaFiles(disk, found);
   // Recovery needs the configs of the topics.
   const configs = new EffectiveConfigs({ nodeId: -1 });
   const directories = [...stored.directories.values()];
@@ -105,18 +104,6 @@ function refuseUnknownSettings(brokers: readonly StoppedBroker[], voterIds: read
         `Broker ${broker.id} has its own certificates or logins. This command converts only clusters that were started with --secure. ${copyInstead}`,
       );
   }
-}
-
-/**
- * Requires the settings of Apache Kafka, because its data does not show them. A default retention could delete records that Kafka has kept.
- * @throws UserError
- */
-function requireKafkaFiles(disk: Disk, brokers: readonly StoppedBroker[]): void {
-  const missing = brokers.map(({ directory }) => `${directory}/${kafkaFile}`).filter((path) => disk.stat(path) === undefined);
-  if (missing.length > 0)
-    throw new UserError(
-      `The settings of Apache Kafka are unknown, so our default retention could delete records. Nothing was changed. Copy the ${kafkaFile} of each broker to ${missing.join(', ')}, and run this command again. An empty file chooses the defaults.`,
-    );
 }
 
 /** Returns the absolute path of a data directory, or of the data directories in it. @throws InvalidInputError if there are none */
