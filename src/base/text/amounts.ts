@@ -25,6 +25,14 @@ export function pluralize(count: number, noun: string, formatCount: (count: numb
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/**
+ * Formats a difference of offsets, as in `up to 12 records`. It is only an upper bound, because compaction and transaction markers leave
+ * offsets without a record.
+ */
+export function formatRecordBound(offsets: number, formatCount?: (count: number) => string): string {
+  return `${offsets === 0 ? '' : 'up to '}${pluralize(offsets, 'record', formatCount)}`;
+}
+
 /** Lists at most `max` names: `a, b and 3 more`. @param total the length of the whole list, if `names` is only its start */
 export function listFirst(names: readonly string[], max: number, total = names.length): string {
   const listed = names.slice(0, max);

@@ -1,5 +1,5 @@
 /** The text formats that the command line, the HTTP API and the console share. This folder also runs in browsers. */
-export { formatBytes, listFirst, pluralize } from './amounts.ts';
+export { formatBytes, formatRecordBound, listFirst, pluralize } from './amounts.ts';
 export { originOfDeadLetter, resendGroupOf } from './dead-letters.ts';
 export { decodeExactly, decodeText, InvalidTextError, readByteOrderMark } from './decode-text.ts';
 export { durationExamples, formatDuration, parseDuration } from './duration.ts';
@@ -27,6 +27,7 @@ export {
 } from './json-text.ts';
 export { keptPartition } from './kept-partition.ts';
 export { ascending, chunksOf, formatBrokerIds, isSameList, rotate, splitList } from './lists.ts';
+export { shapeOfMessage } from './message-shape.ts';
 export { namesPipe } from './names-pipe.ts';
 export { parsePassword } from './password.ts';
 export { type PositionSpec, parsePosition, positionSyntax } from './position.ts';

@@ -1,6 +1,7 @@
 import type { Address, Clock } from '#platform';
 import type { ClientError, ConnectedClient, Refusal } from '#protocol/extensions/broker-report.ts';
 import { withoutContent } from '#schemas/model/errors.ts';
+import { shapeOfMessage } from '#text';
 import { type ClientConnection, isAnonymous } from '#transport';
 import { BoundedMap, escapeControlCharacters, shortText } from '#util';
 import type { ResponseError } from './find-errors.ts';
@@ -67,7 +68,7 @@ export class ClientProblems {
       const topic = details.topic && shortText(details.topic);
       const texts = { topic, group: group && shortText(group), message: details.message && shortText(withoutContent(details.message)) };
       this.#onProblem?.(`client ${key.clientId} got ${error} for ${api}${topic ? ` of ${topic}` : ''}`);
-      const errorKey = `${api} ${error} ${topic}`;
+      const errorKey = `${api} ${error} ${topic} ${texts.group} ${shapeOfMessage(texts.message ?? '')}`;
       const count = (client.errors.get(errorKey)?.count ?? 0) + 1;
       client.errors.set(errorKey, { api, error, count, lastAt: this.#clock.now(), ...texts });
     }

@@ -28,12 +28,13 @@ interface ResponsePart {
  */
 export function findErrors(response: object, topicOf: (topicId: string) => string | undefined): ResponseError[] {
   const found = new Map<string, ResponseError>();
+  const { refusalReason } = response as { readonly refusalReason?: string };
   let objects = 0;
   const search = (part: ResponsePart, outerTopic: string | undefined): void => {
     objects++;
     const topic = findTopic(part, topicOf) ?? outerTopic;
     const { errorCode: error, errorMessage: message } = part;
-    if (error !== undefined && error !== 'NONE') found.set(`${error} ${topic}`, { error, topic, message: message ?? undefined });
+    if (error !== undefined && error !== 'NONE') found.set(`${error} ${topic}`, { error, topic, message: message ?? refusalReason });
     for (const value of Object.values(part)) {
       for (const child of Array.isArray(value) ? value : [value]) {
         if (objects >= maxObjects || found.size >= maxErrors) return;

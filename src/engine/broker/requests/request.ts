@@ -24,8 +24,12 @@ export type Outcome = HandlerResult<Api> | Promise<HandlerResult<Api>>;
 
 export type Serve = (request: Request) => Outcome;
 
-/** Builds the response of an API for a request that failed as a whole. */
+/**
+ * Builds the response of an API for a request that failed as a whole. `refusalReason` is not encoded. It keeps the reason for the list of
+ * client problems, because many responses have no field for a message.
+ */
 export function errorResponseTo({ handler, body, context }: Request, error: KafkaError): ResponseInput<Api> | 'close' {
-  if (handler.failed !== undefined) return handler.failed(body, error, context.apiVersion);
-  return { errorCode: error.errorName, errorMessage: error.message };
+  if (handler.failed === undefined) return { errorCode: error.errorName, errorMessage: error.message };
+  const response = handler.failed(body, error, context.apiVersion);
+  return response === 'close' ? response : { ...(response as object), refusalReason: error.message };
 }

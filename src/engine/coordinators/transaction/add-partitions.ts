@@ -83,6 +83,9 @@ export function checkProducer(
       'INVALID_PRODUCER_ID_MAPPING',
       `the producer id of transactional id ${transactionalId} is ${transaction.producerId}, but the request has producer id ${producerId}`,
     );
+  const isAborted = transaction.status === 'PrepareAbort' || transaction.status === 'CompleteAbort';
+  if (isAborted && producerEpoch >= 0 && producerEpoch !== transaction.producerEpoch && producerEpoch === transaction.lastProducerEpoch)
+    throw new KafkaError('PRODUCER_FENCED', `the transaction of transactional id ${transactionalId} timed out or was aborted`);
   if (producerEpoch !== transaction.producerEpoch)
     throw new KafkaError(
       'PRODUCER_FENCED',

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { shapeOfMessage } from '#text';
 import { BoundedMap, escapeControlCharacters } from '#util';
 
 export interface StoryLine {
@@ -58,7 +59,7 @@ export class Story {
       const text = line.trim().replaceAll(/\s+/g, ' ');
       const shown =
         text.length > maxErrorLength ? `${text.slice(0, maxErrorLength - keptEndLength)} ... ${text.slice(-keptEndLength)}` : text;
-      this.errors.set(shown.replaceAll(/[\da-f-]{8,}|\d+/g, ''), escapeControlCharacters(shown));
+      this.errors.set(shapeOfMessage(shown), escapeControlCharacters(shown));
     }
   }
 

@@ -412,7 +412,7 @@ function convertVerificationError(error: KafkaError, apiVersion: number): KafkaE
   const { errorName, message } = error;
   switch (errorName) {
     case 'PRODUCER_FENCED':
-      return new KafkaError('INVALID_PRODUCER_EPOCH', message);
+      return new KafkaError('INVALID_PRODUCER_EPOCH', 'the transaction coordinator has fenced the epoch of this producer');
     case 'TRANSACTION_ABORTABLE':
       return apiVersion >= 11
         ? error

@@ -54,11 +54,16 @@ async function addOrVerifyPartitions(transaction: Transaction, context: Context,
   const { transactionalId, topics, verifyOnly } = transaction;
   const response = verifyOnly
     ? await verifyPartitions(transaction, dependencies)
-    : await addPartitions(transaction, transactionVersion2, context, dependencies);
+    : await addPartitions(transaction, transactionVersion2, context, dependencies).catch(
+        (error: unknown) => () => asKafkaError(error).errorName,
+      );
   return { transactionalId, topicResults: buildTopicResults(topics, response) };
 }
 
-/** Adds all partitions to the transaction, or none: if one partition is invalid, the others get OPERATION_NOT_ATTEMPTED. */
+/**
+ * Adds all partitions to the transaction, or none: if one partition is invalid, the others get OPERATION_NOT_ATTEMPTED.
+ * @throws KafkaError if the coordinator refuses
+ */
 async function addPartitions(
   transaction: Omit<Transaction, 'verifyOnly'>,
   clientVersion: number,
@@ -74,10 +79,8 @@ async function addPartitions(
     if (errors.size > 0) rejected.set(name, errors);
   }
   if (rejected.size > 0) return (topic, partition) => rejected.get(topic)?.get(partition) ?? 'OPERATION_NOT_ATTEMPTED';
-  const error = await errorNameOf(() =>
-    dependencies.transactions.addPartitions({ ...producer, partitions: partitionsByTopic(topics), clientVersion }),
-  );
-  return () => error;
+  await dependencies.transactions.addPartitions({ ...producer, partitions: partitionsByTopic(topics), clientVersion });
+  return () => 'NONE';
 }
 
 async function verifyPartitions(
