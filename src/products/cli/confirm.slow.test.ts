@@ -58,8 +58,8 @@ afterAll(async () => {
 const plan = 'group reset readers --all-topics --to-current';
 
 test.each([
-  { command: 'topic delete orders', loss: 'topic orders: 2 partitions, 3 records', check: 'topic list' },
-  { command: 'topic empty orders', loss: 'all records of topic orders: 3 records', check: 'topic list' },
+  { command: 'topic delete orders', loss: 'topic orders: 2 partitions, up to 3 records', check: 'topic list' },
+  { command: 'topic empty orders', loss: 'all records of topic orders: up to 3 records', check: 'topic list' },
   { command: 'group delete readers', loss: 'group readers with its committed offsets', check: plan },
   { command: 'group delete-offsets readers --all-topics', loss: 'for 2 partitions of orders', check: plan },
   { command: 'schema delete names', loss: 'version 1 of names', check: 'schema list' },
@@ -89,7 +89,7 @@ test('`topic empty` deletes the records that existed before its confirmation pro
 
   const result = await answer('topic empty late', 'y\r', () => runWithInput('produce late', 'during the question\n'));
 
-  expect(result).toMatchObject({ code: 0, screen: expect.stringContaining('Deleted 1 record of late.') });
+  expect(result).toMatchObject({ code: 0, screen: expect.stringContaining('Deleted up to 1 record of late.') });
 
   expect((await run('consume late -e')).output).toBe('during the question\n');
 });

@@ -42,7 +42,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
       errors: '',
     });
     expect((await runCommand('topic', 'list', server)).output).toBe(
-      'NAME    PARTITIONS  REPLICAS  RECORDS  SIZE\norders  2           1         0        0 B\n',
+      'NAME    PARTITIONS  REPLICAS  OFFSETS  SIZE\norders  2           1         0        0 B\n',
     );
     expect((await runCommand('topic', 'list', '--names', server)).output).toBe('orders\n');
     expect((await runCommand('topic', 'list', '--names', server, '--json')).output).toBe('["orders"]\n');
@@ -51,7 +51,7 @@ describe('admin commands with a running broker', { timeout: 60_000 }, () => {
     expect(described.output.replace(/id \S+/, 'id ID')).toBe(
       [
         'orders: 2 partitions, 1 replica each, 0 records, 0 B, id ID',
-        '  PARTITION  LEADER  REPLICAS  ISR  START-OFFSET  END-OFFSET  RECORDS  SIZE',
+        '  PARTITION  LEADER  REPLICAS  ISR  START-OFFSET  END-OFFSET  OFFSETS  SIZE',
         '  0          1       1         1    0             0           0        0 B',
         '  1          1       1         1    0             0           0        0 B',
         '',
@@ -261,7 +261,7 @@ describe('topic describe for a cluster with offline brokers', () => {
     expect(output).toBe(
       [
         `orders: 3 partitions, 3 replicas each, id ${topicId}`,
-        '  PARTITION  LEADER  REPLICAS  ISR    START-OFFSET  END-OFFSET  RECORDS  SIZE',
+        '  PARTITION  LEADER  REPLICAS  ISR    START-OFFSET  END-OFFSET  OFFSETS  SIZE',
         '  0          1       1,2,3     1,2,3  ?             ?           ?        ?',
         '  1          2       1,2,3     2      ?             ?           ?        ?     UNDER-REPLICATED; down: 1,3; ELR: 3',
         '  2          none    1,2,3     -      ?             ?           ?        ?     NO LEADER; UNDER-REPLICATED; down: 1,2,3; last known ELR: 3',

@@ -84,7 +84,7 @@ function topicAsText(topic: TopicDetails): string {
     formatSize(partition.bytes),
     partitionNotes(partition).join('; '),
   ]);
-  const headers = ['PARTITION', 'LEADER', 'REPLICAS', 'ISR', 'START-OFFSET', 'END-OFFSET', 'RECORDS', 'SIZE', ''];
+  const headers = ['PARTITION', 'LEADER', 'REPLICAS', 'ISR', 'START-OFFSET', 'END-OFFSET', 'OFFSETS', 'SIZE', ''];
   return `${name}: ${facts.join(', ')}\n${formatTable(headers, rows, '  ')}`;
 }
 

@@ -1,6 +1,6 @@
 import { isSystemTopic, readPartitionTotals, sumTotals } from '#admin';
 import { type Cluster, deleteRecordsBefore, exactJson, readTopicSettings } from '#client';
-import { pluralize, splitList } from '#text';
+import { formatRecordBound, pluralize, splitList } from '#text';
 import { commandLine } from '#util';
 import { CliError } from '../cli-error.ts';
 import type { AdminFlags } from '../common/admin-flags.ts';
@@ -36,7 +36,7 @@ export async function topicEmpty(name: string, flags: AdminFlags & ConfirmFlags)
     }
     const starts = partitions.map(({ latest }, partition) => ({ partition, earliestOffset: latest }));
     if (flags.json) print(`${exactJson({ name, deleted: records, partitions: starts })}\n`);
-    else print(records === 0n ? `${name} is already empty.\n` : `Deleted ${pluralize(Number(records), 'record')} of ${name}.\n`);
+    else print(records === 0n ? `${name} is already empty.\n` : `Deleted ${formatRecordBound(Number(records))} of ${name}.\n`);
   });
   return exitCodes.ok;
 }

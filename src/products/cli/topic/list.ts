@@ -49,7 +49,7 @@ async function printTable(flags: TopicListFlags): Promise<number> {
       formatSize(topic.bytes),
       formatProblems(topic),
     ]);
-    print(formatTable(['NAME', 'PARTITIONS', 'REPLICAS', 'RECORDS', 'SIZE', ''], rows));
+    print(formatTable(['NAME', 'PARTITIONS', 'REPLICAS', 'OFFSETS', 'SIZE', ''], rows));
   }
   return topics.length;
 }
