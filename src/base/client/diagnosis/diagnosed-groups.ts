@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster.ts';
-import { countGroupMembers, type GroupState } from '../groups/list-groups.ts';
+import { countGroupMembers, findForbiddenGroups, type GroupState } from '../groups/list-groups.ts';
 import { committedOffsetsOfGroups } from '../groups/offsets-of-groups.ts';
 import { describeGroupWithLag, type GroupLag, type GroupOverview, positionsByGroup, sumOfLags } from '../groups/overview.ts';
 import { type Diagnosis, diagnoseGroups } from './diagnose-groups.ts';
@@ -52,12 +52,12 @@ export interface GroupBehind {
 
 /**
  * Finds the groups that are behind. The group with the most lag comes first, and the others follow in order of urgency.
- * @returns these groups, and the number of groups whose coordinator did not respond
+ * @returns these groups, the number of groups whose coordinator did not respond, and the number that the client may not describe
  */
 export async function findGroupsBehind(
   cluster: Cluster,
   groups: readonly GroupState[],
-): Promise<{ behind: GroupBehind[]; unanswered: number }> {
+): Promise<{ behind: GroupBehind[]; unanswered: number; forbidden: number }> {
   const diagnosed = await diagnoseListedGroups(cluster, groups, await countGroupMembers(cluster, groups));
   const behind = [...diagnosed]
     .filter(([, { isBehind }]) => isBehind)
@@ -66,5 +66,7 @@ export async function findGroupsBehind(
   // Rank groups without members lower, because they are often just unused.
   const isMinor = ({ causes }: GroupBehind) => Number(causes[0]!.cause === 'no-members' || causes[0]!.level === 'note');
   const sorted = [...behind.slice(0, 1), ...behind.slice(1).sort((a, b) => isMinor(a) - isMinor(b))];
-  return { behind: sorted, unanswered: groups.length - diagnosed.size };
+  const missing = groups.map(({ groupId }) => groupId).filter((groupId) => !diagnosed.has(groupId));
+  const { size: forbidden } = await findForbiddenGroups(cluster, missing);
+  return { behind: sorted, unanswered: missing.length - forbidden, forbidden };
 }

@@ -1,4 +1,5 @@
 import { errorSentence, KafkaError } from '#protocol';
+import { describeGroups } from '#protocol/apis/describe-groups.ts';
 import { listGroups } from '#protocol/apis/list-groups.ts';
 import { chunksOf } from '#text';
 import { type Cluster, maxConcurrentBrokers } from '../cluster.ts';
@@ -48,6 +49,13 @@ export function listReachableGroups(cluster: Cluster): Promise<GroupState[]> {
 export async function countGroupMembers(cluster: Cluster, groups: readonly GroupState[]): Promise<Map<string, number>> {
   const count = (coordinator: number, batch: GroupState[]) => countMembers(cluster, coordinator, batch).catch(emptyIfRetriable);
   return new Map(await askCoordinators(cluster, groups, groups.length, count));
+}
+
+/** Finds the groups that the client may list, but not describe. Any broker can tell, because it checks the ACLs before the coordinator. */
+export async function findForbiddenGroups(cluster: Cluster, groupIds: readonly string[]): Promise<Set<string>> {
+  if (groupIds.length === 0) return new Set();
+  const groups = await cluster.send('anyone', describeGroups, { groups: [...groupIds] }).then(({ groups }) => groups, emptyIfRetriable);
+  return new Set(groups.filter(({ errorCode }) => errorCode === 'GROUP_AUTHORIZATION_FAILED').map(({ groupId }) => groupId));
 }
 
 /** Calls `ask` for batches of groups with the same coordinator, several at a time, and joins the results. */

@@ -84,8 +84,11 @@ export function judgeCluster({ brokers, noController, voters, partitions, layout
   const down = brokers
     .filter(({ state }) => state !== 'running')
     .map((broker) => judgeMissingBroker(broker, noController === undefined, lacksGoals));
-  if (noController !== undefined)
-    return [{ kind: 'no-controller', text: noController, advice: `Start a majority of the voters. ${withoutController}` }, ...down];
+  if (noController !== undefined) {
+    const lacksMajority = voters !== undefined && countSpareVoters(voters.count, voters.down.length) < 0;
+    const step = lacksMajority ? 'Start a majority of the voters.' : 'A majority of the voters must run, and reach each other.';
+    return [{ kind: 'no-controller', text: noController, advice: `${step} ${withoutController}` }, ...down];
+  }
   const ofLayout = lacksGoals ? layout.map((each) => ({ ...each, advice: 'Move replicas with kafka-reassign-partitions.sh.' })) : layout;
   const ofQuorum = voters === undefined ? [] : judgeQuorum(voters, brokers.length, lacksGoals);
   return [...down, ...brokers.flatMap(judgeDisk), ...judgePartitions(partitions), ...ofQuorum, ...ofLayout];

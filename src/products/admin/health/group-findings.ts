@@ -11,7 +11,7 @@ export async function groupFindings(slowCluster: Cluster, nextStepOf: (groupId: 
   const cluster = new ClusterWithTimeouts(slowCluster, 0, requestTimeoutMs);
   try {
     const groups = await listReachableGroups(cluster);
-    const { behind, unanswered } = await findGroupsBehind(cluster, groups);
+    const { behind, unanswered, forbidden } = await findGroupsBehind(cluster, groups);
     const listed = behind.slice(0, maxListedGroups);
     const findings = listed.flatMap(({ groupId, causes }) =>
       causes.map(
@@ -29,6 +29,8 @@ export async function groupFindings(slowCluster: Cluster, nextStepOf: (groupId: 
     }
     if (unanswered > 0)
       findings.push({ what: 'Groups', level: 'warn', seen: `not checked: no answer about ${pluralize(unanswered, 'group')}` });
+    if (forbidden > 0)
+      findings.push({ what: 'Groups', level: 'warn', seen: `not checked: the user lacks DESCRIBE on ${pluralize(forbidden, 'group')}` });
     if (findings.length > 0 || groups.length === 0) return findings;
     return [{ what: 'Groups', level: 'ok', seen: `${pluralize(groups.length, 'group')}, none is behind` }];
   } catch (error) {

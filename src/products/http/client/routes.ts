@@ -335,6 +335,8 @@ export type ListedGroup = {
   protocol: string | null;
   /** Number of members */
   members: number | null;
+  /** True if the user lacks DESCRIBE on the group. Its members and lag are then unknown */
+  forbidden?: boolean;
   /** Number of offsets that the group has not read yet: 0 if no record waits, `null` without a committed offset */
   lag?: Int64 | null;
   /** Age of the first record that the group has not read yet. `null` if unknown */

@@ -7,6 +7,7 @@ import { asSentence } from '#protocol';
 import { connectionOf } from '#transport';
 import type { MaybePromise } from '#util';
 import type { BrokerInfo } from '../backend.ts';
+import type { BrokerFaults } from '../cluster-controls.ts';
 import { HttpProblem } from '../errors/problem.ts';
 import { parseWait } from '../records/wait-parameter.ts';
 import { originalApi } from '../route/apis.ts';
@@ -64,7 +65,9 @@ export const healthRoutes: readonly Route[] = [
       const { controllerId, hasNames, problems } = isAlone
         ? { controllerId: null, hasNames: false, problems: withoutNames(own) }
         : await readHealth(cluster);
-      return { level: levelOf(problems), controller: controllerId, hasNames, problems: problems.map(problemToJson) };
+      const faults = problems.some(({ kind }) => kind === 'broker-down') ? await context.controls?.list() : undefined;
+      const explained = problems.map((problem) => explainInjectedFault(problem, faults?.get(problem.broker ?? -1)));
+      return { level: levelOf(problems), controller: controllerId, hasNames, problems: explained.map(problemToJson) };
     },
   }),
   jsonRoute({
@@ -139,6 +142,15 @@ export const healthRoutes: readonly Route[] = [
     },
   }),
 ];
+
+/** Replaces the advice on a missing broker that a user has disturbed on purpose, because nobody needs to start or retire it. */
+function explainInjectedFault(problem: Problem, faults: BrokerFaults | undefined): Problem {
+  if (problem.kind !== 'broker-down' || faults === undefined) return problem;
+  const fault = faults.state !== 'running' ? faults.state : faults.isIsolated ? 'isolated' : faults.delayMs > 0 && 'slowed down';
+  if (!fault) return problem;
+  const text = problem.text.replace(/:.*/, '');
+  return { ...problem, text, advice: `It was ${fault} on purpose. To end that, choose Recover on the console's page Cluster.` };
+}
 
 function problemToJson({ kind, text, advice, broker, group }: Problem) {
   const { level } = describeKind(kind);

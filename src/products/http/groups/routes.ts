@@ -11,6 +11,7 @@ import {
   nameOf,
   overviewAsJson,
 } from '#client';
+import { findForbiddenGroups } from '#client/groups/list-groups.ts';
 import { matchRank, pageOf, pageParameters, pageProperties } from '../route/page.ts';
 import { jsonRoute, type Route } from '../route/route.ts';
 import { Int64, nullable, oneOf, text } from '../route/schemas.ts';
@@ -51,6 +52,9 @@ export const ListedGroup = Type.Object(
     ...properties,
     protocol: nullable(Type.String()),
     members: nullable(Type.Integer(), 'Number of members'),
+    forbidden: Type.Optional(
+      Type.Boolean({ description: 'True if the user lacks DESCRIBE on the group. Its members and lag are then unknown' }),
+    ),
     lag: Type.Optional(lag),
     lagSeconds: Type.Optional(lagSeconds),
     isBehind: Type.Optional(isBehind),
@@ -147,6 +151,10 @@ export const groupRoutes: readonly Route[] = [
         isDescending: sort.startsWith('-'),
       });
       const members = await countGroupMembers(cluster, page);
+      const forbidden = await findForbiddenGroups(
+        cluster,
+        page.map(({ groupId }) => groupId).filter((groupId) => !members.has(groupId)),
+      );
       const lags = query.lag ? await diagnoseListedGroups(cluster, page, members) : undefined;
       const listed = page.map(({ groupId, type, state, coordinator, protocolType }) => {
         const { history: _, ...diagnosed } = lags?.get(groupId) ?? { lag: null, lagSeconds: null, history: undefined };
@@ -157,6 +165,7 @@ export const groupRoutes: readonly Route[] = [
           coordinator,
           protocol: protocolType || null,
           members: members.get(groupId) ?? null,
+          ...(forbidden.has(groupId) && { forbidden: true }),
           ...(lags && diagnosed),
         };
       });

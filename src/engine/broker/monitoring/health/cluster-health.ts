@@ -1,5 +1,5 @@
-import { mergeProblems, type Problem, withoutNames } from '#metadata';
-import { type Clock, NetworkError } from '#platform';
+import { countSpareVoters, mergeProblems, type Problem, withoutNames } from '#metadata';
+import { type Clock, NetworkError, sleep } from '#platform';
 import { KafkaError } from '#protocol';
 import { describeHealth } from '#protocol/extensions/describe-health.ts';
 import type { Raft } from '#raft';
@@ -20,6 +20,7 @@ const groupIntervalMs = 5_000;
  */
 const groupWaitMs = 500;
 const brokerWaitMs = 2_000;
+const electionPollMs = 50;
 
 /** A registered broker, or a voter that is only a controller. */
 type Node = { readonly id: number; readonly fenced?: boolean };
@@ -57,15 +58,19 @@ export class ClusterHealth implements HealthSource {
   }
 
   async read(waitMs = brokerWaitMs): Promise<{ controllerId: number | null; problems: Problem[] }> {
-    const { local, status, raft } = this.#options;
+    const { local, status, raft, clock } = this.#options;
+    const deadline = clock.monotonic() + waitMs;
     const cluster = this.#options.cluster();
     const { brokers } = cluster.metadata;
     const controllers = raft.voters.filter(({ id, awaited }) => !awaited && brokers.get(id) === undefined);
     const others = [...brokers.all(), ...controllers].filter(({ id }) => id !== cluster.nodeId);
     const [own, reports] = await Promise.all([this.report(waitMs), Promise.all(others.map((broker) => this.#ask(broker, waitMs)))]);
+    const silent = reports.filter(({ isSilent }) => isSilent).map(({ id }) => id);
+    // Wait for an election that can succeed, because the short gap after a controller's clean stop is no failure.
+    const canElect = countSpareVoters(raft.voters.length, raft.voters.filter(({ id }) => silent.includes(id)).length) >= 0;
+    while (canElect && status.findController().state === 'missing' && clock.monotonic() < deadline) await sleep(clock, electionPollMs);
     const controller = status.findController();
     const controllerId = controller.state === 'found' ? controller.id : null;
-    const silent = reports.filter(({ isSilent }) => isSilent).map(({ id }) => id);
     // Put the controller's report first, because only the controller knows why the backup has stopped.
     const all = [{ id: cluster.nodeId, problems: own }, ...reports].sort((a, b) => +(b.id === controllerId) - +(a.id === controllerId));
     return { controllerId, problems: mergeProblems([...all.map(({ problems }) => problems), local.ofCluster(silent)]) };

@@ -132,7 +132,8 @@ export class BrokerStatus {
   findController(): { state: 'found'; id: number } | { state: 'missing' | 'unknown'; why: string } {
     const { nodeId, raft, stallDetector } = this.#options;
     if (this.hasController && this.#options.isRunning()) return { state: 'found', id: raft.leader.leaderId };
-    if (this.hasController || !raft.isFormed) return { state: 'unknown', why: `broker ${nodeId} is not ready: ${this.readiness().why}` };
+    if (this.hasController || !raft.isFormed || this.#options.isStopping() || this.isRetired)
+      return { state: 'unknown', why: `broker ${nodeId} is not ready: ${this.readiness().why}` };
     if (stallDetector.isAwake || raft.unreachablePeers.size > 0) return { state: 'missing', why: this.#noControllerReason };
     return { state: 'unknown', why: `broker ${nodeId} was paused, and has not heard from a controller since` };
   }
